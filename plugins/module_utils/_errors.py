@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The collection's exception, and the common exit of all modules, which masks secrets."""
+"""The collection's exception, and the common entry point of all modules, which masks secrets."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -64,11 +64,14 @@ def name_list(names, most=10):
     return ", ".join(to_native(name) for name in names[:most]) + more
 
 
-def run(module, action):
-    # type: (Any, Callable[[], Dict[str, Any]]) -> None
-    """Exit the module with the result of action(), or fail it with the message of a FleetError."""
+def run_module(execute, argument_spec, supports_check_mode=True, **constraints):
+    # type: (Callable[[Dict[str, Any], bool], Dict[str, Any]], Dict[str, Any], bool, Any) -> None
+    """Parse a module's arguments, then exit with the result of execute(params, check_mode) or fail with its FleetError."""
+    from ansible.module_utils.basic import AnsibleModule
+
+    module = AnsibleModule(argument_spec, supports_check_mode=supports_check_mode, **constraints)
     try:
-        result, end = action(), module.exit_json
+        result, end = execute(module.params, module.check_mode), module.exit_json
     except FleetError as error:
         result, end = dict(error.facts, failed=True, msg=str(error)), module.fail_json
     if module.no_log_values:

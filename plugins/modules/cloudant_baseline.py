@@ -87,36 +87,28 @@ replicated:
   type: bool
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.baseline import Baseline
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect_locally
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.copies import ON_NODE_ARGUMENTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
-ARGUMENTS = {
-    "state": {"type": "str", "choices": ["recorded", "compared"], "required": True},
-    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-    "views": {"type": "bool", "default": True},
-}
-SPEC = {"argument_spec": dict(ON_NODE_ARGUMENTS, **ARGUMENTS)}
+ARGUMENTS = dict(
+    ON_NODE_ARGUMENTS,
+    state={"type": "str", "choices": ["recorded", "compared"], "required": True},
+    state_dir={"type": "path", "default": "/var/lib/dbfleet"},
+    views={"type": "bool", "default": True},
+)
 
 
-def answer(params, _check_mode):
+def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     baseline = Baseline(connect_locally(params), params)
     return baseline.record() if params["state"] == "recorded" else baseline.compare()
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(**SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, ARGUMENTS, supports_check_mode=False)

@@ -202,11 +202,9 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import CLUSTER_ARGUMENTS, connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.cluster import read_cluster
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import ADDRESS
 
 try:
@@ -222,16 +220,10 @@ ARGUMENTS = {
 SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, **ARGUMENTS)}
 
 
-def answer(params, _check_mode):
+def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     return dict(read_cluster(params, connect), changed=False)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

@@ -79,31 +79,25 @@ preserve:
   elements: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import OwnSettings
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SPEC = {
-    "argument_spec": {
-        "state": {"type": "str", "choices": ["prepared", "settled"], "required": True},
-        "version": {"type": "str", "required": True},
-        "source": {"type": "str"},
-        "members": {"type": "list", "elements": "str", "default": []},
-        "etc_dir": {"type": "path", "default": "/opt/couchdb/etc"},
-        "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-    },
-    "required_if": [("state", "prepared", ["source"])],
-    "supports_check_mode": True,
+ARGUMENTS = {
+    "state": {"type": "str", "choices": ["prepared", "settled"], "required": True},
+    "version": {"type": "str", "required": True},
+    "source": {"type": "str"},
+    "members": {"type": "list", "elements": "str", "default": []},
+    "etc_dir": {"type": "path", "default": "/opt/couchdb/etc"},
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
 }
 
 
-def answer(params, check_mode):
+def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     try:
         own = OwnSettings(params["etc_dir"], params["state_dir"])
@@ -116,11 +110,5 @@ def answer(params, check_mode):
         raise FleetError("Cannot edit the configuration: {0}".format(error), remedy="check etc_dir, its free space and its attributes")
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(**SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, ARGUMENTS, required_if=[("state", "prepared", ["source"])])

@@ -104,12 +104,11 @@ vm_args:
 import io
 import os
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config_checks, erlang, package_scripts
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.config import LAST_KEY_WINS, ini_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import api_version
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 
@@ -145,8 +144,8 @@ def _read(path):
         return source.read()
 
 
-def answer(params):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
     found = info(params["etc_dir"], params["version"])
     if params["target"]:
         scripts = package_scripts.of_node(params["package"], params["state_dir"], params["target"], run_command)
@@ -155,11 +154,5 @@ def answer(params):
     return found
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=ARGUMENTS, required_by={"target": "version"}, supports_check_mode=True)
-    module.exit_json(**answer(module.params))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, ARGUMENTS, required_by={"target": "version"})

@@ -124,11 +124,9 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect_locally
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.copies import ARGUMENTS, record
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -141,11 +139,5 @@ def info(params):
     return {"changed": False, "copies": record(connect_locally(params), params)}
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    run(module, lambda: info(module.params))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, _check_mode: info(params), ARGUMENTS)

@@ -135,11 +135,9 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import Host
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.install import ARGUMENTS, Installation
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -153,11 +151,5 @@ def install(options, check_mode):
     return Installation(options, Host(options["state_dir"], options["timeout"])).ensure(check_mode)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    run(module, lambda: install(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(install, ARGUMENTS)

@@ -141,11 +141,9 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import ARGUMENTS, connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import read_node
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -161,16 +159,10 @@ GATHER = {
 SPEC = {"argument_spec": dict(ARGUMENTS, gather=GATHER, name={"type": "str"})}
 
 
-def answer(params, _check_mode):
+def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     return dict(read_node(connect(params), params["host"], params["gather"], params["name"]), changed=False)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

@@ -69,12 +69,10 @@ differences:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import CLUSTER_ARGUMENTS, connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import own_name
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.security_sync import SecuritySync
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list, run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list, run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import ADDRESS, targets
 
 try:
@@ -89,7 +87,7 @@ ARGUMENTS = {
 SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, **ARGUMENTS)}
 
 
-def answer(params, check_mode):
+def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     clients = [connect(target) for target in targets(params, "nodes")]
     names = [own_name(client, node["host"]) or node["name"] for client, node in zip(clients, params["nodes"])]
@@ -99,11 +97,5 @@ def answer(params, check_mode):
     return SecuritySync(dict(zip(names, clients)), names[0], check_mode, params["disputed"]).run(params["wait"], time.time, time.sleep)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

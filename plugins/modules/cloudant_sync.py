@@ -186,11 +186,9 @@ reason:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import ARGUMENTS, compare
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -202,16 +200,10 @@ CLOCK = getattr(time, "monotonic", time.time)
 SPEC = {"argument_spec": ARGUMENTS}
 
 
-def answer(params, check_mode):
+def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     return compare(params, connect, check_mode, CLOCK, time.sleep)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

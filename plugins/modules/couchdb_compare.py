@@ -235,12 +235,10 @@ marks:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare import SPEC, compare
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.pair import CLOCK, silent
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -250,16 +248,10 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def answer(params, check_mode, report=silent):
+def execute(params, check_mode, report=silent):
     # type: (Dict[str, Any], bool, Report) -> Dict[str, Any]
     return compare(dict(params, functions=params["functions"] and not check_mode), connect, CLOCK, time.sleep, report)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

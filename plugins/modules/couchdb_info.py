@@ -143,11 +143,9 @@ hash_formats:
   elements: dict
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.inventory import SPEC, read
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -155,16 +153,10 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def answer(params, _check_mode):
+def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     return dict(read(params, connect), changed=False)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

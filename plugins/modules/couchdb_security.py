@@ -73,11 +73,9 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.security import SPEC, copy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -85,16 +83,10 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def answer(params, check_mode):
+def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     return copy(params, connect, check_mode)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

@@ -57,9 +57,7 @@ error:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.validation import service_start, validate
 
 try:
@@ -75,17 +73,11 @@ ARGUMENTS = {
 }
 
 
-def answer(params):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
     error = validate(params["program"], service_start(params["service"], params["program"], params["pid"]), params["config"])
     return {"changed": False, "valid": not error, "error": error}
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    run(module, lambda: answer(module.params))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, ARGUMENTS)

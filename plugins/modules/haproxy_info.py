@@ -156,9 +156,7 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.statistics import overview, read, spec
 
 try:
@@ -169,16 +167,10 @@ except ImportError:  # Python 2.7 on the node has no typing
 SPEC = spec(backend={"type": "str"})
 
 
-def answer(params, _check_mode):
+def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     return dict(overview(read(params), params["backend"]), changed=False)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

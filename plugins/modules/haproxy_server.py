@@ -109,9 +109,7 @@ reason:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.server import STATES, ensure
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.statistics import spec
 
@@ -128,16 +126,10 @@ SPEC = spec(
 )
 
 
-def answer(params, check_mode):
+def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     return ensure(params, check_mode, time.time, time.sleep)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

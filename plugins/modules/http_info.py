@@ -51,9 +51,7 @@ status:
 
 import re
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import session
 
 try:
@@ -71,7 +69,7 @@ SPEC = {
 }
 
 
-def answer(params, _check_mode):
+def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     url = re.sub(r"//[^/]*@", "//", params["url"])
     try:
@@ -88,11 +86,5 @@ def answer(params, _check_mode):
     return {"changed": False, "status": response.status_code, "msg": message}
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

@@ -131,9 +131,7 @@ import errno
 import os
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import detach, wait_until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe, describe
@@ -280,12 +278,11 @@ def stop(parameters, files):
     return dict(stopped(files, parameters["timeout"] + END_SLACK, time.sleep), changed=True)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(ARGUMENTS, required_if=[("state", "started", ["url"])])
-    action = start if module.params["state"] == "started" else stop
-    run(module, lambda: action(module.params, WatchFiles(module.params["path"])))
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    action = start if params["state"] == "started" else stop
+    return action(params, WatchFiles(params["path"]))
 
 
 if __name__ == "__main__":
-    main()
+    run_module(execute, ARGUMENTS, supports_check_mode=False, required_if=[("state", "started", ["url"])])

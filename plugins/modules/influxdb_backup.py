@@ -152,9 +152,7 @@ seconds:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import KINDS, backup
 
@@ -170,14 +168,8 @@ ARGUMENTS = {
     "timeout": {"type": "int"},
     "verify_only": {"type": "bool", "default": False},
 }
-
-
-def main():
-    # type: () -> None
-    needs_dest = [("kind", kind, ["dest"]) for kind in KINDS if kind != "none"]
-    module = AnsibleModule(argument_spec=ARGUMENTS, required_if=needs_dest, supports_check_mode=True)
-    run(module, lambda: backup(module.params, run_command, time.time, module.check_mode))
+REQUIRED = [("kind", kind, ["dest"]) for kind in KINDS if kind != "none"]
 
 
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, check_mode: backup(params, run_command, time.time, check_mode), ARGUMENTS, required_if=REQUIRED)

@@ -110,16 +110,14 @@ reason:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list, run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list, run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.backup import backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.influxd_ctl import arguments
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import local_meta_node
 
 try:
-    from typing import Any  # noqa: F401 (read by type comments)
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -129,19 +127,13 @@ ARGUMENTS = arguments(
 )
 
 
-def back_up(module):
-    # type: (Any) -> Any
-    result = backup(module.params, local_meta_node(module.params), run_command, time.time, module.check_mode)
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    result = backup(params, local_meta_node(params), run_command, time.time, check_mode)
     if result["unconfirmed"]:
-        module.warn("The backup has no points of these shards; check that they are empty: " + name_list(result["unconfirmed"]))
+        result["warnings"] = ["The backup has no points of these shards; check that they are empty: " + name_list(result["unconfirmed"])]
     return result
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    run(module, lambda: back_up(module))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, ARGUMENTS)

@@ -269,9 +269,7 @@ reason:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import data_nodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import read_cluster
@@ -293,7 +291,7 @@ OPTIONS = {
 SPEC = spec(**dict(data_nodes.ARGUMENTS, **OPTIONS))
 
 
-def answer(params, _check_mode):
+def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     compares = params["compare_since"] is not None
     found = dict(read_cluster(dict(params, shards=params["shards"] or compares), MetaNode), changed=False)  # type: Dict[str, Any]
@@ -306,11 +304,5 @@ def answer(params, _check_mode):
     return found
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

@@ -112,9 +112,7 @@ reason:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.changes import AdminMetaNode, spec
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.member import set_member
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import ACCEPT
@@ -133,16 +131,10 @@ SPEC = spec(
 )
 
 
-def answer(params, check_mode):
+def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     return set_member(params, AdminMetaNode, check_mode, time.sleep)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

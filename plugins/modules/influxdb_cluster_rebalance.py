@@ -166,9 +166,7 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.changes import AdminMetaNode, spec
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.rebalance import Rebalance
 
@@ -189,16 +187,10 @@ SPEC = spec(
 )
 
 
-def answer(params, check_mode, tell=lambda progress: None):
+def execute(params, check_mode, tell=lambda progress: None):
     # type: (Dict[str, Any], bool, Callable[[Dict[str, Any]], Any]) -> Dict[str, Any]
     return Rebalance(params, AdminMetaNode, tell).run(check_mode)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

@@ -101,9 +101,7 @@ reason:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.influxd_ctl import arguments
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import local_meta_node
@@ -112,12 +110,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.
 ARGUMENTS = arguments(backup={"type": "path", "required": True}, database={"type": "str"}, replication={"type": "int"})
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=ARGUMENTS, required_by={"replication": ["database"]}, supports_check_mode=True)
-    meta = local_meta_node(module.params)
-    run(module, lambda: restore(module.params, meta, run_command, time.time, time.sleep, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(
+        lambda params, check_mode: restore(params, local_meta_node(params), run_command, time.time, time.sleep, check_mode),
+        ARGUMENTS,
+        required_by={"replication": ["database"]},
+    )

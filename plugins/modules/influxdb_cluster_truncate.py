@@ -72,9 +72,7 @@ reason:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.changes import AdminMetaNode, spec
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.truncation import (
     ACCEPT_FUTURE,
@@ -89,16 +87,10 @@ except ImportError:  # Python 2.7 on the node has no typing
 SPEC = spec(delay={"type": "int", "default": 60}, accept={"type": "list", "elements": "str", "default": [], "choices": [ACCEPT_FUTURE]})
 
 
-def answer(params, check_mode):
+def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     return truncate(params, AdminMetaNode, check_mode, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()))
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

@@ -68,9 +68,7 @@ identical:
   elements: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import spec
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.users import copy_users
@@ -78,11 +76,5 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.
 SPEC = spec(meta_dir=DIRECTORY_OPTIONS["meta_dir"], users={"type": "list", "elements": "str"})
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: copy_users(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(copy_users, **SPEC)

@@ -97,9 +97,7 @@ notes:
 import os
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.process import refuse_running
@@ -113,6 +111,13 @@ try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+ARGUMENTS = dict(
+    DIRECTORY_OPTIONS,
+    state={"type": "str", "choices": ["converted", "restored", "rehearsed"], "default": "converted"},
+    program={"type": "path", "default": "/usr/bin/influx_tsm"},
+    scratch={"type": "path", "default": "/var/lib/dbfleet/rehearsal"},
+)
 
 
 def convert_shards(params, check_mode):
@@ -141,16 +146,5 @@ def _restore(work, check_mode):
     return {"changed": bool(back), "shards": back, "notes": notes}
 
 
-def main():
-    # type: () -> None
-    arguments = {
-        "state": {"type": "str", "choices": ["converted", "restored", "rehearsed"], "default": "converted"},
-        "program": {"type": "path", "default": "/usr/bin/influx_tsm"},
-        "scratch": {"type": "path", "default": "/var/lib/dbfleet/rehearsal"},
-    }
-    module = AnsibleModule(argument_spec=dict(arguments, **DIRECTORY_OPTIONS), supports_check_mode=True)
-    run(module, lambda: convert_shards(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(convert_shards, ARGUMENTS)

@@ -90,19 +90,10 @@ progress:
   sample: {shards_done: 156, shards_total: 156, bytes_done: 125829120, bytes_total: 125829120}
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.check import Check
 
-
-def main():
-    # type: () -> None
-    module = AnsibleModule(dict(job.ARGUMENTS, query_all={"type": "bool", "default": False}), supports_check_mode=True)
-    job.lower_io_priority()
-    run(module, lambda: Check(module.params).run())
-
-
 if __name__ == "__main__":
-    main()
+    job.lower_io_priority()
+    run_module(lambda params, _check_mode: Check(params).run(), dict(job.ARGUMENTS, query_all={"type": "bool", "default": False}))

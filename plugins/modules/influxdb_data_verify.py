@@ -81,19 +81,10 @@ progress:
   type: dict
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.verify import Verification
 
-
-def main():
-    # type: () -> None
-    module = AnsibleModule(job.ARGUMENTS, supports_check_mode=True)
-    job.lower_io_priority()
-    run(module, lambda: Verification(module.params).run())
-
-
 if __name__ == "__main__":
-    main()
+    job.lower_io_priority()
+    run_module(lambda params, _check_mode: Verification(params).run(), job.ARGUMENTS)

@@ -214,9 +214,7 @@ reason:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import ARGUMENTS, connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.fingerprint import (
     LEVELS,
@@ -242,16 +240,10 @@ OPTIONS = {
 SPEC = {"argument_spec": dict(ARGUMENTS, **OPTIONS)}
 
 
-def answer(params, _check_mode):
+def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     return fingerprint(params, connect(params), time.time)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

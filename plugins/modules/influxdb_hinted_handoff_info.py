@@ -122,9 +122,7 @@ reason:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import ADDRESS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import ARGUMENTS, connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.hinted_handoff import (
@@ -149,7 +147,7 @@ SPEC = {
 }
 
 
-def answer(params, _check_mode, report=lambda _progress: None):
+def execute(params, _check_mode, report=lambda _progress: None):
     # type: (Dict[str, Any], bool, Callable[[Dict[str, Any]], Any]) -> Dict[str, Any]
     found = wait_until_drained(
         lambda: read_hinted_handoff(params, connect, time.sleep), params["stall_timeout"], time.time, time.sleep, report
@@ -157,11 +155,5 @@ def answer(params, _check_mode, report=lambda _progress: None):
     return dict(found, changed=False)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

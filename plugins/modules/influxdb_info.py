@@ -172,9 +172,7 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import ARGUMENTS, connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import read_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.service import observe
@@ -193,18 +191,12 @@ GATHER = {
 SPEC = {"argument_spec": dict(ARGUMENTS, gather=GATHER, databases={"type": "list", "elements": "dict", "default": []})}
 
 
-def answer(params, _check_mode):
+def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     client = connect(params)
     info = dict(read_info(client, params["gather"], bool(params["username"])), changed=False)
     return dict(info, service=observe(client, params["databases"])) if "service" in params["gather"] else info
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

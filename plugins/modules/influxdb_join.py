@@ -191,9 +191,7 @@ config:
 import os
 import signal
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.conversion import converge
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.directories import PARTS
 
@@ -229,18 +227,7 @@ OPTIONS = {
 }
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(
-        argument_spec=OPTIONS,
-        required_if=[("state", "prepared", ["rollback"])],
-        required_together=[("username", "password")],
-        supports_check_mode=True,
-    )
+if __name__ == "__main__":
     signal.signal(signal.SIGHUP, signal.SIG_IGN)  # a lost connection must not interrupt the package manager
     os.umask(0o022)
-    run(module, lambda: converge(module.params, module.check_mode))
-
-
-if __name__ == "__main__":
-    main()
+    run_module(converge, OPTIONS, required_if=[("state", "prepared", ["rollback"])], required_together=[("username", "password")])

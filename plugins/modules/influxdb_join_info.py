@@ -97,9 +97,7 @@ checks:
     foreign_addresses: []
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.directories import PARTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.inspection import inspect
 
@@ -114,11 +112,5 @@ CHECK = dict(
 OPTIONS = {"state_dir": {"type": "path", "default": "/var/lib/dbfleet"}, "check": {"type": "dict", "options": CHECK}}
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=OPTIONS, supports_check_mode=True)
-    run(module, lambda: inspect(module.params))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, _check_mode: inspect(params), OPTIONS)

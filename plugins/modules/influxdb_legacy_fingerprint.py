@@ -214,9 +214,7 @@ reason:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import ARGUMENTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.connection import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint import LEVELS, fingerprint
@@ -234,11 +232,5 @@ OPTIONS = dict(
 )
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=OPTIONS, supports_check_mode=True)
-    run(module, lambda: fingerprint(module.params, connect(module.params), time.time))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, _check_mode: fingerprint(params, connect(params), time.time), OPTIONS)

@@ -185,9 +185,7 @@ reason:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import ARGUMENTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.connection import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.forecast import forecast
@@ -215,11 +213,5 @@ def gather(client, params):
     return found
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=OPTIONS, supports_check_mode=True)
-    run(module, lambda: gather(connect(module.params), module.params))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, _check_mode: gather(connect(params), params), OPTIONS)

@@ -110,9 +110,7 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import ARGUMENTS, connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata_copy import copy_metadata, unconfirmed
 
@@ -131,17 +129,11 @@ OPTIONS = {
 SPEC = {"argument_spec": dict(ARGUMENTS, **OPTIONS)}
 
 
-def answer(params, check_mode):
+def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     found = copy_metadata(params, connect(params), check_mode)
     return dict(found, namesakes=unconfirmed(found["namesakes"], params, connect))
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

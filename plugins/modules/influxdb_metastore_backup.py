@@ -114,9 +114,7 @@ on_disk:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import backup
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
@@ -133,11 +131,5 @@ ARGUMENTS = dict(
 )
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    run(module, lambda: backup(module.params, run_command, time.time, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, check_mode: backup(params, run_command, time.time, check_mode), ARGUMENTS)

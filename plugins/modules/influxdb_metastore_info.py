@@ -169,9 +169,7 @@ counts:
   sample: {databases: 4, retention_policies: 7, continuous_queries: 1, subscriptions: 1, shards: 21, users: 4}
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
     counts,
@@ -194,11 +192,5 @@ def info(path):
     return dict(found, counts=counts(found), metadata=to_api_metadata(found), password_digests=digests, changed=False)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec={"path": {"type": "path", "required": True}}, supports_check_mode=True)
-    run(module, lambda: info(module.params["path"]))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, _check_mode: info(params["path"]), {"path": {"type": "path", "required": True}})

@@ -181,9 +181,7 @@ reason:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.connection import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migration import OPTIONS, Migration
 
@@ -199,11 +197,5 @@ def migrate(params, check_mode):
     return Migration(connect(params), params, time.time, time.sleep).ensure(limit, check_mode)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=OPTIONS, supports_check_mode=True)
-    run(module, lambda: migrate(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(migrate, OPTIONS)

@@ -111,9 +111,7 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migrated_shards import MigratedShards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import STORAGE_ARGUMENTS
 
@@ -131,11 +129,5 @@ def manage(params, check_mode):
     return shards.remove(check_mode) if params["state"] == "absent" else shards.look()
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=OPTIONS, supports_check_mode=True)
-    run(module, lambda: manage(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(manage, OPTIONS)

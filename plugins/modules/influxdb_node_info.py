@@ -79,10 +79,8 @@ folders:
 
 import os
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _node_info as node
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.reverted import reverted_settings
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS, survey
 
@@ -90,6 +88,16 @@ try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+ARGUMENTS = dict(
+    DIRECTORY_OPTIONS,
+    package={"type": "str", "default": "influxdb"},
+    program={"type": "str", "default": "influxd"},
+    service={"type": "str", "default": "influxdb"},
+    files={"type": "list", "elements": "path", "default": []},
+    state_dir={"type": "path", "default": "/var/lib/dbfleet"},
+    wait={"type": "int", "default": 0},
+)
 
 
 def inspect_node(options, uid):
@@ -110,22 +118,5 @@ def scan_directories(options, service):
         return {}
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(
-        argument_spec=dict(
-            DIRECTORY_OPTIONS,
-            package={"type": "str", "default": "influxdb"},
-            program={"type": "str", "default": "influxd"},
-            service={"type": "str", "default": "influxdb"},
-            files={"type": "list", "elements": "path", "default": []},
-            state_dir={"type": "path", "default": "/var/lib/dbfleet"},
-            wait={"type": "int", "default": 0},
-        ),
-        supports_check_mode=True,
-    )
-    run(module, lambda: inspect_node(module.params, os.geteuid()))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, _check_mode: inspect_node(params, os.geteuid()), ARGUMENTS)

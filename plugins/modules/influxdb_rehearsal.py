@@ -103,27 +103,20 @@ seconds:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.rehearsal import rehearse, service_environment
 
-
-def main():
-    # type: () -> None
-    arguments = {
-        "program": {"type": "path", "default": "/usr/bin/influxd"},
-        "package": {"type": "path"},
-        "config": {"type": "path", "default": "/etc/influxdb/influxdb.conf"},
-        "staged_config": {"type": "path"},
-        "service": {"type": "str", "default": "influxdb"},
-        "user": {"type": "str", "default": "influxdb"},
-        "environment_files": {"type": "list", "elements": "path", "default": []},
-        "timeout": {"type": "int", "default": 60},
-    }
-    module = AnsibleModule(argument_spec=arguments, supports_check_mode=True)
-    run(module, lambda: rehearse(module.params, service_environment(module.params), time.time, time.sleep))
+ARGUMENTS = {
+    "program": {"type": "path", "default": "/usr/bin/influxd"},
+    "package": {"type": "path"},
+    "config": {"type": "path", "default": "/etc/influxdb/influxdb.conf"},
+    "staged_config": {"type": "path"},
+    "service": {"type": "str", "default": "influxdb"},
+    "user": {"type": "str", "default": "influxdb"},
+    "environment_files": {"type": "list", "elements": "path", "default": []},
+    "timeout": {"type": "int", "default": 60},
+}
 
 
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, _check_mode: rehearse(params, service_environment(params), time.time, time.sleep), ARGUMENTS)

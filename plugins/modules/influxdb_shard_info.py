@@ -180,23 +180,17 @@ disk:
   sample: {/var/lib/influxdb/data: {free: 1000000000, total: 2000000000, device: 2049}}
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS, survey
 
-
-def main():
-    # type: () -> None
-    arguments = {
-        "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-        "user": {"type": "str"},
-        "group": {"type": "str"},
-        "process": {"type": "int"},
-    }
-    module = AnsibleModule(argument_spec=dict(arguments, **DIRECTORY_OPTIONS), supports_check_mode=True)
-    run(module, lambda: survey(module.params))
+ARGUMENTS = dict(
+    DIRECTORY_OPTIONS,
+    state_dir={"type": "path", "default": "/var/lib/dbfleet"},
+    user={"type": "str"},
+    group={"type": "str"},
+    process={"type": "int"},
+)
 
 
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, _check_mode: survey(params), ARGUMENTS)

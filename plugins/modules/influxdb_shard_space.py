@@ -155,9 +155,7 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import (
     ARGUMENTS,
     STILL_0_7,
@@ -203,11 +201,5 @@ def change(params, check_mode):
     return space.present(values, check_mode, params["force"])
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=OPTIONS, supports_check_mode=True)
-    run(module, lambda: change(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(change, OPTIONS)

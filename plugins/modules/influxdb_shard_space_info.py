@@ -124,9 +124,7 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import ARGUMENTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.connection import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import read_spaces
@@ -134,12 +132,5 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.s
 OPTIONS = dict(ARGUMENTS, database={"type": "str"}, data_age={"type": "str"})
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=OPTIONS, supports_check_mode=True)
-    params = module.params
-    run(module, lambda: read_spaces(connect(params), params["database"], params["data_age"]))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, _check_mode: read_spaces(connect(params), params["database"], params["data_age"]), OPTIONS)

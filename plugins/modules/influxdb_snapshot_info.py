@@ -94,9 +94,7 @@ next:
 
 import os
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
@@ -145,12 +143,6 @@ def describe(params):
     }
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(ARGUMENTS, supports_check_mode=True)
-    job.lower_io_priority()
-    run(module, lambda: describe(module.params))
-
-
 if __name__ == "__main__":
-    main()
+    job.lower_io_priority()
+    run_module(lambda params, _check_mode: describe(params), ARGUMENTS)

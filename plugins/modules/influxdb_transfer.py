@@ -217,19 +217,10 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import detach
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.call import Call
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.transfer import OPTIONS, Transfer
 
-
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=OPTIONS, supports_check_mode=True)
-    run(module, Call(Transfer, module.params, module.check_mode, detach).perform)
-
-
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, check_mode: Call(Transfer, params, check_mode, detach).perform(), OPTIONS)

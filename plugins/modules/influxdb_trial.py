@@ -178,17 +178,8 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.control import ARGUMENTS, trial
 
-
-def main():
-    # type: () -> None
-    module = AnsibleModule(ARGUMENTS, required_if=[("state", "completed", ["run_id"])], supports_check_mode=True)
-    run(module, lambda: trial(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(trial, ARGUMENTS, required_if=[("state", "completed", ["run_id"])])

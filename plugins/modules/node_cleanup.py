@@ -100,25 +100,16 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.removal import clean
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 
-
-def main():
-    # type: () -> None
-    module = AnsibleModule(
-        argument_spec={
-            "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-            "data_dirs": {"type": "list", "elements": "path", "default": []},
-            "remove_newer_data": {"type": "bool", "default": False},
-            "accept": {"type": "list", "elements": "str", "default": []},
-        },
-        supports_check_mode=True,
-    )
-    run(module, lambda: clean(module.params, module.check_mode))
+ARGUMENTS = {
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "data_dirs": {"type": "list", "elements": "path", "default": []},
+    "remove_newer_data": {"type": "bool", "default": False},
+    "accept": {"type": "list", "elements": "str", "default": []},
+}
 
 
 if __name__ == "__main__":
-    main()
+    run_module(clean, ARGUMENTS)

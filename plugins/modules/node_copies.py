@@ -73,15 +73,19 @@ bytes:
 
 import os
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+ARGUMENTS = {
+    "paths": {"type": "list", "elements": "path", "required": True},
+    "dest": {"type": "path", "required": True},
+    "attempt": {"type": "str"},
+}
 
 
 def keep(paths, dest, attempt, check_mode):
@@ -97,18 +101,5 @@ def keep(paths, dest, attempt, check_mode):
     return dict(manifest, changed=not kept, path=dest, bytes=size)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(
-        argument_spec={
-            "paths": {"type": "list", "elements": "path", "required": True},
-            "dest": {"type": "path", "required": True},
-            "attempt": {"type": "str"},
-        },
-        supports_check_mode=True,
-    )
-    run(module, lambda: keep(module.params["paths"], module.params["dest"], module.params["attempt"], module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, check_mode: keep(params["paths"], params["dest"], params["attempt"], check_mode), ARGUMENTS)

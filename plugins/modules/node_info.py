@@ -158,28 +158,19 @@ files:
 
 import os
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _node_info as node
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 
-
-def main():
-    # type: () -> None
-    product = {name: {"type": "str", "required": True} for name in ("package", "program", "service")}
-    module = AnsibleModule(
-        argument_spec=dict(
-            product,
-            environment_prefix={"type": "str", "default": ""},
-            others={"type": "list", "elements": "dict", "options": product, "default": []},
-            files={"type": "list", "elements": "path", "default": []},
-            state_dir={"type": "path", "default": "/var/lib/dbfleet"},
-            wait={"type": "int", "default": 0},
-        ),
-        supports_check_mode=True,
-    )
-    run(module, lambda: dict(node.look(module.params, os.geteuid()), changed=False))
+PRODUCT = {name: {"type": "str", "required": True} for name in ("package", "program", "service")}
+ARGUMENTS = dict(
+    PRODUCT,
+    environment_prefix={"type": "str", "default": ""},
+    others={"type": "list", "elements": "dict", "options": PRODUCT, "default": []},
+    files={"type": "list", "elements": "path", "default": []},
+    state_dir={"type": "path", "default": "/var/lib/dbfleet"},
+    wait={"type": "int", "default": 0},
+)
 
 
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, _check_mode: dict(node.look(params, os.geteuid()), changed=False), ARGUMENTS)

@@ -212,34 +212,25 @@ fixed:
       type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installable
 
-
-def main():
-    # type: () -> None
-    module = AnsibleModule(
-        argument_spec={
-            "name": {"type": "str", "required": True},
-            "version": {"type": "str", "required": True},
-            "arch": {"type": "str", "required": True},
-            "relations": {"type": "dict", "default": {}},
-            "files": {"type": "list", "elements": "path", "default": []},
-            "deb_members": {"type": "list", "elements": "str", "default": []},
-            "replaced": {"type": "list", "elements": "path", "default": []},
-            "directories": {"type": "list", "elements": "path", "default": []},
-            "service": {"type": "str"},
-            "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-            "keep_unit": {"type": "bool", "default": False},
-            "binary": {"type": "path"},
-        },
-        supports_check_mode=True,
-    )
-    run(module, lambda: dict(installable.describe(module.params, module.params["replaced"], run_command), changed=False))
+ARGUMENTS = {
+    "name": {"type": "str", "required": True},
+    "version": {"type": "str", "required": True},
+    "arch": {"type": "str", "required": True},
+    "relations": {"type": "dict", "default": {}},
+    "files": {"type": "list", "elements": "path", "default": []},
+    "deb_members": {"type": "list", "elements": "str", "default": []},
+    "replaced": {"type": "list", "elements": "path", "default": []},
+    "directories": {"type": "list", "elements": "path", "default": []},
+    "service": {"type": "str"},
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "keep_unit": {"type": "bool", "default": False},
+    "binary": {"type": "path"},
+}
 
 
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, _check_mode: dict(installable.describe(params, params["replaced"], run_command), changed=False), ARGUMENTS)

@@ -121,9 +121,7 @@ ansible_facts:
 import os
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock
 
 try:
@@ -148,11 +146,5 @@ def write(options, now, check_mode):
     return {"changed": True, "entry": lines[-1]}
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=journal.ARGUMENTS, supports_check_mode=True)
-    run(module, lambda: write(module.params, time.time(), module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, check_mode: write(params, time.time(), check_mode), journal.ARGUMENTS)

@@ -116,9 +116,7 @@ age:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import lock as locks
 
 try:
@@ -138,11 +136,5 @@ def lock(options, now, check_mode):
     return result
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=locks.ARGUMENTS, supports_check_mode=True)
-    run(module, lambda: lock(module.params, time.time(), module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, check_mode: lock(params, time.time(), check_mode), locks.ARGUMENTS)

@@ -53,10 +53,9 @@ path:
 import io
 import os
 
-from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.lock import private_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import replace
 
@@ -64,6 +63,8 @@ try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+ARGUMENTS = {"path": {"type": "path", "required": True}, "content": {"type": "str", "required": True, "no_log": True}}
 
 
 def note(path, content, check_mode):
@@ -79,14 +80,5 @@ def note(path, content, check_mode):
     return {"changed": changed, "path": path}
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(
-        argument_spec={"path": {"type": "path", "required": True}, "content": {"type": "str", "required": True, "no_log": True}},
-        supports_check_mode=True,
-    )
-    run(module, lambda: note(module.params["path"], module.params["content"], module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, check_mode: note(params["path"], params["content"], check_mode), ARGUMENTS)

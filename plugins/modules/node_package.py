@@ -150,9 +150,7 @@ tried:
   returned: failure
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import service_files, staging
 
 try:
@@ -161,6 +159,20 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SOURCES = ["file", "cache", "repository", "installed"]
+ARGUMENTS = {
+    "name": {"type": "str", "required": True},
+    "version": {"type": "str", "required": True},
+    "arch": {"type": "str"},
+    "dest": {"type": "path", "required": True},
+    "sources": {"type": "list", "elements": "str", "choices": SOURCES, "default": SOURCES},
+    "src": {"type": "path"},
+    "path": {"type": "path"},
+    "sha256": {"type": "str"},
+    "backup_id": {"type": "str"},
+    "service": {"type": "str"},
+    "unpack": {"type": "path"},
+    "binary": {"type": "path"},
+}
 
 
 def stage(options, check_mode):
@@ -186,28 +198,5 @@ def stage(options, check_mode):
     return dict(found, changed=True)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(
-        argument_spec={
-            "name": {"type": "str", "required": True},
-            "version": {"type": "str", "required": True},
-            "arch": {"type": "str"},
-            "dest": {"type": "path", "required": True},
-            "sources": {"type": "list", "elements": "str", "choices": SOURCES, "default": SOURCES},
-            "src": {"type": "path"},
-            "path": {"type": "path"},
-            "sha256": {"type": "str"},
-            "backup_id": {"type": "str"},
-            "service": {"type": "str"},
-            "unpack": {"type": "path"},
-            "binary": {"type": "path"},
-        },
-        required_by={"src": ["sha256"], "path": ["sha256"]},
-        supports_check_mode=True,
-    )
-    run(module, lambda: stage(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(stage, ARGUMENTS, required_by={"src": ["sha256"], "path": ["sha256"]})

@@ -114,15 +114,20 @@ why:
   returned: failure
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import repository, staging
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+ARGUMENTS = {
+    "name": {"type": "str", "required": True},
+    "version": {"type": "str", "required": True},
+    "arch": {"type": "str"},
+    "only_newer": {"type": "bool", "default": False},
+}
 
 
 def describe(options):
@@ -134,19 +139,5 @@ def describe(options):
     return dict(repository.describe_candidate(wanted, packages), changed=False)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(
-        argument_spec={
-            "name": {"type": "str", "required": True},
-            "version": {"type": "str", "required": True},
-            "arch": {"type": "str"},
-            "only_newer": {"type": "bool", "default": False},
-        },
-        supports_check_mode=True,
-    )
-    run(module, lambda: describe(module.params))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, _check_mode: describe(params), ARGUMENTS)

@@ -147,13 +147,11 @@ not_compared:
   elements: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.observer import (
     CloudantObserver,
     CouchdbObserver,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.observer import HaproxyObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.cluster_observer import (
     DataNodeObserver,
@@ -211,11 +209,10 @@ REQUIRED = [
 ]
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(ARGUMENTS, required_if=REQUIRED, supports_check_mode=True)
-    run(module, lambda: STATES[module.params["state"]](OBSERVERS[module.params["product"]], module.params, module.check_mode))
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return STATES[params["state"]](OBSERVERS[params["product"]], params, check_mode)
 
 
 if __name__ == "__main__":
-    main()
+    run_module(execute, ARGUMENTS, required_if=REQUIRED)

@@ -65,23 +65,14 @@ space:
   type: dict
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.summary import summarize
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 
-
-def main():
-    # type: () -> None
-    module = AnsibleModule(
-        argument_spec={
-            "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
-            "accept": {"type": "list", "elements": "str", "default": []},
-        },
-        supports_check_mode=True,
-    )
-    run(module, lambda: summarize(module.params["state_dir"], module.params["accept"]))
+ARGUMENTS = {
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "accept": {"type": "list", "elements": "str", "default": []},
+}
 
 
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, _check_mode: summarize(params["state_dir"], params["accept"]), ARGUMENTS)

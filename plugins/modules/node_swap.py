@@ -539,9 +539,7 @@ import os
 import time
 import uuid
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import detach
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_changes import data_changes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap_hooks import swap_hooks
@@ -668,11 +666,5 @@ def swap(parameters, check_mode):
     return result
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(ARGUMENTS, required_if=[("state", "swapped", ["package"])], supports_check_mode=True)
-    run(module, lambda: swap(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(swap, ARGUMENTS, required_if=[("state", "swapped", ["package"])])

@@ -38,7 +38,7 @@ class ApiAction(NormalAction):
     """Runs an API module in the process of its task if possible, otherwise as Ansible normally does."""
 
     module: ModuleType
-    """A module with SPEC, the arguments of AnsibleModule, and answer(params, check_mode)."""
+    """A module with SPEC, the arguments of AnsibleModule, and execute(params, check_mode)."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Answer:
         in_process = can_run_in_process(self, task_vars or {})
@@ -55,7 +55,7 @@ class ApiAction(NormalAction):
 class ProgressAction(ApiAction):
     """Runs a slow API module, displays its progress, and stops if ansible-playbook is killed.
 
-    The module's answer() takes a third argument: a callback that receives the progress every few seconds.
+    The module's execute() takes a third argument: a callback that receives the progress every few seconds.
     """
 
     module: Any
@@ -78,7 +78,7 @@ class ProgressAction(ApiAction):
                 Display().display(f"{name}  {self.what}: {self._format_overall(progress)}")
 
         return SimpleNamespace(
-            SPEC=self.module.SPEC, answer=lambda params, check_mode: self.module.answer(params, check_mode, tell)
+            SPEC=self.module.SPEC, execute=lambda params, check_mode: self.module.execute(params, check_mode, tell)
         )
 
     def _format_overall(self, progress: Answer) -> str:
@@ -135,7 +135,7 @@ def execute(module: ModuleType, arguments: dict[str, Any], check_mode: bool) -> 
         result = failure("; ".join(validation.error_messages))
     else:
         try:
-            result = {"changed": False, **module.answer(params, check_mode)}
+            result = {"changed": False, **module.execute(params, check_mode)}
         except FleetError as error:
             result = failure(str(error), **error.facts)
     return without_secrets(result, params, validation._no_log_values)

@@ -37,7 +37,7 @@ def test_progress_is_shown_where_the_module_runs_beside_it(transport: str, monke
         tell(PROGRESS)
         return {"equal": params["target"]["port"] == 5984}
 
-    monkeypatch.setattr(action.couchdb_compare, "answer", compare)
+    monkeypatch.setattr(action.couchdb_compare, "execute", compare)
     monkeypatch.setattr(_in_process, "Display", lambda: SimpleNamespace(display=said.append))
     monkeypatch.setattr(_in_process.NormalAction, "run", lambda self, tmp, task_vars: {"asked": "elsewhere"})
     task = {"delegate_to": None, "async_val": 0, "environment": [], "args": ARGUMENTS, "check_mode": False}

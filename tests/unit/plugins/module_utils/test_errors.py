@@ -15,14 +15,12 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import without_secrets
 
 MODULE = """
-from ansible.module_utils.basic import AnsibleModule
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run
-module = AnsibleModule({"password": {"no_log": True}, "facts": {"type": "dict"}})
-def action():
-    if not module.params["facts"]:
-        raise FleetError("Refused " + module.params["password"], reason="credentials")
-    return module.params["facts"]
-run(module, action)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run_module
+def execute(params, check_mode):
+    if not params["facts"]:
+        raise FleetError("Refused " + params["password"], reason="credentials")
+    return params["facts"]
+run_module(execute, {"password": {"no_log": True}, "facts": {"type": "dict"}})
 """
 
 

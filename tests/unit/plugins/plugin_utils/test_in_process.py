@@ -27,9 +27,9 @@ API_ACTIONS = sorted(
 )
 
 
-def module(answer: Callable[[Answer, bool], Answer]) -> Any:
+def module(function: Callable[[Answer, bool], Answer]) -> Any:
     arguments = {"port": {"type": "int", "default": 5984}, "password": {"type": "str", "no_log": True}}
-    return SimpleNamespace(SPEC={"argument_spec": arguments}, answer=answer)
+    return SimpleNamespace(SPEC={"argument_spec": arguments}, execute=function)
 
 
 def action(**changes: Any) -> Any:
@@ -140,7 +140,7 @@ def test_progress_is_displayed_until_the_playbook_exits(monkeypatch: pytest.Monk
 
     plugin: Any = _in_process.ProgressAction.__new__(_in_process.ProgressAction)
     plugin.__dict__.update(vars(action()), what="work", words=lambda progress: f"{progress['rows']} rows")
-    plugin.module = SimpleNamespace(SPEC=module(dict).SPEC, answer=work)
+    plugin.module = SimpleNamespace(SPEC=module(dict).SPEC, execute=work)
     monkeypatch.setattr(_in_process, "Display", lambda: SimpleNamespace(display=said.append))
     with pytest.raises(AnsibleActionFail, match="has exited"):
         plugin.run(None, {"inventory_hostname": "db1", **python("{{ mine }}")})
