@@ -48,7 +48,7 @@ options:
 """
 
     # Ansible takes no fragment without options.
-    ANSWERS = r"""
+    CLIENT = r"""
 options: {}
 requirements:
   - requests >= 2.20.0 (Python library), on the host on which the module runs

@@ -15,7 +15,7 @@ options:
     type: path
     default: /usr/bin/influxd-ctl
   host:
-    description: Name or address of the meta node that it asks.
+    description: Name or address of the meta node that it queries.
     type: str
     default: localhost
   port:
@@ -34,8 +34,8 @@ options:
     description: Seconds in total after which C(influxd-ctl) is ended. By default it is ended only after a day without transferring data.
     type: int
 notes:
-  - Meta nodes that ask for a password (C(auth-enabled) of C([meta])) are refused. C(influxd-ctl) takes it on its command line only, where
+  - Meta nodes that require a password (C(auth-enabled) of C([meta])) are refused. C(influxd-ctl) takes it on its command line only, where
     every user of the host can read it. The message has the command to run by hand, where you accept that.
-  - C(influxd-ctl) is asked for its options, which differ by release. InfluxDB Cluster has none for backups, and is refused.
+  - C(influxd-ctl) is queried for its options, which differ by version. InfluxDB Cluster has none for backups, and is refused.
   - InfluxDB Enterprise is not public. This was written by its manual, and tried with backups of InfluxDB 1.8, which has the same files.
 """

@@ -60,6 +60,15 @@ options:
       - Ignored with O(baseline), whose counts are all repeated.
     type: int
     default: 0
+  values:
+    description:
+      - At the level V(points), also read every value and compare it by digest, with its time and tags (on 0.7 and 0.8, its sequence
+        number). Memory does not grow with the number of values. Unless O(until) is set, future times are included.
+      - Appended points do not affect the comparison, nor do up to about 9,000 values written between existing ones. Beyond that, the
+        affected data is compared by count only and listed in RV(not_compared), or in RV(notes) if it was less than ten minutes old.
+      - With O(baseline), values are compared if it was taken with this option.
+    type: bool
+    default: false
   until:
     description:
       - Count only points before this time (RFC3339). Defaults to the current time on the module's host, or to no limit with O(values).
@@ -70,4 +79,21 @@ options:
     description: Maximum number of differences to return. RV(difference_count) counts all.
     type: int
     default: 20
+"""
+
+    DATA_NODES = r"""
+options:
+  data_nodes:
+    description: The address of every data node of the cluster, or that of a single server.
+    type: list
+    elements: dict
+    required: true
+    suboptions:
+      host:
+        description: Name or address of the node, as seen from the host on which the module runs. Never a load balancer's.
+        type: str
+        required: true
+      port:
+        description: Port of its HTTP API; O(port) if not given.
+        type: int
 """

@@ -50,12 +50,6 @@ options:
     default: 30
 """
 
-    REQUIREMENTS = r"""
-options: {}
-requirements:
-  - requests >= 2.20.0 (Python library), on the host on which the module runs
-"""
-
     DATA_NODES = r"""
 options:
   data_nodes:
@@ -84,6 +78,8 @@ options:
   data_password:
     description: Password of O(username), an administrator, on the data nodes. Defaults to O(password); needed with O(shared_secret).
     type: str
+requirements:
+  - requests >= 2.20.0 (Python library), on the host on which the module runs
 """
 
     CHANGES = r"""

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Options of influxdb_data_check, influxdb_data_verify and influxdb_trial."""
+"""Options of influxdb_data_check, influxdb_data_verify, influxdb_rehearsal and influxdb_trial."""
 
 from __future__ import annotations
 
@@ -77,4 +77,29 @@ options:
     description: The server is a data node of a cluster, so its metadata is not in O(meta_dir).
     type: bool
     default: false
+"""
+
+    TEST_SERVER = r"""
+options:
+  program:
+    description: The C(influxd) to start, in O(package) or else on the node.
+    type: path
+    default: /usr/bin/influxd
+  config:
+    description: Path of the configuration. Its directories and addresses are overridden.
+    type: path
+    default: /etc/influxdb/influxdb.conf
+  service:
+    description: Name of the service. The started server gets its environment variables, including those that its unit sets.
+    type: str
+    default: influxdb
+  user:
+    description: The user of the service.
+    type: str
+    default: influxdb
+  environment_files:
+    description: The environment files of the service.
+    type: list
+    elements: path
+    default: []
 """

@@ -33,3 +33,18 @@ options:
       - Packages are then C(.tar.gz) archives, and dpkg and rpm are not used.
     type: path
 """
+
+    PACKAGE = r"""
+options:
+  name:
+    description: Name of the package.
+    type: str
+    required: true
+  version:
+    description: The upstream version (C(1.3.9)) or the package version (C(1.3.9-1)).
+    type: str
+    required: true
+  arch:
+    description: Architecture of the package. Defaults to the node's.
+    type: str
+"""

@@ -96,6 +96,7 @@ try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
 ARGUMENTS = dict(
     ON_NODE_ARGUMENTS,
     state={"type": "str", "choices": ["recorded", "compared"], "required": True},

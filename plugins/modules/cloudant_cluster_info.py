@@ -18,13 +18,10 @@ description:
   - An unreachable node is returned as a problem. The module fails only if no node responds.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
-  - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.client
   - dbfleet.upgrade.cloudant.nodes
   - dbfleet.upgrade.requests
-attributes:
-  check_mode:
-    support: full
-    description: Changes nothing.
+  - dbfleet.upgrade.attributes.read_only
 options:
   members:
     description: The expected Erlang names, such as RV(names) of an earlier call.
@@ -205,7 +202,6 @@ reason:
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import CLUSTER_ARGUMENTS, connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.cluster import read_cluster
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import ADDRESS
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -213,7 +209,6 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ARGUMENTS = {
-    "nodes": {"type": "list", "elements": "dict", "required": True, "options": dict(ADDRESS, name={"type": "str"})},
     "members": {"type": "list", "elements": "str"},
     "databases": {"type": "bool", "default": True},
 }

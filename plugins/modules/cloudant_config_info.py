@@ -16,6 +16,8 @@ author:
 description:
   - Runs on a node, and reads C(vm.args) and the ini files in order of increasing precedence.
   - The files hold secrets, so set C(no_log) on the task.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes.read_only
 options:
   etc_dir:
     description: The configuration directory.
@@ -45,13 +47,6 @@ options:
     type: list
     elements: str
     default: []
-attributes:
-  check_mode:
-    support: full
-    description: Changes nothing.
-  diff_mode:
-    support: none
-    description: Changes nothing.
 notes:
   - Needs nothing but Python on the node.
 seealso:

@@ -19,15 +19,9 @@ description:
   - The function V(compared) of the filter P(dbfleet.upgrade.cloudant_db#filter) takes two recordings of all members, and checks that the
     later checkpoints have reached the earlier sequences.
   - Without traffic, one recording can serve as both. With traffic, leave well over five seconds between them.
-attributes:
-  check_mode:
-    support: full
-    description: Changes nothing.
-  diff_mode:
-    support: none
-    description: Changes nothing.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.on_node
+  - dbfleet.upgrade.attributes.read_only
 options:
   sole:
     description: Whether to record only shards that have no replica on another node.

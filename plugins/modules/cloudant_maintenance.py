@@ -21,7 +21,7 @@ description:
   - Keep at most one node of a cluster in maintenance mode. With two of three, writes reach only one replica.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
-  - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.client
   - dbfleet.upgrade.requests
   - dbfleet.upgrade.cloudant.host
 attributes:

@@ -17,7 +17,7 @@ description:
   - Queries one node of Cloudant Local or Apache CouchDB 2 or 3 over HTTP.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
-  - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.client
   - dbfleet.upgrade.requests
   - dbfleet.upgrade.cloudant.host
   - dbfleet.upgrade.attributes.read_only

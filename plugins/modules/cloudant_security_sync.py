@@ -21,7 +21,7 @@ description:
   - A node older than CouchDB 3.0 can be compared only while it is in service.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
-  - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.client
   - dbfleet.upgrade.cloudant.nodes
   - dbfleet.upgrade.requests
 attributes:
@@ -73,14 +73,13 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client im
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import own_name
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.security_sync import SecuritySync
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list, run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import ADDRESS, targets
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import targets
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 ARGUMENTS = {
-    "nodes": {"type": "list", "elements": "dict", "required": True, "options": dict(ADDRESS, name={"type": "str"})},
     "wait": {"type": "int", "default": 60},
     "disputed": {"type": "list", "elements": "str", "default": []},
 }

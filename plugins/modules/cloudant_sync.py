@@ -28,7 +28,7 @@ description:
     non-member, or if databases exist but none has two replicas.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
-  - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.client
   - dbfleet.upgrade.cloudant.nodes
   - dbfleet.upgrade.requests
   - dbfleet.upgrade.cloudant.node_local
@@ -189,20 +189,19 @@ import time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import ARGUMENTS, compare
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import monotonic
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-CLOCK = getattr(time, "monotonic", time.time)
-"""Python 2.7 has only the one that can be set back."""
 SPEC = {"argument_spec": ARGUMENTS}
 
 
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return compare(params, connect, check_mode, CLOCK, time.sleep)
+    return compare(params, connect, check_mode, monotonic, time.sleep)
 
 
 if __name__ == "__main__":

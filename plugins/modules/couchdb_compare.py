@@ -22,7 +22,7 @@ description:
   - Differences are returned and do not fail the task. On the controller, the module prints its progress.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.pair
-  - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.client
 attributes:
   check_mode:
     support: full
@@ -237,8 +237,9 @@ import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare import SPEC, compare
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.pair import CLOCK, silent
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.pair import silent
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import monotonic
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -250,7 +251,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def execute(params, check_mode, report=silent):
     # type: (Dict[str, Any], bool, Report) -> Dict[str, Any]
-    return compare(dict(params, functions=params["functions"] and not check_mode), connect, CLOCK, time.sleep, report)
+    return compare(dict(params, functions=params["functions"] and not check_mode), connect, monotonic, time.sleep, report)
 
 
 if __name__ == "__main__":

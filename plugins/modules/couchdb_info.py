@@ -18,13 +18,10 @@ description:
   - For the state of a single node, use M(dbfleet.upgrade.cloudant_node_info).
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
-  - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.client
   - dbfleet.upgrade.cloudant.server
   - dbfleet.upgrade.requests
-attributes:
-  check_mode:
-    support: full
-    description: The module only reads.
+  - dbfleet.upgrade.attributes.read_only
 options:
   details:
     description: Shell patterns of the databases to describe in RV(details). Each database takes about six requests.

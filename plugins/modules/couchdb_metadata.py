@@ -18,7 +18,7 @@ description:
   - The target database must exist. Replication checkpoints are not copied, and no document is deleted.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.pair
-  - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.client
 attributes:
   check_mode:
     support: full

@@ -22,7 +22,7 @@ description:
   - A completed job can have skipped documents, see RV(doc_write_failures). Verify the copy with M(dbfleet.upgrade.couchdb_compare).
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.pair
-  - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.client
 attributes:
   check_mode:
     support: full

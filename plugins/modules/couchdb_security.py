@@ -18,7 +18,7 @@ description:
     only.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.pair
-  - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.client
 attributes:
   check_mode:
     support: full

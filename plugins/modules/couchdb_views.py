@@ -19,7 +19,7 @@ description:
   - On the controller, the module prints its progress.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
-  - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.client
   - dbfleet.upgrade.cloudant.server
   - dbfleet.upgrade.requests
 attributes:
@@ -83,9 +83,10 @@ reason:
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.pair import CLOCK, silent
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.pair import silent
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.views import SPEC, build
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import monotonic
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -97,7 +98,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def execute(params, check_mode, report=silent):
     # type: (Dict[str, Any], bool, Report) -> Dict[str, Any]
-    return build(params, connect, check_mode, CLOCK, time.sleep, report)
+    return build(params, connect, check_mode, monotonic, time.sleep, report)
 
 
 if __name__ == "__main__":

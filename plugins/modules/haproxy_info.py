@@ -20,10 +20,7 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.haproxy
   - dbfleet.upgrade.requests
-attributes:
-  check_mode:
-    support: full
-    description: Changes nothing.
+  - dbfleet.upgrade.attributes.read_only
 options:
   backend:
     description: Return only this backend, which must exist.

@@ -207,7 +207,7 @@ def watch(record, probe, limit, files, is_over, now, sleep, interval):
     """Probe once per interval until is_over(). limit: timeout of one request in seconds."""
     while not is_over():
         begun = now()
-        response = probe.ask(limit)
+        response = probe.request(limit)
         if _record_response(record, probe.passes(response), response, begun, now()):
             files.save(record)
         sleep(max(0.0, interval - (now() - begun)))

@@ -23,7 +23,6 @@ description:
   - Tested on InfluxDB Cluster. Not tested on InfluxDB Enterprise.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster
-  - dbfleet.upgrade.influxdb_cluster.requirements
   - dbfleet.upgrade.influxdb_cluster.data_nodes
   - dbfleet.upgrade.requests
   - dbfleet.upgrade.attributes.read_only
@@ -33,7 +32,7 @@ options:
     type: bool
     default: true
   license:
-    description: Whether to ask the data nodes of InfluxDB Enterprise when their license expires.
+    description: Whether to query the data nodes of InfluxDB Enterprise for the expiry of their license.
     type: bool
     version_added: 0.2.0
     default: false
@@ -89,7 +88,7 @@ EXAMPLES = r"""
 RETURN = r"""
 meta_nodes:
   description: The status of each meta node, in the order of O(meta_nodes).
-  returned: always, once one was asked
+  returned: always, once one was queried
   type: list
   elements: dict
   contains:

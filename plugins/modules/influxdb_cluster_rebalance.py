@@ -25,7 +25,6 @@ description:
   - Run it again to resume after an interruption.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster
-  - dbfleet.upgrade.influxdb_cluster.requirements
   - dbfleet.upgrade.influxdb_cluster.data_nodes
   - dbfleet.upgrade.influxdb_cluster.changes
   - dbfleet.upgrade.requests
@@ -187,9 +186,9 @@ SPEC = spec(
 )
 
 
-def execute(params, check_mode, tell=lambda progress: None):
+def execute(params, check_mode, report=lambda progress: None):
     # type: (Dict[str, Any], bool, Callable[[Dict[str, Any]], Any]) -> Dict[str, Any]
-    return Rebalance(params, AdminMetaNode, tell).run(check_mode)
+    return Rebalance(params, AdminMetaNode, report).run(check_mode)
 
 
 if __name__ == "__main__":

@@ -21,7 +21,6 @@ description:
   - Tested on InfluxDB Cluster. Not tested on InfluxDB Enterprise.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster
-  - dbfleet.upgrade.influxdb_cluster.requirements
   - dbfleet.upgrade.influxdb_cluster.data_nodes
   - dbfleet.upgrade.influxdb_cluster.changes
   - dbfleet.upgrade.requests

@@ -43,16 +43,6 @@ options:
     type: str
     choices: [metadata, series, points]
     default: points
-  values:
-    description:
-      - At the level V(points), also read every value and compare it, with its time and tags, by digest. Memory does not
-        grow with the number of values. Unless O(until) is set, future times are included.
-      - Appended points do not affect the comparison, nor do up to about 9,000 values written between existing ones. Beyond that, the
-        affected data is compared by count only and listed in RV(not_compared), or in RV(notes) if it was less than ten minutes old.
-      - RV(notes) also takes such data if it was to expire within a day, and recent results that a C(RESAMPLE) continuous query rewrote.
-      - With O(baseline), values are compared if it was taken with this option.
-    type: bool
-    default: false
   databases:
     description: The databases to include, all by default. With O(baseline), its databases are used.
     type: list
@@ -70,6 +60,8 @@ options:
     type: int
     default: 0
 notes:
+  - With O(values), data that is compared by count only is also listed in RV(notes) if it was to expire within a day. So are recent
+    results that a C(RESAMPLE) continuous query rewrote.
   - Counting loads the server like any large query.
   - A query that exceeds C(max-select-series), C(max-select-point) or C(query-timeout) is split by series, then by time.
 """

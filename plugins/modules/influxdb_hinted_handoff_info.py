@@ -16,7 +16,7 @@ author:
 description:
   - While a data node is down, the others queue its writes. Until the queues drain, its query results lack those points, and stopping
     another node can make them unavailable.
-  - Runs C(SHOW STATS) on every data node.
+  - Runs C(SHOW STATS) on every data node, because any of them may hold a queue for another. Fails if one cannot be queried.
   - The queues are drained if consecutive polls find all of them empty and no point was queued in between. Otherwise the module returns
     RV(drained) false, at once or after O(stall_timeout).
   - A queue whose writes were all sent shows its bytes until it is purged, once a minute (C(purge-interval) of C([hinted-handoff])).
@@ -25,22 +25,8 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb
   - dbfleet.upgrade.requests
   - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.influxdb.data_nodes
 options:
-  data_nodes:
-    description:
-      - Every data node of the cluster. Any of them may hold a queue for another.
-      - The module fails if one cannot be queried.
-    type: list
-    elements: dict
-    required: true
-    suboptions:
-      host:
-        description: Name or address of the data node, as seen from the host on which the module runs. Never a load balancer's.
-        type: str
-        required: true
-      port:
-        description: Port of its HTTP API; O(port) if not given.
-        type: int
   node_id:
     description:
       - The id of the destination data node, see RV(dbfleet.upgrade.influxdb_cluster_info#module:members[].id).
@@ -123,8 +109,7 @@ reason:
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import ADDRESS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import ARGUMENTS, connect
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import CLUSTER_ARGUMENTS, connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.hinted_handoff import (
     read_hinted_handoff,
     wait_until_drained,
@@ -137,8 +122,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SPEC = {
     "argument_spec": dict(
-        {name: option for name, option in ARGUMENTS.items() if name != "host"},
-        data_nodes={"type": "list", "elements": "dict", "required": True, "options": ADDRESS},
+        CLUSTER_ARGUMENTS,
         node_id={"type": "int"},
         looks={"type": "int", "default": 3},
         interval={"type": "float", "default": 5.0},

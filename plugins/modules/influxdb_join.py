@@ -17,6 +17,8 @@ description:
   - Performs the steps of a join that change the host. M(dbfleet.upgrade.influxdb_cluster_member) and M(dbfleet.upgrade.influxdb_transfer)
     change the cluster. The playbook C(dbfleet.upgrade.influxdb_to_enterprise) combines them.
   - Deletes no data. After an interruption, call it again to resume or to roll back. Needs root.
+extends_documentation_fragment:
+  - dbfleet.upgrade.node.state_dir
 attributes:
   check_mode:
     support: full
@@ -34,10 +36,6 @@ options:
     type: str
     choices: [data_node, prepared, stopped, standalone, verified]
     required: true
-  state_dir:
-    description: The state directory.
-    type: path
-    default: /var/lib/dbfleet
   plan:
     description: Required to begin a join. It is recorded on the host, and later calls use the record.
     type: dict

@@ -17,11 +17,8 @@ description:
   - Reads the record of M(dbfleet.upgrade.influxdb_join). With O(check), it also checks directories, packages, disk space and DNS.
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.node.state_dir
 options:
-  state_dir:
-    description: The state directory.
-    type: path
-    default: /var/lib/dbfleet
   check:
     description: What to check before a join.
     type: dict

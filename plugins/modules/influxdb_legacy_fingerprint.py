@@ -45,15 +45,6 @@ options:
       - With O(baseline), its buckets are used.
     type: str
     default: 7d
-  values:
-    description:
-      - At the level V(points), also read every value and compare it, with its time and sequence number, by digest. Memory does not
-        grow with the number of values. Unless O(until) is set, future times are included.
-      - Appended points do not affect the comparison, nor do up to about 9,000 values written between existing ones. Beyond that, the
-        affected data is compared by count only and listed in RV(not_compared), or in RV(notes) if it was less than ten minutes old.
-      - With O(baseline), values are compared if it was taken with this option.
-    type: bool
-    default: false
   since:
     description:
       - Count only points from this time on (RFC3339). If empty, all earlier times are counted, even those before 1970.

@@ -111,9 +111,9 @@ def inspect_node(options, uid):
 def scan_directories(options, service):
     # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
     """Return the result of influxdb_shard_info, or {} if it fails."""
-    asked = {name: options[name] for name in list(DIRECTORY_OPTIONS) + ["state_dir"]}  # type: Dict[str, Any]
+    directories = {name: options[name] for name in list(DIRECTORY_OPTIONS) + ["state_dir"]}  # type: Dict[str, Any]
     try:
-        return survey(dict(asked, user=service["user"], group=None, process=service["pid"]))
+        return survey(dict(directories, user=service["user"], group=None, process=service["pid"]))
     except FleetError:
         return {}
 

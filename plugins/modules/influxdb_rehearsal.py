@@ -19,40 +19,23 @@ description:
   - Detects errors that parsing misses, such as a missing C(types.db) or a certificate that the service's user cannot read.
   - Also checks that the configured bind addresses exist on the host, and that the user can create the Unix socket.
   - A failed start does not fail the task. Check RV(starts).
+extends_documentation_fragment:
+  - dbfleet.upgrade.influxdb_data.test_server
 attributes:
   check_mode:
     support: full
     description: Also runs in check mode, and leaves nothing behind.
 options:
-  program:
-    description: The influxd to start.
-    type: path
-    default: /usr/bin/influxd
   package:
     description:
       - A package file on the node. It is temporarily unpacked beside the file, and its O(program) is started instead of the installed
         one.
     type: path
-  config:
-    description: Path of the configuration, which the service's user must be able to read.
-    type: path
-    default: /etc/influxdb/influxdb.conf
   staged_config:
-    description: A configuration to use instead of O(config). It may be readable only by root.
+    description:
+      - A configuration to use instead of O(config).
+      - It may be readable only by root, whereas the service's user must be able to read O(config).
     type: path
-  service:
-    description: Name of the service, whose unit may set variables.
-    type: str
-    default: influxdb
-  user:
-    description: The user of the service.
-    type: str
-    default: influxdb
-  environment_files:
-    description: The environment files of the service.
-    type: list
-    elements: path
-    default: []
   timeout:
     description: Timeout in seconds for the start.
     type: int
@@ -104,18 +87,13 @@ seconds:
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.rehearsal import rehearse, service_environment
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.rehearsal import (
+    SERVER_ARGUMENTS,
+    rehearse,
+    service_environment,
+)
 
-ARGUMENTS = {
-    "program": {"type": "path", "default": "/usr/bin/influxd"},
-    "package": {"type": "path"},
-    "config": {"type": "path", "default": "/etc/influxdb/influxdb.conf"},
-    "staged_config": {"type": "path"},
-    "service": {"type": "str", "default": "influxdb"},
-    "user": {"type": "str", "default": "influxdb"},
-    "environment_files": {"type": "list", "elements": "path", "default": []},
-    "timeout": {"type": "int", "default": 60},
-}
+ARGUMENTS = dict(SERVER_ARGUMENTS, staged_config={"type": "path"}, timeout={"type": "int", "default": 60})
 
 
 if __name__ == "__main__":

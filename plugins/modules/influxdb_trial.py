@@ -23,6 +23,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_directories
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.influxdb_data
+  - dbfleet.upgrade.influxdb_data.test_server
 attributes:
   check_mode:
     description: Checks memory and disk space and returns the limits. Starts and writes nothing.
@@ -49,27 +50,6 @@ options:
     description: The disk space to allow for the package and its unpacked files.
     type: int
     default: 0
-  program:
-    description: The C(influxd) to try, in O(package) or else on the node.
-    type: path
-    default: /usr/bin/influxd
-  config:
-    description: The configuration for the trial server. Its directories and addresses are overridden.
-    type: path
-    default: /etc/influxdb/influxdb.conf
-  service:
-    description: The service whose environment variables the trial server gets.
-    type: str
-    default: influxdb
-  user:
-    description: The user of the service.
-    type: str
-    default: influxdb
-  environment_files:
-    description: The environment files of the service.
-    type: list
-    elements: path
-    default: []
   process:
     description: The process ID of the production server. Without O(memory_limit), as much memory as it uses must be spare.
     type: int

@@ -14,27 +14,15 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Watches a server of InfluxDB 1.3 or later, or all data nodes of a cluster, and reports the clients that wrote in that time.
+  - Watches a server of InfluxDB 1.3 or later, or all data nodes of a cluster simultaneously, and reports the clients that wrote meanwhile.
   - Compare the results of two servers to check that every client writes to both.
   - Clients behind one proxy share an address. A client that writes less often than every O(seconds) may be missed.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb
   - dbfleet.upgrade.requests
   - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.influxdb.data_nodes
 options:
-  data_nodes:
-    description: The address of the server, or of every data node of the cluster. All are watched at the same time.
-    type: list
-    elements: dict
-    required: true
-    suboptions:
-      host:
-        description: Name or address, as seen from the host on which the module runs. Never a load balancer's.
-        type: str
-        required: true
-      port:
-        description: Port of its HTTP API; O(port) if not given.
-        type: int
   seconds:
     description: Seconds to watch.
     type: int
@@ -90,8 +78,7 @@ reason:
 """
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import ADDRESS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import ARGUMENTS, connect
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import CLUSTER_ARGUMENTS, connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.writers import read_writers
 
 try:
@@ -99,13 +86,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SPEC = {
-    "argument_spec": dict(
-        {name: option for name, option in ARGUMENTS.items() if name != "host"},
-        data_nodes={"type": "list", "elements": "dict", "required": True, "options": ADDRESS},
-        seconds={"type": "int", "default": 10},
-    )
-}
+SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, seconds={"type": "int", "default": 10})}
 
 
 def execute(params, _check_mode):

@@ -22,15 +22,15 @@ extends_documentation_fragment:
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.state_dir
 options:
-  package:
+  package: &package
     description: Name of the package, for example C(influxdb).
     type: str
     required: true
-  program:
+  program: &program
     description: Base name of the server's binary, for example C(influxd). For a script, use the script's name.
     type: str
     required: true
-  service:
+  service: &service
     description: Name of the service, without C(.service).
     type: str
     required: true
@@ -46,18 +46,9 @@ options:
     elements: dict
     default: []
     suboptions:
-      package:
-        description: Name of the package.
-        type: str
-        required: true
-      program:
-        description: Base name of the server's binary.
-        type: str
-        required: true
-      service:
-        description: Name of the service, without C(.service).
-        type: str
-        required: true
+      package: *package
+      program: *program
+      service: *service
   files:
     description:
       - Files to read in the same call. Quoted secret settings and passwords in URLs are masked, except in O(state_dir).

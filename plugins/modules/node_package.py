@@ -24,18 +24,8 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.binary
+  - dbfleet.upgrade.node.package
 options:
-  name:
-    description: Name of the package.
-    type: str
-    required: true
-  version:
-    description: The upstream version (C(1.3.9)) or the package version (C(1.3.9-1)).
-    type: str
-    required: true
-  arch:
-    description: Architecture of the package. Defaults to the node's.
-    type: str
   dest:
     description: The directory that receives the package, below the state directory. Created with mode 0700.
     type: path

@@ -21,18 +21,8 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node
+  - dbfleet.upgrade.node.package
 options:
-  name:
-    description: Name of the package.
-    type: str
-    required: true
-  version:
-    description: The upstream version (C(1.4.3)) or the package version (C(1.4.3-1)).
-    type: str
-    required: true
-  arch:
-    description: Architecture of the package. Defaults to the node's.
-    type: str
   only_newer:
     description: Download nothing, and return only RV(source) and RV(name), unless there is a newer revision than the installed one.
     type: bool

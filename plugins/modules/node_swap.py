@@ -189,11 +189,11 @@ options:
         its index type, unless the old version cannot build tsi1. RV(notes) name the databases and the result.
     type: dict
     suboptions:
-      data_dir:
+      data_dir: &data_dir
         description: The server's data directory.
         type: path
         required: true
-      wal_dir:
+      wal_dir: &wal_dir
         description: Its WAL directory.
         type: path
         required: true
@@ -222,18 +222,12 @@ options:
         empty. Shards that the backup does not list are moved to C(DIRECTORY.dbfleet-aside), because their ids would be reused.
     type: dict
     suboptions:
-      meta_dir:
+      meta_dir: &meta_dir
         description: The server's metadata directory.
         type: path
         required: true
-      data_dir:
-        description: Its data directory.
-        type: path
-        required: true
-      wal_dir:
-        description: Its WAL directory.
-        type: path
-        required: true
+      data_dir: *data_dir
+      wal_dir: *wal_dir
       backup:
         description: The verified backup, a meta.NN, alone in its directory. See M(dbfleet.upgrade.influxdb_metastore_backup).
         type: path
@@ -265,14 +259,8 @@ options:
       - A rollback restores the original files. Shards with later writes stay tsm1, which 0.10 can also read.
     type: dict
     suboptions:
-      data_dir:
-        description: The server's data directory.
-        type: path
-        required: true
-      wal_dir:
-        description: Its WAL directory.
-        type: path
-        required: true
+      data_dir: *data_dir
+      wal_dir: *wal_dir
       program:
         description: The influx_tsm that converts them. Not needed in a rollback.
         type: path
@@ -285,18 +273,9 @@ options:
       - A snapshot that fails stops an upgrade, but not a rollback.
     type: dict
     suboptions:
-      meta_dir:
-        description: The server's metadata directory.
-        type: path
-        required: true
-      data_dir:
-        description: Its data directory.
-        type: path
-        required: true
-      wal_dir:
-        description: Its WAL directory.
-        type: path
-        required: true
+      meta_dir: *meta_dir
+      data_dir: *data_dir
+      wal_dir: *wal_dir
       restore:
         description:
           - With O(state=restored), also restore the snapshot from before the upgrade. The current content of the three directories is
@@ -572,36 +551,33 @@ LEFT = {
     "folder": {"type": "path", "required": True},
     "pattern": {"type": "str", "required": True},
 }
-STORAGE = {
-    "data_dir": {"type": "path", "required": True},
-    "wal_dir": {"type": "path", "required": True},
-    "from_version": {"type": "str", "required": True},
-    "to_version": {"type": "str", "required": True},
-    "index_version": {"type": "str", "default": "inmem"},
-    "compaction_guard": {"type": "bool", "default": True},
-}
-METASTORE = {
-    "meta_dir": {"type": "path", "required": True},
-    "data_dir": {"type": "path", "required": True},
-    "wal_dir": {"type": "path", "required": True},
-    "backup": {"type": "path", "required": True},
-    "sha256": {"type": "str", "required": True},
-    "raft_sha256": {"type": "str", "required": True},
-    "program": {"type": "path", "default": "/usr/bin/influxd"},
-    "owner": {"type": "str", "required": True},
-    "group": {"type": "str", "required": True},
-}
-SHARDS = {
-    "data_dir": {"type": "path", "required": True},
-    "wal_dir": {"type": "path", "required": True},
-    "program": {"type": "path"},
-}
-SNAPSHOT = {
-    "meta_dir": {"type": "path", "required": True},
-    "data_dir": {"type": "path", "required": True},
-    "wal_dir": {"type": "path", "required": True},
-    "restore": {"type": "bool", "default": False},
-}
+DATA_DIRECTORIES = {name: {"type": "path", "required": True} for name in ("data_dir", "wal_dir")}  # type: Dict[str, Dict[str, Any]]
+STORAGE = dict(
+    DATA_DIRECTORIES,
+    from_version={"type": "str", "required": True},
+    to_version={"type": "str", "required": True},
+    index_version={"type": "str", "default": "inmem"},
+    compaction_guard={"type": "bool", "default": True},
+)
+METASTORE = dict(
+    DATA_DIRECTORIES,
+    meta_dir={"type": "path", "required": True},
+    backup={"type": "path", "required": True},
+    sha256={"type": "str", "required": True},
+    raft_sha256={"type": "str", "required": True},
+    program={"type": "path", "default": "/usr/bin/influxd"},
+    owner={"type": "str", "required": True},
+    group={"type": "str", "required": True},
+)
+SHARDS = dict(
+    DATA_DIRECTORIES,
+    program={"type": "path"},
+)
+SNAPSHOT = dict(
+    DATA_DIRECTORIES,
+    meta_dir={"type": "path", "required": True},
+    restore={"type": "bool", "default": False},
+)
 READY = {
     "url": {"type": "str", "required": True},
     "version": {"type": "str", "default": ""},

@@ -107,7 +107,7 @@ class Host:
 
     def node(self, _record, log):
         new, old = (
-            SimpleNamespace(port=1, timeout=0, ask=lambda one=one: self.running == one, passes=bool)
+            SimpleNamespace(port=1, timeout=0, request=lambda one=one: self.running == one, passes=bool)
             for one in (DATA, OSS)
         )
         clocks = {"now": time.time, "clock": time.time, "sleep": nothing, "run_command": self.run}

@@ -22,9 +22,9 @@ def observe(client, settings):
     # type: (Any, Optional[Dict[str, str]]) -> Dict[str, Dict[str, str]]
     """A path that the version lacks is left out. So are the administrators of a server without any, where everyone is one."""
     statuses = {"GET " + path: client.anonymous_status(path + "?limit=1") for path in PATHS}
-    answers = {200: rule.ALLOWED, 401: rule.REFUSED, 403: rule.REFUSED}
+    outcomes = {200: rule.ALLOWED, 401: rule.REFUSED, 403: rule.REFUSED}
     found = {
-        "anonymous": {name: answers[status] for name, status in statuses.items() if status in answers},
+        "anonymous": {name: outcomes[status] for name, status in statuses.items() if status in outcomes},
         "tls": {"the client port": rule.ON if client.url.startswith("https:") else rule.OFF},
     }
     if settings:

@@ -85,7 +85,7 @@ class Api(object):
     def request(self, method, path, body=None):
         # type: (str, str, Any) -> Any
         """Return the JSON of a successful response."""
-        return self._read(self._ask(method, self.url + path, body), "{0} {1}".format(method, path))
+        return self._read(self._send(method, self.url + path, body), "{0} {1}".format(method, path))
 
     def find(self, path):
         # type: (str) -> Any
@@ -100,15 +100,15 @@ class Api(object):
     def anonymous_status(self, path):
         # type: (str) -> int
         """Return the status of a GET without credentials."""
-        return int(self._ask("GET", self.url + path, anonymous=True).code)
+        return int(self._send("GET", self.url + path, anonymous=True).code)
 
     def stream(self, path):
         # type: (str) -> Any
         """Return the uncompressed body as a file object."""
-        answer = self._ask("GET", self.url + path, headers={"Accept-Encoding": "identity"}, stream=True)
-        if answer.code != 200:
-            raise http_error(self.url, "GET {0}".format(path.partition("?")[0]), answer)
-        return answer.text
+        response = self._send("GET", self.url + path, headers={"Accept-Encoding": "identity"}, stream=True)
+        if response.code != 200:
+            raise http_error(self.url, "GET {0}".format(path.partition("?")[0]), response)
+        return response.text
 
     def chunks(self, path):
         # type: (str) -> Iterator[bytes]
@@ -160,35 +160,35 @@ class Api(object):
 
     def _fetch(self, url, path):
         # type: (str, str) -> Any
-        return self._read(self._ask("GET", url + path), "GET {0}".format(path), url)
+        return self._read(self._send("GET", url + path), "GET {0}".format(path), url)
 
-    def _ask(self, method, url, body=None, **more):
+    def _send(self, method, url, body=None, **more):
         # type: (str, str, Any, Any) -> Any
         """Retry a GET after a transient status, unless the retries of the previous request did not help."""
         left = self._retries if method == "GET" and not self._failing else 0
-        answer = self._transport.ask(method, url, body, **more)
-        while answer.code in TRANSIENT and left:
+        response = self._transport.request(method, url, body, **more)
+        while response.code in TRANSIENT and left:
             left -= 1
             self._pause(RETRY_PAUSE)
-            answer = self._transport.ask(method, url, body, **more)
-        self._failing = answer.code in TRANSIENT
-        return answer
+            response = self._transport.request(method, url, body, **more)
+        self._failing = response.code in TRANSIENT
+        return response
 
     def _get_anonymously(self, name):
         # type: (str) -> Any
         """GET without credentials, and with them only if the server requires them (require_valid_user)."""
         url = self.url + url_path(name)
-        answer = self._ask("GET", url, anonymous=True)
-        if answer.code == 401 and self._transport.has_credentials:
-            return self._ask("GET", url)
-        return answer
+        response = self._send("GET", url, anonymous=True)
+        if response.code == 401 and self._transport.has_credentials:
+            return self._send("GET", url)
+        return response
 
-    def _read(self, answer, request, url=None):
+    def _read(self, response, request, url=None):
         # type: (Any, str, Optional[str]) -> Any
-        if not 200 <= answer.code < 300:
-            raise http_error(url or self.url, request, answer)
+        if not 200 <= response.code < 300:
+            raise http_error(url or self.url, request, response)
         with self._parsing(request):
-            return json.loads(answer.text)
+            return json.loads(response.text)
 
     def _parsing(self, request):
         # type: (str) -> Any

@@ -30,7 +30,10 @@ ARGUMENTS = dict(
     retries={"type": "int", "default": 2},
 )
 # For modules that are given the addresses of many nodes.
-CLUSTER_ARGUMENTS = {name: option for name, option in ARGUMENTS.items() if name != "host"}
+CLUSTER_ARGUMENTS = dict(
+    {name: option for name, option in ARGUMENTS.items() if name != "host"},
+    nodes={"type": "list", "elements": "dict", "required": True, "options": dict(connection.ADDRESS, name={"type": "str"})},
+)
 # For modules that also query shard replicas.
 NODE_LOCAL_ARGUMENTS = {"node_local_port": {"type": "int", "default": 5986}}
 
@@ -84,11 +87,11 @@ class Client(DatabaseApi):
     def up(self):
         # type: () -> Dict[str, Any]
         """Return the health check: status ok (code 200), or maintenance_mode, nolb or seeding (code 404)."""
-        answer = self._get_anonymously("_up")
-        if answer.code != 404 or not re.search(r'"status"', answer.text):
-            self._read(answer, "GET /_up")
+        response = self._get_anonymously("_up")
+        if response.code != 404 or not re.search(r'"status"', response.text):
+            self._read(response, "GET /_up")
         with self._parsing("GET /_up"):
-            return {"status": json.loads(answer.text)["status"], "code": answer.code}
+            return {"status": json.loads(response.text)["status"], "code": response.code}
 
     def membership(self):
         # type: () -> Dict[str, List[str]]
@@ -124,10 +127,10 @@ class Client(DatabaseApi):
     def _config(self, method, node, section, key, body=None, **more):
         # type: (str, str, str, str, Optional[str], Any) -> Optional[str]
         path = url_path("_node", node, "_config", section, key)
-        answer = self._ask(method, self.url + path, body, **more)
-        if answer.code == 404 and u"unknown_config_value" in answer.text:
+        response = self._send(method, self.url + path, body, **more)
+        if response.code == 404 and u"unknown_config_value" in response.text:
             return None
-        return self._read(answer, "{0} {1}".format(method, path))
+        return self._read(response, "{0} {1}".format(method, path))
 
     def system(self, node):
         # type: (str) -> Dict[str, Any]
@@ -207,7 +210,7 @@ class Client(DatabaseApi):
         """Send a request to a node's unclustered API, which also works in maintenance mode."""
         url, path = self._replica(node, segments[0])
         path += url_path(*segments[1:]) if segments[1:] else ""
-        return self._read(self._ask(method, url + path + query, body), "{0} {1}".format(method, path), url)
+        return self._read(self._send(method, url + path + query, body), "{0} {1}".format(method, path), url)
 
     def unless_deleted(self, database, read):
         # type: (str, Callable[[str], Any]) -> Any

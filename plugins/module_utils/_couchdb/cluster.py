@@ -30,7 +30,7 @@ def read_cluster(params, connect):
     """Return the result of cloudant_cluster_info."""
     targets = connection.targets(params, "nodes")
     clients = [connect(target) for target in targets]
-    nodes = [_ask(client, target) for client, target in zip(clients, targets)]
+    nodes = [_read_member(client, target) for client, target in zip(clients, targets)]
     reached = [node for node in nodes if node["reached"]]
     if not reached:
         raise FleetError(
@@ -47,17 +47,17 @@ def read_cluster(params, connect):
     return dict(found, problems=problems)
 
 
-def _ask(client, target):
+def _read_member(client, target):
     # type: (Any, Dict[str, Any]) -> Found
     """Return a node's state or its error."""
 
-    def answer():
+    def read():
         # type: () -> Found
         found = read_node(client, target["host"], GATHER, target.get("name"))
         membership = found.pop("membership")
         return dict(found, **membership)
 
-    return connection.query_server(target, answer)
+    return connection.query_server(target, read)
 
 
 def names(reached):
@@ -181,8 +181,8 @@ def _miscounted(nodes, reached):
         "The cluster has {0} ({1}), but nodes lists {2}. What to do: give the address of every member; "
         "a node that rejoined with another name counts twice"
     )
-    asked = {node["name"] for node in reached}
-    return [_problem("member-count-differs", message.format(plural(len(members), "member"), _list(members), len(nodes)), members - asked)]
+    queried = {node["name"] for node in reached}
+    return [_problem("member-count-differs", message.format(plural(len(members), "member"), _list(members), len(nodes)), members - queried)]
 
 
 def _changed(reached, expected):

@@ -127,7 +127,7 @@ class DatabaseApi(Api):
         found = []  # type: List[str]
         for start in range(0, len(names), REVS_DIFF_BATCH):
             batch = {name: revisions[name] for name in names[start : start + REVS_DIFF_BATCH]}
-            found += self._read(self._ask("POST", self.url + path, batch), "POST {0}".format(path))
+            found += self._read(self._send("POST", self.url + path, batch), "POST {0}".format(path))
         return found
 
     def names(self, database):

@@ -82,7 +82,7 @@ class CastFlag(object):
 
     def read(self):
         # type: () -> Dict[str, Optional[str]]
-        return {"cast": self._ask()}
+        return {"cast": self._run_cast()}
 
     def ways(self, state, flag):
         # type: (str, Dict[str, Optional[str]]) -> List[Method]
@@ -90,9 +90,9 @@ class CastFlag(object):
         if flag["cast"] == wanted:
             return []
         restore = CAST_OPTIONS[flag["cast"] or "OUT"]
-        return [Method(None, {"cast": wanted}, lambda: self._ask(CAST_OPTIONS[wanted]), lambda: self._ask(restore))]
+        return [Method(None, {"cast": wanted}, lambda: self._run_cast(CAST_OPTIONS[wanted]), lambda: self._run_cast(restore))]
 
-    def _ask(self, *options):
+    def _run_cast(self, *options):
         # type: (str) -> str
         argv = [self._path, "node", "maintenance"] + list(options)
         result = self._run(argv)

@@ -8,7 +8,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import time
 from multiprocessing.pool import ThreadPool
 
 from ansible.module_utils.common.text.converters import to_native
@@ -34,9 +33,6 @@ SHOWN = 3
 """Failures explained in the error message."""
 MAX_FAILURES = 10
 """No database is started after this many failures, each of which can take minutes."""
-
-CLOCK = getattr(time, "monotonic", time.time)
-"""Python 2.7 has no monotonic clock."""
 
 
 def spec(parallel, **more):
@@ -68,11 +64,11 @@ def silent(_progress):
     """Discard the progress."""
 
 
-def for_each(params, answer, report=silent):
+def for_each(params, process, report=silent):
     # type: (Found, Callable[[Found, Report], Found], Report) -> Found
-    """Return answer's result for one database, or for each of several. A few failures do not stop the others."""
+    """Return the result of process for one database, or for each of several. A few failures do not stop the others."""
     if params["databases"] is None:
-        return answer(params, report)
+        return process(params, report)
     names = sorted(set(params["databases"]))
     results, failed, running = {}, [], {}  # type: Found, List[str], Found
 
@@ -82,7 +78,7 @@ def for_each(params, answer, report=silent):
             return
         running[name] = {}
         try:
-            results[name] = answer(dict(params, database=name), lambda progress: running.update({name: progress}))
+            results[name] = process(dict(params, database=name), lambda progress: running.update({name: progress}))
         except FleetError as error:
             results[name] = dict(error.facts, failed=True, msg=str(error))
             failed.append(name)

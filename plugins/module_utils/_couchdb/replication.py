@@ -36,6 +36,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names imp
     is_cluster_local,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import monotonic
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
@@ -452,12 +453,12 @@ def _normalized(url):
     return unquote(url).rstrip("/")
 
 
-def replicate(params, connect, check_mode, clock=pair.CLOCK, sleep=time.sleep, report=pair.silent):
+def replicate(params, connect, check_mode, clock=monotonic, sleep=time.sleep, report=pair.silent):
     # type: (Found, Callable[[Found], Any], bool, Callable[[], float], Callable[[float], Any], pair.Report) -> Found
     """Return the result of couchdb_replication."""
     others = JobList()
 
-    def answer(one, report):
+    def process(one, report):
         # type: (Found, pair.Report) -> Found
         if one["state"] == "completed" and one["continuous"]:
             raise FleetError("A continuous job is never completed", "continuous=false", "use state=present", reason="job")
@@ -466,7 +467,7 @@ def replicate(params, connect, check_mode, clock=pair.CLOCK, sleep=time.sleep, r
             return job.complete(check_mode, Poller(one["limit"], clock, sleep), report)
         return job.ensure(one["state"], check_mode)
 
-    result = pair.for_each(dict(params, in_use=set(params["in_use"])), answer, report)
+    result = pair.for_each(dict(params, in_use=set(params["in_use"])), process, report)
     if params["state"] == "absent" and result["changed"] and not check_mode:
         _compact(connect(params["target"]))
     return result

@@ -36,7 +36,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 ARGUMENTS = dict(
     CLUSTER_ARGUMENTS,
-    nodes={"type": "list", "elements": "dict", "required": True, "options": dict(connection.ADDRESS, name={"type": "str"})},
     node={"type": "str"},
     all_pairs={"type": "bool", "default": False},
     databases={"type": "list", "elements": "str"},
@@ -127,7 +126,7 @@ class Node(object):
     def copy(self, shard):
         # type: (str) -> Optional[Copy]
         """Return the node's replica of a shard, or None."""
-        found = self._ask(self.client.shard_info, shard)
+        found = self._query(self.client.shard_info, shard)
         if found is None:
             return None
         if not found.get("uuid") or "update_seq" not in found:
@@ -144,7 +143,7 @@ class Node(object):
         # type: (str) -> List[Found]
         """Return the checkpoint history of the node's replica."""
         found = []  # type: List[Found]
-        for document in self._ask(self.client.shard_checkpoints, shard) or []:
+        for document in self._query(self.client.shard_checkpoints, shard) or []:
             history = document.get("history") or {}
             for entries in history.values() if isinstance(history, dict) else [history]:
                 found += entries
@@ -152,10 +151,10 @@ class Node(object):
 
     def last_seq(self, shard):
         # type: (str) -> Optional[int]
-        found = self._ask(self.client.shard_last_seq, shard)
+        found = self._query(self.client.shard_last_seq, shard)
         return None if found is None else sequence(found)
 
-    def _ask(self, query, shard):
+    def _query(self, query, shard):
         # type: (Callable[[Any, str], Any], str) -> Any
         """Return None if the replica is missing, as after its database was deleted."""
         try:
@@ -228,8 +227,8 @@ class Observer(object):
         maps = self._maps()
         reference = maps[self._nodes.index(self._observers()[0])]
         ranges = self._ranges(reference)
-        copies = self._note(self._ask([(name, part.shard) for part in ranges for name in part.nodes], Node.copy))
-        kept = self._ask([place for place, copy in copies.items() if copy], Node.checkpoints)
+        copies = self._note(self._query([(name, part.shard) for part in ranges for name in part.nodes], Node.copy))
+        kept = self._query([place for place, copy in copies.items() if copy], Node.checkpoints)
         pairs = [self._pair(part, ends, copies, kept) for part in ranges for ends in self._ends(part)]
         if not pairs and reference:
             raise self._nothing_to_compare()
@@ -337,7 +336,7 @@ class Observer(object):
             reason="shards",
         )
 
-    def _ask(self, places, query):
+    def _query(self, places, query):
         # type: (Iterable[Tuple[str, str]], Callable[[Node, str], Any]) -> Dict[Tuple[str, str], Any]
         """Query all nodes in parallel, and return the responses by (node, shard)."""
         shards = {}  # type: Dict[str, List[str]]
@@ -346,9 +345,9 @@ class Observer(object):
         holders = [node for node in self._nodes if node.name in shards]
         responses = self._each(lambda node: [query(node, shard) for shard in shards[node.name]], holders)
         return {
-            (node.name, shard): answer
+            (node.name, shard): response
             for node, found in zip(holders, responses)
-            for shard, answer in zip(shards[node.name], found)
+            for shard, response in zip(shards[node.name], found)
         }
 
     def _note(self, copies):
@@ -385,7 +384,7 @@ class Observer(object):
         unknown = {
             (pair.source, pair.part.shard, pair.wanted) for pair in pairs if is_behind(pair) and pair.at is not None
         } - set(self._last)
-        responses = self._ask({place[:2] for place in unknown}, Node.last_seq)
+        responses = self._query({place[:2] for place in unknown}, Node.last_seq)
         for name, shard, noted in unknown:
             last = responses[name, shard]
             self._last[name, shard, noted] = noted if last is None else min(noted, last)

@@ -24,7 +24,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-Answer = collections.namedtuple("Answer", ["code", "text"])
+Response = collections.namedtuple("Response", ["code", "text"])
 """code: HTTP status; text: the body, or a stream to read it from."""
 
 SERVER = "a node of CouchDB or Cloudant Local"
@@ -53,19 +53,19 @@ class Transport(object):
         # type: () -> bool
         return bool(self._params["username"])
 
-    def ask(self, method, url, body=None, anonymous=False, headers=None, stream=False):
-        # type: (str, str, Any, bool, Optional[Dict[str, str]], bool) -> Answer
+    def request(self, method, url, body=None, anonymous=False, headers=None, stream=False):
+        # type: (str, str, Any, bool, Optional[Dict[str, str]], bool) -> Response
         """Send body as JSON and return the response of any status. With stream, a successful body is a file object."""
         with http_session.request_errors(self._url, SERVER):
             if anonymous or not self._needs_login():
                 return self._send(self._anonymous if anonymous else self._session, method, url, body, headers, stream)
             if not self._logged_in:
                 self._log_in()
-            answer = self._send(self._session, method, url, body, headers, stream)
-            if answer.code == 401:  # the cookie is valid for ten minutes
+            response = self._send(self._session, method, url, body, headers, stream)
+            if response.code == 401:  # the cookie is valid for ten minutes
                 self._log_in()
-                answer = self._send(self._session, method, url, body, headers, stream)
-            return answer
+                response = self._send(self._session, method, url, body, headers, stream)
+            return response
 
     def _needs_login(self):
         # type: () -> bool
@@ -75,13 +75,13 @@ class Transport(object):
         # type: () -> None
         """Log in. The session stores the cookie."""
         body = {"name": self._params["username"], "password": self._params["password"] or ""}
-        answer = self._send(self._session, "POST", self._url + "/_session", body)
-        if answer.code != 200:
-            raise http_error(self._url, "POST /_session", answer)
+        response = self._send(self._session, "POST", self._url + "/_session", body)
+        if response.code != 200:
+            raise http_error(self._url, "POST /_session", response)
         self._logged_in = True
 
     def _send(self, session, method, url, body, headers=None, stream=False):
-        # type: (Any, str, str, Any, Optional[Dict[str, str]], bool) -> Answer
+        # type: (Any, str, str, Any, Optional[Dict[str, str]], bool) -> Response
         attempts = 1 + (self._params["retries"] if method == "GET" else 0)
         while True:
             attempts -= 1
@@ -93,7 +93,7 @@ class Transport(object):
                 self._pause(RETRY_PAUSE)
 
     def _send_once(self, session, method, url, body, headers, stream):
-        # type: (Any, str, str, Any, Optional[Dict[str, str]], bool) -> Answer
+        # type: (Any, str, str, Any, Optional[Dict[str, str]], bool) -> Response
         self.requests += 1
         response = session.request(
             method,
@@ -105,8 +105,8 @@ class Transport(object):
             stream=stream,
         )
         if stream and response.status_code == 200:
-            return Answer(200, response.raw)
-        return Answer(response.status_code, to_text(response.content, errors="surrogate_or_replace"))
+            return Response(200, response.raw)
+        return Response(response.status_code, to_text(response.content, errors="surrogate_or_replace"))
 
     def _new_session(self):
         # type: () -> Any
@@ -116,21 +116,21 @@ class Transport(object):
         return session
 
 
-def http_error(url, request, answer):
-    # type: (str, str, Answer) -> FleetError
-    error, words = _error(answer.text)
-    found = "{0} returned {1} for {2}: {3}".format(url, answer.code, request, words)
-    if answer.code in (401, 403):
+def http_error(url, request, response):
+    # type: (str, str, Response) -> FleetError
+    error, words = _error(response.text)
+    found = "{0} returned {1} for {2}: {3}".format(url, response.code, request, words)
+    if response.code in (401, 403):
         expected, remedy = "the right of a server administrator", "set username and password to those of one"
-        return FleetError(found, expected, remedy, reason="credentials", http_status=answer.code)
+        return FleetError(found, expected, remedy, reason="credentials", http_status=response.code)
     if error == "nodedown":
         remedy = "start the node, or take it out of maintenance; /_membership shows who is connected"
-        return FleetError(found, "a node that is up", remedy, reason="node-down", http_status=answer.code)
+        return FleetError(found, "a node that is up", remedy, reason="node-down", http_status=response.code)
     if error == "not_found":
         remedy = "check the name; /_membership lists nodes, /_all_dbs databases"
-        return FleetError(found, "something that exists", remedy, reason="not-found", http_status=answer.code)
+        return FleetError(found, "something that exists", remedy, reason="not-found", http_status=response.code)
     remedy = "see the log of the server, and check that host and port are those of a node"
-    return FleetError(found, "a successful response", remedy, reason="server", http_status=answer.code)
+    return FleetError(found, "a successful response", remedy, reason="server", http_status=response.code)
 
 
 def _error(text):

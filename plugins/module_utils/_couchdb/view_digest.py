@@ -25,11 +25,13 @@ from zlib import crc32
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import release
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
     from typing import Any, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+
+    from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -193,19 +195,6 @@ def failure(error):
     if is_timeout(error) or error.facts["reason"] not in ("server", "not-found") or "http_status" not in error.facts:
         raise error
     return {"error": problem_of(error).split(": ", 1)[-1][:200]}
-
-
-def digests(client, database, sample=50):
-    # type: (Any, str, int) -> Dict[str, Dict[str, Any]]
-    """Return the digest of every index of a database, by name. Build the views first, or a query can time out."""
-    reader = Reader(client, database)
-    found = {}
-    for name, index in sorted(reader.indexes().items()):
-        try:
-            found[name] = dict(summarize(reader.rows(index), sample), **reader.totals(index))
-        except FleetError as error:
-            found[name] = failure(error)
-    return found
 
 
 def difference(before, after, changed=()):

@@ -80,8 +80,8 @@ def _by_page(params, name, check_mode):
     if check_mode:
         reply = "DONE" if "<select name=action>" in request_page(params).text else "DENY"
     else:
-        answer = request_page(params, fields={"s": name, "b": params["backend"], "action": params["state"]})
-        reply = "".join(re.findall(r";st=(\w+)", answer.headers.get("Location", "")))
+        response = request_page(params, fields={"s": name, "b": params["backend"], "action": params["state"]})
+        reply = "".join(re.findall(r";st=(\w+)", response.headers.get("Location", "")))
     if reply == "DENY":
         raise _denied(params["url"], "'stats admin' in haproxy.cfg, with a condition that this host and user meet")
     if reply != "DONE":

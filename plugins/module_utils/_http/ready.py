@@ -103,7 +103,7 @@ class Probe(object):
         ready = 200 <= response.status < 300 or (response.status == 401 and response.version != "")
         return ready and self.version in ("", response.version)
 
-    def ask(self, limit=ATTEMPT_LIMIT):
+    def request(self, limit=ATTEMPT_LIMIT):
         # type: (float) -> ProbeResult
         """Send one GET. Errors are returned, not raised."""
         try:
@@ -184,7 +184,7 @@ def wait_ready(probe, clock, sleep, failing, advanced):
     deadline = clock() + probe.timeout
     reason = ""
     while True:
-        response = probe.ask()
+        response = probe.request()
         if probe.passes(response):
             return
         if reason:

@@ -35,6 +35,10 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ARGUMENTS = connection.arguments(8086)
+CLUSTER_ARGUMENTS = dict(
+    {name: option for name, option in ARGUMENTS.items() if name != "host"},
+    data_nodes={"type": "list", "elements": "dict", "required": True, "options": connection.ADDRESS},
+)
 
 
 def connect(params):

@@ -41,6 +41,14 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+SERVER_ARGUMENTS = {
+    "program": {"type": "path", "default": "/usr/bin/influxd"},
+    "package": {"type": "path"},
+    "config": {"type": "path", "default": "/etc/influxdb/influxdb.conf"},
+    "service": {"type": "str", "default": "influxdb"},
+    "user": {"type": "str", "default": "influxdb"},
+    "environment_files": {"type": "list", "elements": "path", "default": []},
+}  # type: Dict[str, Dict[str, Any]]
 IS_UP = re.compile("Listening for signals")
 """Logged at level info by 0.9 and later once all services are open."""
 

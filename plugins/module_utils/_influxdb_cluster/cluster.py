@@ -136,13 +136,13 @@ def _select_leader(nodes):
     for node in reached:
         if node["leader"] == node["raft_address"]:
             return node
-    asked = ", ".join("{0}:{1}".format(node["host"], node["port"]) for node in nodes)
+    queried = ", ".join("{0}:{1}".format(node["host"], node["port"]) for node in nodes)
     known = sorted({node["leader"] for node in reached if node["leader"]})
     if known:
-        found = "The leader of the meta nodes, {0}, is not among those that respond ({1})".format(" or ".join(known), asked)
+        found = "The leader of the meta nodes, {0}, is not among those that respond ({1})".format(" or ".join(known), queried)
         remedy = "list every meta node in meta_nodes; if the leader is listed, start it or wait for an election"
     else:
-        found = "The meta nodes have no leader (queried: {0})".format(asked)
+        found = "The meta nodes have no leader (queried: {0})".format(queried)
         remedy = "start the other meta nodes: a leader needs a majority of the nodes that joined the cluster"
     raise FleetError(found, "a meta leader", remedy, reason="no-leader", meta_nodes=nodes)
 

@@ -57,7 +57,7 @@ class Api(QueryReader):
         self._timeout = params["timeout"]
         self._headers = dict(FORM, Connection="close")
         self._headers.update(basic_auth(params["username"], params["password"]))
-        ping = self._probe.ask(self._timeout)
+        ping = self._probe.request(self._timeout)
         if ping.error.startswith(OTHER_CERTIFICATE):
             remedy = "if the file was renewed since the start, restart the service so that it serves the new certificate"
             raise FleetError("At {0}, {1}".format(self._url, ping.error), remedy=remedy, reason="api-tls")

@@ -156,7 +156,7 @@ class Conversion(object):
     def _steps(self, state):
         # type: (str) -> List[Callable[[], None]]
         phase, running = self._known["phase"], self._node.service.state().running
-        start = [] if running and self._probe().passes(self._probe().ask()) else [self._start]
+        start = [] if running and self._probe().passes(self._probe().request()) else [self._start]
         back = [self._restore, self._start]
         steps = {
             "data_node": {

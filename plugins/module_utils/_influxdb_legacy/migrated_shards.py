@@ -18,13 +18,18 @@ import os
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text, status
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import RotatingLog
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import OLD, Storage
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import (
+    OLD,
+    Storage,
+    describe_shard,
+    file_sizes,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 try:
-    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -59,7 +64,7 @@ class MigratedShards(object):
         self._shards = self._storage.old_shards()
         self._directory = os.path.realpath(os.path.join(os_path(data_dir), "db", OLD))
         self._aside = self._directory + ASIDE
-        self._left = [_sized(path) for path in _subdirectories(self._aside)]
+        self._left = [describe_shard(path) for path in _subdirectories(self._aside)]
         self._touched = False
 
     def look(self):
@@ -203,24 +208,9 @@ def _subdirectories(directory):
     return [path for path in paths if os.path.isdir(path) and not os.path.islink(path)]
 
 
-def _sized(path):
-    # type: (str) -> Dict[str, Any]
-    return {"id": path_text(os.path.basename(path)), "path": path_text(path), "bytes": sum(size for _name, size in _files(path))}
-
-
 def _has_data(shard):
     # type: (Dict[str, Any]) -> bool
-    return any(size and name.endswith(DATA_FILES) for name, size in _files(os_path(shard["path"])))
-
-
-def _files(directory):
-    # type: (str) -> Iterator[Tuple[str, int]]
-    """Return name and size of each file. A running server may remove files meanwhile."""
-    for where, _directories, names in os.walk(directory):
-        for name in names:
-            found = status(os.path.join(where, name), False)
-            if found:
-                yield path_text(name), found.st_size
+    return any(size and name.endswith(DATA_FILES) for name, size in file_sizes(os_path(shard["path"])))
 
 
 def _failure(reason, found, expected, **facts):

@@ -31,7 +31,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import
 )
 
 try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -67,7 +67,7 @@ class Storage(object):
     def old_shards(self):
         # type: () -> List[Dict[str, Any]]
         """Return the 0.7 shards, sorted by id. marked: the shard has a valid MIGRATED file."""
-        return [dict(_shard(path), marked=_is_marked(path)) for path in self._shards(OLD)]
+        return [dict(describe_shard(path), marked=_is_marked(path)) for path in self._shards(OLD)]
 
     def marks(self):
         # type: () -> Dict[str, bool]
@@ -87,7 +87,7 @@ class Storage(object):
 
     def new_shards(self):
         # type: () -> List[Dict[str, Any]]
-        return [dict(_shard(path), engine=_engine(path)) for path in self._shards(NEW)]
+        return [dict(describe_shard(path), engine=_engine(path)) for path in self._shards(NEW)]
 
     def _shards(self, name):
         # type: (str) -> List[str]
@@ -95,9 +95,9 @@ class Storage(object):
         return [os.path.join(directory, one) for one in list_dir(directory) if os.path.isdir(os.path.join(directory, one))]
 
 
-def _shard(path):
+def describe_shard(path):
     # type: (str) -> Dict[str, Any]
-    return {"id": path_text(os.path.basename(path)), "path": path_text(path), "bytes": _directory_bytes(path)}
+    return {"id": path_text(os.path.basename(path)), "path": path_text(path), "bytes": sum(size for _name, size in file_sizes(path))}
 
 
 def _is_marked(path):
@@ -115,15 +115,14 @@ def _engine(path):
     return to_native(_content(os.path.join(path, "type")) or b"leveldb", errors="surrogate_or_replace").strip()
 
 
-def _directory_bytes(directory):
-    # type: (str) -> int
-    """The size of all files. A running server removes files at any time."""
-    total = 0
+def file_sizes(directory):
+    # type: (str) -> Iterator[Tuple[str, int]]
+    """Yield name and size of each file. A running server may remove files meanwhile."""
     for where, _directories, names in os.walk(directory):
         for name in names:
             found = status(os.path.join(where, name), False)
-            total += found.st_size if found else 0
-    return total
+            if found:
+                yield path_text(name), found.st_size
 
 
 def _content(path):

@@ -35,13 +35,7 @@ ARGUMENTS = {
     "state": {"type": "str", "choices": ["completed", "absent"], "default": "completed"},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "run_id": {"type": "str"},
-    "package": {"type": "path"},
     "package_bytes": {"type": "int", "default": 0},
-    "program": {"type": "path", "default": "/usr/bin/influxd"},
-    "config": {"type": "path", "default": "/etc/influxdb/influxdb.conf"},
-    "service": {"type": "str", "default": "influxdb"},
-    "user": {"type": "str", "default": "influxdb"},
-    "environment_files": {"type": "list", "elements": "path", "default": []},
     "process": {"type": "int"},
     "memory_limit": {"type": "int", "default": 0},
     "ready_timeout": {"type": "int", "default": 600},
@@ -53,6 +47,7 @@ ARGUMENTS = {
     "left_by_new": {"type": "list", "elements": "dict", "default": []},
     "storage": {"type": "dict"},
 }  # type: Dict[str, Dict[str, Any]]
+ARGUMENTS.update(rehearsal.SERVER_ARGUMENTS)
 ARGUMENTS.update((name, spec) for name, spec in job.ARGUMENTS.items() if name not in ("backup_dir", "cluster", "checkpoint"))
 
 PAUSE = 0.05

@@ -152,7 +152,7 @@ class Worker(object):
         # type: (Server, Dict[str, Any], Served) -> None
         if not served.rounds:
             self._report(
-                version=Probe(params["url"] + "/ping", certificate=params["certificate"]).ask(params["timeout"]).version
+                version=Probe(params["url"] + "/ping", certificate=params["certificate"]).request(params["timeout"]).version
             )
         served.compare(Api(dict(params, timeout=TIMEOUT_FACTOR * params["timeout"])))
         if served.rounds == 1 and params["verify_files"]:

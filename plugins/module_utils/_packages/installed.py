@@ -38,9 +38,9 @@ def architecture(run):
 def package(name, run, root=""):
     # type: (str, Callable[[List[str]], Any], str) -> Dict[str, Any]
     """Describe a package. If both dpkg and rpm exist, use the one that installed it."""
-    answers = [found for found in (dpkg_package(name, run, root), rpm_package(name, run)) if found]
-    installed = [found for found in answers if found["installed"]]
-    return (installed or answers or [_package("none", name)])[0]
+    known = [found for found in (dpkg_package(name, run, root), rpm_package(name, run)) if found]
+    installed = [found for found in known if found["installed"]]
+    return (installed or known or [_package("none", name)])[0]
 
 
 def unprotected_conffiles(packages, state_dir, run, root=""):

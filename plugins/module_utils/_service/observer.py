@@ -162,8 +162,8 @@ class Observer(object):
         ports = self.tls_ports(found)
         texts = list(found.get("settings", {}).values()) + [procfs.read_text(path) for path in self.config_files()]
         configured = set(ports).union(int(number) for text in texts for number in re.findall(r"\b\d{4,5}\b", text))
-        answers = {one.port: listeners.handshake(one) for one in sorted(sockets) if one.protocol == "TCP" and one.port in ports}
-        tls = {listeners.name_of("TCP", port): answer for port, answer in answers.items() if answer}
+        handshakes = {one.port: listeners.handshake(one) for one in sorted(sockets) if one.protocol == "TCP" and one.port in ports}
+        tls = {listeners.name_of("TCP", port): handshake for port, handshake in handshakes.items() if handshake}
         return {"listeners": listeners.by_name(sockets, configured), "tls": tls}
 
     def _anonymous(self):

@@ -114,7 +114,7 @@ class Context(object):
         # type: () -> Observation
         state = self.node.service.state()
         placed = not self.files_to_place()
-        return Observation(self.installed(), placed, state, self.process(state), self.node.probe.ask(), self.node.old_probe.ask())
+        return Observation(self.installed(), placed, state, self.process(state), self.node.probe.request(), self.node.old_probe.request())
 
     def process(self, state):
         # type: (State) -> Any

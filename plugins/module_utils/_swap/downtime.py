@@ -34,7 +34,7 @@ def watch_downtime(node, process, journal):
         # type: () -> None
         while not done.wait(INTERVAL):
             sent = node.now()
-            if (node.probe.ask().status or node.old_probe.ask().status) and node.processes.alive(process):
+            if (node.probe.request().status or node.old_probe.request().status) and node.processes.alive(process):
                 last_response[0] = sent
 
     thread = threading.Thread(target=poll)

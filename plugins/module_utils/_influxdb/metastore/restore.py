@@ -49,16 +49,6 @@ RESTORED_PARTS = ("cluster_id", "databases", "users", "max_shard_id", "max_shard
 """The parts that must be equal in meta.db and its backup."""
 
 
-def restore_original(meta_dir, keep):
-    # type: (str, str) -> bool
-    """Restore the original meta directory of a stopped server. Return False if keep has no copy."""
-    kept = OriginalCopy(os_path(keep))
-    if not os.path.isdir(kept.former):
-        return False
-    kept.put_back(os.path.realpath(os_path(meta_dir)))
-    return True
-
-
 class OriginalCopy(object):
     """The copy of the original meta directory, and the progress of the restore."""
 

@@ -6,6 +6,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import json
+import subprocess
+import sys
+
 from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_config_info
 
 
@@ -28,3 +32,10 @@ def test_invalid_utf_8_is_tolerated(tmp_path):
 
 def test_a_directory_without_configuration_has_no_files(tmp_path):
     assert cloudant_config_info.info(str(tmp_path / "none")) == {"changed": False, "files": [], "vm_args": ""}
+
+
+def test_an_oversized_file_fails_without_a_traceback(tmp_path):
+    (tmp_path / "local.ini").write_bytes(b";" * ((4 << 20) + 1))
+    process = subprocess.Popen([sys.executable, "-m", cloudant_config_info.__name__], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    output = process.communicate(json.dumps({"ANSIBLE_MODULE_ARGS": {"etc_dir": str(tmp_path)}}).encode())[0]
+    assert "local.ini exceeds the limit of 4 MiB" in json.loads(output.decode())["msg"]

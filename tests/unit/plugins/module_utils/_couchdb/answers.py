@@ -18,7 +18,7 @@ except ImportError:  # Python 2.7
     from urllib import unquote
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Client
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import Answer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import Response
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 FIXTURE = os.path.join(
@@ -35,12 +35,12 @@ NODE_LOCAL = "http://db:5986"
 def recorded(*titles):
     """Return the recorded requests with these titles, each with its response."""
     return {
-        RECORDED[title]["request"]: Answer(RECORDED[title]["code"], RECORDED[title]["text"]) for title in titles
+        RECORDED[title]["request"]: Response(RECORDED[title]["code"], RECORDED[title]["text"]) for title in titles
     }
 
 
 def answer(document, code=200):
-    return Answer(code, json.dumps(document))
+    return Response(code, json.dumps(document))
 
 
 def welcome(version, **more):
@@ -55,7 +55,7 @@ class Transport(object):
         self.has_credentials = has_credentials
         self.asked = []
 
-    def ask(self, method, url, body=None, anonymous=False, headers=None):
+    def request(self, method, url, body=None, anonymous=False, headers=None):
         question = "{0} {1}".format(method, url[len(URL) :] if url.startswith(URL) else url)
         self.asked.append((question, body, anonymous))
         found = self.answers[question]
@@ -99,7 +99,7 @@ class FakeNode(object):
         others = [node for node in self.cluster.values() if not node.down and node.name not in self.cut]
         return sorted(node.name for node in others if self.name not in node.cut)
 
-    def ask(self, method, url, body=None, anonymous=False, headers=None):
+    def request(self, method, url, body=None, anonymous=False, headers=None):
         path = url.partition("://")[2].partition("/")[2]
         self.asked.append((method, "/" + path, body))
         if self.down:
@@ -129,7 +129,7 @@ class FakeNode(object):
         if not part:
             return answer({"db_name": name, "disk_format_version": 8})
         found = self.databases[name][part]
-        return found if isinstance(found, Answer) else answer({"shards": found} if part == "_shards" else found)
+        return found if isinstance(found, Response) else answer({"shards": found} if part == "_shards" else found)
 
     def _of_node(self, method, segments, body, persist):
         if segments == ["_local"]:

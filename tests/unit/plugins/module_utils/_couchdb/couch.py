@@ -19,7 +19,7 @@ except ImportError:  # Python 2.7
     from urlparse import parse_qsl
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Client
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import Answer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import Response
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.answers import NODE_LOCAL, answer
 
@@ -124,7 +124,7 @@ class Couch(object):
     def client(self):
         return Client(self, "http://{0}:5984".format(self.host), NODE_LOCAL, retries=0, pause=lambda _seconds: None)
 
-    def ask(self, method, url, body=None, anonymous=False, headers=None, stream=False):
+    def request(self, method, url, body=None, anonymous=False, headers=None, stream=False):
         path, _mark, query = url.partition(":5984/")[2].partition("?")
         self.asked.append((method, path, body))
         names = [unquote(str(part)) for part in path.split("/")]
@@ -145,7 +145,7 @@ class Couch(object):
         if names[0] not in self.databases:
             return NO_DATABASE
         found = self._of_database(self.databases[names[0]], names, method, dict(parse_qsl(query)), body)
-        return Answer(200, io.BytesIO(found.text.encode("utf-8"))) if stream and found.code == 200 else found
+        return Response(200, io.BytesIO(found.text.encode("utf-8"))) if stream and found.code == 200 else found
 
     def _info(self, name):
         """Only from 2.2 on. One that was deleted has no info."""
@@ -195,7 +195,7 @@ class Couch(object):
         since = json.loads(query["since"].partition("-")[0])
         number = since[0] if isinstance(since, list) else since
         if query.get("limit") != "0":
-            return Answer(200, database.feed(number))
+            return Response(200, database.feed(number))
         rows = [row for row in database.rows if row[0] > number]
         return answer({"results": [], "pending": len(rows)} if self.version >= "2" else {"results": rows[:1]})
 

@@ -15,7 +15,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import client as couchdb_client
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import api_version
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import RETRY_PAUSE, Answer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import RETRY_PAUSE, Response
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import session as http_session
@@ -93,12 +93,12 @@ def test_up_reports_a_node_that_still_copies_its_seeds():
 @pytest.mark.parametrize(
     ("found", "reason"),
     [
-        (Answer(404, u"<html><body>Not Found</body></html>"), "server"),
+        (Response(404, u"<html><body>Not Found</body></html>"), "server"),
         (answer({"error": "not_found", "reason": "missing"}, 404), "not-found"),
-        (Answer(503, u"<html><body><h1>503 Service Unavailable</h1></body></html>"), "server"),
+        (Response(503, u"<html><body><h1>503 Service Unavailable</h1></body></html>"), "server"),
         (answer({"state": "ok"}), "server"),
-        (Answer(200, u"[]"), "server"),
-        (Answer(200, u"OK"), "server"),
+        (Response(200, u"[]"), "server"),
+        (Response(200, u"OK"), "server"),
     ],
 )
 def test_invalid_status_is_rejected(found, reason):
@@ -110,7 +110,7 @@ def test_invalid_status_is_rejected(found, reason):
 @pytest.mark.parametrize("insists", [True, False])
 def test_public_requests_carry_credentials_only_if_required(insists):
     unauthorized = answer({"error": "unauthorized", "reason": "Authentication required."}, 401)
-    good = Answer(RECORDED["up"]["code"], RECORDED["up"]["text"])
+    good = Response(RECORDED["up"]["code"], RECORDED["up"]["text"])
     transport = Transport({"GET /_up": lambda anonymous: unauthorized if anonymous and insists else good})
     assert client_of(transport).up()["status"] == "ok"
     assert [anonymous for _question, _body, anonymous in transport.asked] == ([True, False] if insists else [True])
@@ -232,8 +232,8 @@ def test_a_missing_node_and_one_that_is_down_are_distinguished(title, node, reas
         (answer({"error": "forbidden", "reason": "Account is temporarily locked"}, 403), "credentials", "locked"),
         (answer({"error": "nodedown", "reason": "progress not possible"}, 412), "node-down", "progress not possible"),
         (answer({"error": "internal_server_error", "reason": "No DB shards could be opened."}, 500), "server", "No DB shards"),
-        (Answer(200, u"<html>"), "server", "cannot be understood"),
-        (Answer(301, u""), "server", "returned 301"),
+        (Response(200, u"<html>"), "server", "cannot be understood"),
+        (Response(301, u""), "server", "returned 301"),
     ],
 )
 def test_a_refusal_says_why(found, reason, words):
@@ -354,7 +354,7 @@ def test_the_version_is_requested_once():
     assert [asked[0] for asked in transport.asked].count("GET /") == 1
 
 
-@pytest.mark.parametrize("found", [answer({"ok": True}), answer([]), Answer(200, u"hello"), answer(None)])
+@pytest.mark.parametrize("found", [answer({"ok": True}), answer([]), Response(200, u"hello"), answer(None)])
 def test_another_server_of_json_is_not_taken_for_couchdb(found):
     with pytest.raises(FleetError) as caught:
         client_of(Transport({"GET /": found})).welcome()
@@ -430,7 +430,7 @@ def header(request, name):
 def test_credentials_are_in_the_header_and_in_no_url(monkeypatch):
     network = Network(GOOD)
     transport, _pauses = transport_over(monkeypatch, network)
-    assert transport.ask("GET", "http://db:5984/_all_dbs") == (200, '["x"]')
+    assert transport.request("GET", "http://db:5984/_all_dbs") == (200, '["x"]')
     [(request, settings)] = network.sent
     expected = "Basic " + base64.b64encode(u"\xe4dmin:p\u20acw".encode("utf-8")).decode("ascii")
     assert header(request, "Authorization") == expected
@@ -440,24 +440,24 @@ def test_credentials_are_in_the_header_and_in_no_url(monkeypatch):
 
 def test_every_request_is_counted_also_one_that_is_repeated(monkeypatch):
     transport, _pauses = transport_over(monkeypatch, Network(REFUSED, GOOD))
-    transport.ask("GET", "http://db:5984/_all_dbs")
-    transport.ask("GET", "http://db:5984/_up", anonymous=True)
+    transport.request("GET", "http://db:5984/_all_dbs")
+    transport.request("GET", "http://db:5984/_up", anonymous=True)
     assert couchdb_client.Client(transport, "http://db:5984", NODE_LOCAL).requests == 3
 
 
 def test_no_credentials_are_sent_if_absent_or_unwanted(monkeypatch):
     network = Network(GOOD)
     transport, _pauses = transport_over(monkeypatch, network)
-    transport.ask("GET", "http://db:5984/_up", anonymous=True)
+    transport.request("GET", "http://db:5984/_up", anonymous=True)
     unnamed, _pauses = transport_over(monkeypatch, network, username=None, password=None)
-    unnamed.ask("GET", "http://db:5984/_up")
+    unnamed.request("GET", "http://db:5984/_up")
     assert [header(request, "Authorization") for request, _settings in network.sent] == [None, None]
 
 
 def test_a_body_is_json_and_names_stay_encoded(monkeypatch):
     network = Network(GOOD)
     transport, _pauses = transport_over(monkeypatch, network)
-    transport.ask("PUT", "http://db:5984/a%2Fb%2Bc/x@y", "true")
+    transport.request("PUT", "http://db:5984/a%2Fb%2Bc/x@y", "true")
     [(request, _settings)] = network.sent
     assert request.body == '"true"' and request.headers["Content-Type"] == "application/json"
     assert request.url == "http://db:5984/a%2Fb%2Bc/x@y"
@@ -474,15 +474,15 @@ def test_a_body_is_json_and_names_stay_encoded(monkeypatch):
 def test_certificates_are_verified(monkeypatch, changes, expected):
     network = Network(GOOD)
     transport, _pauses = transport_over(monkeypatch, network, **changes)
-    transport.ask("GET", "https://db:5984/_up", anonymous=True)
-    transport.ask("GET", "https://db:5984/_all_dbs")
+    transport.request("GET", "https://db:5984/_up", anonymous=True)
+    transport.request("GET", "https://db:5984/_all_dbs")
     assert [settings["verify"] for _request, settings in network.sent] == [expected, expected]
 
 
 def test_reading_is_tried_again_when_the_connection_fails(monkeypatch):
     network = Network(REFUSED, REFUSED, GOOD)
     transport, pauses = transport_over(monkeypatch, network)
-    assert transport.ask("GET", "http://db:5984/_all_dbs").code == 200
+    assert transport.request("GET", "http://db:5984/_all_dbs").code == 200
     assert len(network.sent) == 3 and pauses == [RETRY_PAUSE] * 2
 
 
@@ -502,7 +502,7 @@ def test_a_connection_that_fails_for_good_says_why(monkeypatch, method, outcome,
     network = Network(outcome)
     transport, _pauses = transport_over(monkeypatch, network)
     with pytest.raises(FleetError) as caught:
-        transport.ask(method, "http://db:5984/_all_dbs")
+        transport.request(method, "http://db:5984/_all_dbs")
     assert len(network.sent) == attempts
     assert caught.value.facts["reason"] == reason
     assert words in str(caught.value) and "http://db:5984" in str(caught.value)
@@ -511,7 +511,7 @@ def test_a_connection_that_fails_for_good_says_why(monkeypatch, method, outcome,
 def test_a_redirection_is_a_response_and_gets_no_credentials(monkeypatch):
     network = Network((302, b""))
     transport, _pauses = transport_over(monkeypatch, network)
-    assert transport.ask("GET", "http://db:5984/_all_dbs").code == 302
+    assert transport.request("GET", "http://db:5984/_all_dbs").code == 302
     assert len(network.sent) == 1
 
 
@@ -557,17 +557,17 @@ def test_a_cookie_is_fetched_once_and_again_when_it_has_expired(cookie_server):
     params = dict(PARAMS, host="127.0.0.1", port=cookie_server.server_port, auth="cookie")
     transport = couchdb_client.Transport(params)
     url = connection.base_url(params) + "/_all_dbs"
-    assert [transport.ask("GET", url).code, transport.ask("GET", url).code, cookie_server.logins] == [200, 200, 1]
-    assert transport.ask("GET", url, anonymous=True).code == 401, "the cookie is for what needs it"
+    assert [transport.request("GET", url).code, transport.request("GET", url).code, cookie_server.logins] == [200, 200, 1]
+    assert transport.request("GET", url, anonymous=True).code == 401, "the cookie is for what needs it"
     cookie_server.valid = "c2"
-    assert [transport.ask("GET", url).code, cookie_server.logins] == [200, 2]
+    assert [transport.request("GET", url).code, cookie_server.logins] == [200, 2]
 
 
 def test_a_refused_login_is_reported_without_the_password(monkeypatch):
     refused = (401, b'{"error":"unauthorized","reason":"Name or password is incorrect."}')
     transport, _pauses = transport_over(monkeypatch, Network(refused), auth="cookie")
     with pytest.raises(FleetError) as caught:
-        transport.ask("GET", "http://db:5984/_all_dbs")
+        transport.request("GET", "http://db:5984/_all_dbs")
     assert caught.value.facts["reason"] == "credentials"
     assert "POST /_session" in str(caught.value) and "p" + u"\u20ac" not in str(caught.value)
 

@@ -229,12 +229,12 @@ def test_status_of_another_node_does_not_count():
 def test_a_node_whose_status_cannot_be_queried_is_changed_and_not_called_done():
     nodes, connect = fake_cluster()
     nodes[0].flag["couchdb"] = "true"
-    behind_a_wall = nodes[0].ask
+    behind_a_wall = nodes[0].request
 
     def refuse(method, url, body=None, anonymous=False):
         raise FleetError("no route to host", reason="unreachable")
 
-    nodes[0].ask = refuse
+    nodes[0].request = refuse
     changes = {"state": "disabled", "host": "10.0.0.2", "node": ONE, "up": {"host": "10.0.0.1", "port": None}}
     clock = Clock()
     with pytest.raises(FleetError) as caught:
@@ -243,7 +243,7 @@ def test_a_node_whose_status_cannot_be_queried_is_changed_and_not_called_done():
     assert (facts["reason"], facts["changed"], facts["before"]["status"]) == ("not-seen", True, None)
     assert facts["seen"]["node"] is None and "no route to host" in str(caught.value) and "stays set" in str(caught.value)
     assert nodes[0].flag["couchdb"] == "false" and 60 <= clock.now < 62
-    nodes[0].ask = behind_a_wall
+    nodes[0].request = behind_a_wall
     assert ensure(connect, **changes)["changed"] is False
 
 

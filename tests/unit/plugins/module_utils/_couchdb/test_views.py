@@ -9,7 +9,7 @@ __metaclass__ = type
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Client
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import Answer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import Response
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.views import build
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.answers import Transport, answer
@@ -25,7 +25,7 @@ ALL = "GET /t%2Fone/_all_docs?include_docs=true&startkey=%22_design/%22&endkey=%
 INFO, OTHER = "GET /t%2Fone/_design/app/_info", "GET /t%2Fone/_design/a%2Fb/_info"
 VIEWED = "GET /t%2Fone/_design/app/_view/by%20name?limit=0&reduce=false"
 BUILT = answer({"total_rows": 3, "offset": 0, "rows": []})
-LATE = Answer(500, '{"error":"timeout","reason":"The request could not be processed in a reasonable amount of time."}')
+LATE = Response(500, '{"error":"timeout","reason":"The request could not be processed in a reasonable amount of time."}')
 
 
 def pending(number):
@@ -35,7 +35,7 @@ def pending(number):
 class Server(Transport):
     """Returns successive responses to the same request and repeats the last. A failure is raised."""
 
-    def ask(self, method, url, body=None, anonymous=False, headers=None):
+    def request(self, method, url, body=None, anonymous=False, headers=None):
         question = "{0} {1}".format(method, url[len("http://db:5984") :])
         self.asked.append(question)
         found = self.answers[question]
@@ -88,7 +88,7 @@ def test_stalled_or_broken_view_is_reported_without_failing():
     building = Building(**{VIEWED: LATE})
     found = building.run()
     assert "timeout" in found["failures"]["_design/app"] and 60 <= building.time < 65 and not found["changed"]
-    found = Building(**{VIEWED: Answer(500, '{"error":"unknown_query_language","reason":"erlang"}')}).run()
+    found = Building(**{VIEWED: Response(500, '{"error":"unknown_query_language","reason":"erlang"}')}).run()
     assert "erlang" in found["failures"]["_design/app"]
 
 

@@ -126,36 +126,36 @@ def test_passes(answer, wanted, passes):
 )
 def test_a_version_in_the_body(serve, body, field, version):
     head = "HTTP/1.1 200 OK\r\nX-Influxdb-Version: 9.9.9\r\nContent-Length: {0}\r\n\r\n".format(len(body))
-    assert probe_of(serve(head.encode("ascii") + body), field=field).ask() == ProbeResult(200, version, "")
+    assert probe_of(serve(head.encode("ascii") + body), field=field).request() == ProbeResult(200, version, "")
 
 
 def test_response_of_a_server(serve):
-    assert probe_of(serve(READY)).ask() == ProbeResult(204, "1.4.3", "")
+    assert probe_of(serve(READY)).request() == ProbeResult(204, "1.4.3", "")
 
 
 def test_another_header(serve):
     answer = b"HTTP/1.1 200 OK\r\nServer: CouchDB/2.1.1\r\nX-Couchdb: 2.1.1\r\nContent-Length: 2\r\n\r\n{}"
-    assert probe_of(serve(answer), header="X-CouchDB").ask() == ProbeResult(200, "2.1.1", "")
+    assert probe_of(serve(answer), header="X-CouchDB").request() == ProbeResult(200, "2.1.1", "")
 
 
 def test_status_401_uses_the_version_header(serve):
     answer = b"HTTP/1.1 401 Unauthorized\r\nServer: CouchDB/3.4.3 (Erlang OTP/25)\r\n\r\n{\"error\":\"unauthorized\"}"
     probe = probe_of(serve(answer), header="Server", field="version", version="3.4.3")
-    assert probe.passes(probe.ask())
+    assert probe.passes(probe.request())
 
 
 def test_names_are_resolved_and_all_addresses_tried(serve):
-    assert probe_of(serve(READY), host="localhost").ask().status == 204
+    assert probe_of(serve(READY), host="localhost").request().status == 204
 
 
 def test_proxies_are_not_used(serve, monkeypatch):
     monkeypatch.setenv("http_proxy", "http://127.0.0.1:1")
-    assert probe_of(serve(READY)).ask().status == 204
+    assert probe_of(serve(READY)).request().status == 204
 
 
 @pytest.mark.parametrize("answer", [b"", b"nonsense\r\n\r\n", b"HTTP/1.1 xyz\r\n\r\n"])
 def test_invalid_http_is_no_response(serve, answer):
-    found = probe_of(serve(answer)).ask()
+    found = probe_of(serve(answer)).request()
     assert found.status == 0 and found.error
 
 
@@ -164,7 +164,7 @@ def test_a_closed_port_is_no_response():
     closed.bind(("127.0.0.1", 0))
     port = closed.getsockname()[1]
     closed.close()
-    found = probe_of(port).ask()
+    found = probe_of(port).request()
     assert found.status == 0 and "refused" in found.error
     assert describe(found).startswith("no response (")
 
@@ -173,18 +173,18 @@ def test_a_silent_server_times_out(serve):
     listener = socket.socket()
     listener.bind(("127.0.0.1", 0))
     listener.listen(1)
-    found = probe_of(listener.getsockname()[1]).ask(limit=0.05)
+    found = probe_of(listener.getsockname()[1]).request(limit=0.05)
     listener.close()
     assert found.status == 0 and "timed out" in found.error
 
 
 @pytest.mark.parametrize("certificate", [OWN, SERVER], ids=["alone", "after its key"])
 def test_tls_with_the_own_certificate(serve, certificate):
-    assert probe_of(serve(READY, tls=True), "https", certificate=certificate).ask() == ProbeResult(204, "1.4.3", "")
+    assert probe_of(serve(READY, tls=True), "https", certificate=certificate).request() == ProbeResult(204, "1.4.3", "")
 
 
 def test_tls_with_another_certificate(serve):
-    found = probe_of(serve(READY, tls=True), "https", certificate=ANOTHER).ask()
+    found = probe_of(serve(READY, tls=True), "https", certificate=ANOTHER).request()
     assert found.status == 0 and found.error == "the server's certificate is not the one in " + ANOTHER
 
 
@@ -196,16 +196,16 @@ def test_a_certificate_that_was_renewed_on_disk_is_named(serve):
 
 
 def test_tls_verified_by_a_ca(serve):
-    assert probe_of(serve(READY, tls=True), "https", host="localhost", ca_path=OWN).ask().status == 204
+    assert probe_of(serve(READY, tls=True), "https", host="localhost", ca_path=OWN).request().status == 204
 
 
 def test_tls_of_an_unknown_ca(serve):
-    found = probe_of(serve(READY, tls=True), "https", host="localhost", ca_path=ANOTHER).ask()
+    found = probe_of(serve(READY, tls=True), "https", host="localhost", ca_path=ANOTHER).request()
     assert found.status == 0 and "certificate" in found.error.lower()
 
 
 def test_a_missing_certificate_file_is_no_response(serve):
-    assert "nonexistent" in probe_of(serve(READY, tls=True), "https", certificate="/nonexistent.pem").ask().error
+    assert "nonexistent" in probe_of(serve(READY, tls=True), "https", certificate="/nonexistent.pem").request().error
 
 
 @pytest.mark.parametrize("url", ["127.0.0.1:8086", "ftp://127.0.0.1/", "http:///ping"])
@@ -223,7 +223,7 @@ class Script(object):
         self.asked = 0
         self.url, self.version, self.timeout = "http://127.0.0.1/", "1.4.3", 10.0
 
-    def ask(self):
+    def request(self):
         self.asked += 1
         return self.answers.pop(0) if len(self.answers) > 1 else self.answers[0]
 

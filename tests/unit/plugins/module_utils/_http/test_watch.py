@@ -28,7 +28,7 @@ class Url(object):
         self.answers = list(answers)
         self.time = 1000.0
 
-    def ask(self, limit):
+    def request(self, limit):
         answer, seconds = self.answers.pop(0)
         self.time += min(seconds, limit)
         return answer

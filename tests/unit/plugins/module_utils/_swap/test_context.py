@@ -47,7 +47,7 @@ class Slow(object):
     def state(self):
         return UP if self.time >= self.ended and self.code == 0 and self.up < self.timeout else FAILED
 
-    def ask(self):
+    def request(self):
         return ProbeResult(204, "1.4.3", "") if self.time >= self.up else ProbeResult(0, "", "refused")
 
     def passes(self, answer):

@@ -300,7 +300,7 @@ class FakeProbe(object):
         self.port = 8086
         self.timeout = 5.0
 
-    def ask(self):
+    def request(self):
         return self.host.answer()
 
     def passes(self, answer):

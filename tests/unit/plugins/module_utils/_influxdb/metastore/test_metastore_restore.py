@@ -259,7 +259,7 @@ def test_a_copy_inside_the_directory_itself(site, keep):
 
 def test_a_copy_of_another_state_is_not_replaced(site):
     run(site, Program())
-    assert metastore_restore.restore_original(site["meta_dir"], site["keep"]) is True
+    metastore_restore.OriginalCopy(site["keep"]).put_back(site["meta_dir"])
     write(os.path.join(site["meta_dir"], "raft.db"), b"the old release went on")
     digest = digest_of(os.path.join(site["meta_dir"], "raft.db"))
     assert "earlier state" in refused(site, raft_sha256=digest)
@@ -400,7 +400,7 @@ def test_an_interrupted_undo_resumes(site, tmp_path):
     shutil.rmtree(site["meta_dir"])
     os.mkdir(site["meta_dir"], 0o700)
     write(os.path.join(site["meta_dir"], "raft.db.dbfleet-new"), b"half")
-    assert metastore_restore.restore_original(site["meta_dir"], site["keep"]) is True
+    metastore_restore.OriginalCopy(site["keep"]).put_back(site["meta_dir"])
     assert picture(site["meta_dir"]) == before
     assert os.listdir(site["keep"]) == ["former"]
 
@@ -423,15 +423,9 @@ def test_undo_after_the_new_version_has_served(site):
     result = run(site, Program())
     write(result["path"], b"changed by the new release")
     for _again in range(2):
-        assert metastore_restore.restore_original(site["meta_dir"], site["keep"]) is True
+        metastore_restore.OriginalCopy(site["keep"]).put_back(site["meta_dir"])
         assert picture(site["meta_dir"]) == before
     assert run(site, Program())["changed"] is True
-
-
-def test_undo_without_a_copy(site):
-    before = picture(site["meta_dir"])
-    assert metastore_restore.restore_original(site["meta_dir"], site["keep"]) is False
-    assert picture(site["meta_dir"]) == before
 
 
 def test_the_record_tracks_restore_progress(site):
