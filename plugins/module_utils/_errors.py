@@ -64,12 +64,13 @@ def name_list(names, most=10):
     return ", ".join(to_native(name) for name in names[:most]) + more
 
 
-def run_module(execute, argument_spec, supports_check_mode=True, **constraints):
-    # type: (Callable[[Dict[str, Any], bool], Dict[str, Any]], Dict[str, Any], bool, Any) -> None
+def run_module(execute, argument_spec, **options):
+    # type: (Callable[[Dict[str, Any], bool], Dict[str, Any]], Dict[str, Any], Any) -> None
     """Parse a module's arguments, then exit with the result of execute(params, check_mode) or fail with its FleetError."""
     from ansible.module_utils.basic import AnsibleModule
 
-    module = AnsibleModule(argument_spec, supports_check_mode=supports_check_mode, **constraints)
+    options.setdefault("supports_check_mode", True)
+    module = AnsibleModule(argument_spec, **options)
     try:
         result, end = execute(module.params, module.check_mode), module.exit_json
     except FleetError as error:
