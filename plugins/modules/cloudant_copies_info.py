@@ -19,15 +19,9 @@ description:
   - The function V(compared) of the filter P(dbfleet.upgrade.cloudant_db#filter) takes two recordings of all members, and checks that the
     later checkpoints have reached the earlier sequences.
   - Without traffic, one recording can serve as both. With traffic, leave well over five seconds between them.
-attributes:
-  check_mode:
-    support: full
-    description: Changes nothing.
-  diff_mode:
-    support: none
-    description: Changes nothing.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.on_node
+  - dbfleet.upgrade.attributes.read_only
 options:
   sole:
     description: Whether to record only shards that have no replica on another node.
@@ -124,11 +118,9 @@ reason:
   type: str
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect_locally
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.copies import ARGUMENTS, record
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -141,11 +133,5 @@ def info(params):
     return {"changed": False, "copies": record(connect_locally(params), params)}
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    run(module, lambda: info(module.params))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, _check_mode: info(params), ARGUMENTS)

@@ -21,7 +21,7 @@ description:
   - A node older than CouchDB 3.0 can be compared only while it is in service.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant
-  - dbfleet.upgrade.cloudant.answers
+  - dbfleet.upgrade.cloudant.client
   - dbfleet.upgrade.cloudant.nodes
   - dbfleet.upgrade.requests
 attributes:
@@ -69,27 +69,24 @@ differences:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import CLUSTER_ARGUMENTS, connect
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import own_name
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.security_sync import SecuritySync
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list, run
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import ADDRESS, targets
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list, run_module
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import targets
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 ARGUMENTS = {
-    "nodes": {"type": "list", "elements": "dict", "required": True, "options": dict(ADDRESS, name={"type": "str"})},
     "wait": {"type": "int", "default": 60},
     "disputed": {"type": "list", "elements": "str", "default": []},
 }
 SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, **ARGUMENTS)}
 
 
-def answer(params, check_mode):
+def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     clients = [connect(target) for target in targets(params, "nodes")]
     names = [own_name(client, node["host"]) or node["name"] for client, node in zip(clients, params["nodes"])]
@@ -99,11 +96,5 @@ def answer(params, check_mode):
     return SecuritySync(dict(zip(names, clients)), names[0], check_mode, params["disputed"]).run(params["wait"], time.time, time.sleep)
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

@@ -23,7 +23,6 @@ description:
   - Tested on InfluxDB Cluster. Not tested on InfluxDB Enterprise.
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster
-  - dbfleet.upgrade.influxdb_cluster.requirements
   - dbfleet.upgrade.influxdb_cluster.data_nodes
   - dbfleet.upgrade.requests
   - dbfleet.upgrade.attributes.read_only
@@ -33,7 +32,7 @@ options:
     type: bool
     default: true
   license:
-    description: Whether to ask the data nodes of InfluxDB Enterprise when their license expires.
+    description: Whether to query the data nodes of InfluxDB Enterprise for the expiry of their license.
     type: bool
     version_added: 0.2.0
     default: false
@@ -89,7 +88,7 @@ EXAMPLES = r"""
 RETURN = r"""
 meta_nodes:
   description: The status of each meta node, in the order of O(meta_nodes).
-  returned: always, once one was asked
+  returned: always, once one was queried
   type: list
   elements: dict
   contains:
@@ -269,9 +268,7 @@ reason:
 
 import time
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import data_nodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import read_cluster
@@ -293,7 +290,7 @@ OPTIONS = {
 SPEC = spec(**dict(data_nodes.ARGUMENTS, **OPTIONS))
 
 
-def answer(params, _check_mode):
+def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     compares = params["compare_since"] is not None
     found = dict(read_cluster(dict(params, shards=params["shards"] or compares), MetaNode), changed=False)  # type: Dict[str, Any]
@@ -306,11 +303,5 @@ def answer(params, _check_mode):
     return found
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(supports_check_mode=True, **SPEC)
-    run(module, lambda: answer(module.params, module.check_mode))
-
-
 if __name__ == "__main__":
-    main()
+    run_module(execute, **SPEC)

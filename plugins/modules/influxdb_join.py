@@ -17,6 +17,8 @@ description:
   - Performs the steps of a join that change the host. M(dbfleet.upgrade.influxdb_cluster_member) and M(dbfleet.upgrade.influxdb_transfer)
     change the cluster. The playbook C(dbfleet.upgrade.influxdb_to_enterprise) combines them.
   - Deletes no data. After an interruption, call it again to resume or to roll back. Needs root.
+extends_documentation_fragment:
+  - dbfleet.upgrade.node.state_dir
 attributes:
   check_mode:
     support: full
@@ -34,10 +36,6 @@ options:
     type: str
     choices: [data_node, prepared, stopped, standalone, verified]
     required: true
-  state_dir:
-    description: The state directory.
-    type: path
-    default: /var/lib/dbfleet
   plan:
     description: Required to begin a join. It is recorded on the host, and later calls use the record.
     type: dict
@@ -191,9 +189,7 @@ config:
 import os
 import signal
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.conversion import converge
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.directories import PARTS
 
@@ -229,18 +225,7 @@ OPTIONS = {
 }
 
 
-def main():
-    # type: () -> None
-    module = AnsibleModule(
-        argument_spec=OPTIONS,
-        required_if=[("state", "prepared", ["rollback"])],
-        required_together=[("username", "password")],
-        supports_check_mode=True,
-    )
+if __name__ == "__main__":
     signal.signal(signal.SIGHUP, signal.SIG_IGN)  # a lost connection must not interrupt the package manager
     os.umask(0o022)
-    run(module, lambda: converge(module.params, module.check_mode))
-
-
-if __name__ == "__main__":
-    main()
+    run_module(converge, OPTIONS, required_if=[("state", "prepared", ["rollback"])], required_together=[("username", "password")])

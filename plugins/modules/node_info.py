@@ -22,15 +22,15 @@ extends_documentation_fragment:
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.state_dir
 options:
-  package:
+  package: &package
     description: Name of the package, for example C(influxdb).
     type: str
     required: true
-  program:
+  program: &program
     description: Base name of the server's binary, for example C(influxd). For a script, use the script's name.
     type: str
     required: true
-  service:
+  service: &service
     description: Name of the service, without C(.service).
     type: str
     required: true
@@ -46,18 +46,9 @@ options:
     elements: dict
     default: []
     suboptions:
-      package:
-        description: Name of the package.
-        type: str
-        required: true
-      program:
-        description: Base name of the server's binary.
-        type: str
-        required: true
-      service:
-        description: Name of the service, without C(.service).
-        type: str
-        required: true
+      package: *package
+      program: *program
+      service: *service
   files:
     description:
       - Files to read in the same call. Quoted secret settings and passwords in URLs are masked, except in O(state_dir).
@@ -158,28 +149,19 @@ files:
 
 import os
 
-from ansible.module_utils.basic import AnsibleModule
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _node_info as node
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 
-
-def main():
-    # type: () -> None
-    product = {name: {"type": "str", "required": True} for name in ("package", "program", "service")}
-    module = AnsibleModule(
-        argument_spec=dict(
-            product,
-            environment_prefix={"type": "str", "default": ""},
-            others={"type": "list", "elements": "dict", "options": product, "default": []},
-            files={"type": "list", "elements": "path", "default": []},
-            state_dir={"type": "path", "default": "/var/lib/dbfleet"},
-            wait={"type": "int", "default": 0},
-        ),
-        supports_check_mode=True,
-    )
-    run(module, lambda: dict(node.look(module.params, os.geteuid()), changed=False))
+PRODUCT = {name: {"type": "str", "required": True} for name in ("package", "program", "service")}
+ARGUMENTS = dict(
+    PRODUCT,
+    environment_prefix={"type": "str", "default": ""},
+    others={"type": "list", "elements": "dict", "options": PRODUCT, "default": []},
+    files={"type": "list", "elements": "path", "default": []},
+    state_dir={"type": "path", "default": "/var/lib/dbfleet"},
+    wait={"type": "int", "default": 0},
+)
 
 
 if __name__ == "__main__":
-    main()
+    run_module(lambda params, _check_mode: dict(node.look(params, os.geteuid()), changed=False), ARGUMENTS)
