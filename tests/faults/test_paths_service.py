@@ -54,7 +54,7 @@ def test_balancer(fleet: Start) -> None:
     assert refused.code != 0 and "unknown keyword 'newer-keyword'" in refused.text
     assert version(pair, "lb1") == "2.6.13"
     pair.sh("lb1", f"sed -i '/newer-keyword/d; s/7000/7001/' {config}; systemctl restart haproxy")
-    kill_at(pair.start(playbook="rollback"), task("cloudant_lb", "Find the process"))
+    kill_at(pair.start(playbook="rollback"), task("cloudant_lb", "Verify the restored version"))
     crash(pair, "lb1", "haproxy keepalived")
     assert verified(pair.run(playbook="rollback"), "lb1")
     assert version(pair, "lb1") == "2.6.12" and running(pair, "lb1") == ["active", "active"]

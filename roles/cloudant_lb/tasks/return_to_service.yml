@@ -1,15 +1,10 @@
 ---
-- name: Start HAProxy
-  ansible.builtin.include_tasks: start.yml
-
-- name: Verify the backends
-  ansible.builtin.include_tasks: verify_backends.yml
+- name: Start HAProxy, and verify the backends
+  dbfleet.upgrade.fleet_step: {step: cloudant_lb.start_haproxy}
 
 # A failover that is undone is not held up, because no peer may be serving.
 - name: Compare the service before it gets traffic
-  ansible.builtin.include_tasks: service.yml
-  vars:
-    cloudant_lb_service_state: compared
+  dbfleet.upgrade.fleet_step: {step: cloudant_lb.compare_service}
   when: fleet_swap | length > 0
 
 - name: Start keepalived
@@ -18,38 +13,20 @@
     state: started
   when: cloudant_lb_mark.keepalived
 
-- name: Mark the balancer as in service
-  ansible.builtin.set_fact:
-    cloudant_lb_is_out: false
-
 - name: Wait until the virtual address has failed back
-  ansible.builtin.command:
-    argv: [ip, -o, addr, show]
-  register: __cloudant_lb_here
-  until: __cloudant_lb_here | dbfleet.upgrade.cloudant_lb('holds', __wanted) == cloudant_lb_mark.held
-  retries: "{{ cloudant_lb_failover_timeout }}"
-  delay: 1
+  dbfleet.upgrade.fleet_step: {step: cloudant_lb.wait_for_failback}
   changed_when: false
-  failed_when: false
-  vars:
-    __wanted: "{{ cloudant_lb_virtual_url | dbfleet.upgrade.cloudant_lb('addresses_of') }}"
-  when: cloudant_lb_virtual_url | length > 0
 
 - name: Find the holder of the virtual address
-  ansible.builtin.include_tasks: query_balancers.yml
+  ansible.builtin.command:
+    argv: "{{ item.argv }}"
+  loop: "{{ cloudant_lb_probes }}"
+  delegate_to: "{{ item.host }}"
+  register: __cloudant_lb_probed
+  check_mode: false
+  changed_when: false
+  failed_when: false
+  ignore_unreachable: true
 
-- name: Require that exactly one balancer holds the virtual address
-  ansible.builtin.fail:
-    msg: >-
-      The virtual address is held by {{ __holders | join(' and ') or 'no reachable balancer' }}. Expected: exactly one balancer.
-      What to do: check keepalived.
-  vars:
-    __holders: "{{ cloudant_lb_seen | dbfleet.upgrade.cloudant_lb('holders') }}"
-  when:
-    - cloudant_lb_virtual_url | length > 0
-    - __holders | length != 1
-
-- name: Remove the out-of-service record
-  ansible.builtin.file:
-    path: "{{ cloudant_lb_mark_file }}"
-    state: absent
+- name: Require exactly one holder, and remove the out-of-service record
+  dbfleet.upgrade.fleet_step: {step: cloudant_lb.mark_in_service}

@@ -1,8 +1,6 @@
 ---
 - name: Start monitoring the virtual address
-  ansible.builtin.include_tasks: watch.yml
-  vars:
-    cloudant_lb_watch: started
+  dbfleet.upgrade.fleet_step: {step: cloudant_lb.start_watch}
 
 - name: Roll back while a peer serves
   block:
@@ -13,31 +11,16 @@
         - fleet_failure | length == 0
 
     - name: Restore the old version, or finish a one-way change
-      ansible.builtin.include_tasks: "rollback_{{ cloudant_db_flavour }}.yml"
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.roll_back}
 
-    - name: Verify the running version
-      ansible.builtin.include_tasks: "version_{{ cloudant_db_flavour }}.yml"
-      vars:
-        cloudant_lb_wanted: "{{ fleet_serving }}"
+    - name: Verify the restored version
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.verify_restored_version}
 
     - name: Return the balancer to service
       ansible.builtin.include_tasks: return_to_service.yml
-
-    - name: Record that the balancer serves
-      ansible.builtin.set_fact:
-        fleet_standing: ""
-
   rescue:
-    - name: Record whether the node is out of service
-      ansible.builtin.set_fact:
-        fleet_out_of_service: "{{ cloudant_lb_is_out }}"
-
     - name: Report the failure and the balancer's state
-      ansible.builtin.fail:
-        msg: "{{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }} {{ cloudant_lb_out_of_service if cloudant_lb_is_out else '' }}"
-
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.fail_rollback}
   always:
     - name: Stop monitoring the virtual address
-      ansible.builtin.include_tasks: watch.yml
-      vars:
-        cloudant_lb_watch: stopped
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.stop_watch}

@@ -1,3 +1,3 @@
 ---
-- name: Stage the product's files
-  ansible.builtin.include_tasks: "stage_{{ cloudant_db_flavour }}.yml"
+- name: Stage and test the new version
+  dbfleet.upgrade.fleet_step: {step: cloudant_lb.stage}

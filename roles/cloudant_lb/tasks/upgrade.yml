@@ -1,8 +1,6 @@
 ---
 - name: Start monitoring the virtual address
-  ansible.builtin.include_tasks: watch.yml
-  vars:
-    cloudant_lb_watch: started
+  dbfleet.upgrade.fleet_step: {step: cloudant_lb.start_watch}
 
 - name: Upgrade while a peer serves
   block:
@@ -11,41 +9,32 @@
       when: cloudant_lb_node.resume is none
 
     - name: Install the version
-      ansible.builtin.include_tasks: "install_{{ cloudant_db_flavour }}.yml"
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.install}
 
     - name: Return the balancer to service
       ansible.builtin.include_tasks: return_to_service.yml
 
-    - name: Record that the balancer serves
-      ansible.builtin.set_fact:
-        fleet_standing: ""
-        fleet_swap: "{{ fleet_swap | dbfleet.upgrade.cloudant_lb('noted', __moved) if cloudant_lb_seen[0].holds != cloudant_lb_mark.held else fleet_swap }}"
-      vars:
-        __moved: >-
-          The virtual address is now at {{ cloudant_lb_seen | dbfleet.upgrade.cloudant_lb('holders') | join }}:
-          keepalived did not fail back (nopreempt, or its priority).
-
+    - name: Note if the virtual address did not fail back
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.note_moved_address}
   rescue:
     - name: Record the error
-      ansible.builtin.set_fact:
-        __cloudant_lb_failure: "{{ ansible_failed_result | dbfleet.upgrade.fleet('reason') }}"
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.record_error}
 
     # The engine rolls back a swap. This only undoes the failover.
-    - name: Return the unchanged balancer to service
-      ansible.builtin.include_tasks: unchanged.yml
-      when:
-        - fleet_swap | length == 0
-        - fleet_standing | length == 0
-        - cloudant_lb_mark | length > 0
+    - name: Undo the failover
+      block:
+        - name: Return the unchanged balancer to service
+          ansible.builtin.include_tasks: return_to_service.yml
+          when:
+            - fleet_swap | length == 0
+            - fleet_safe_state | length == 0
+            - cloudant_lb_mark | length > 0
+      rescue:
+        - name: Append the error
+          dbfleet.upgrade.fleet_step: {step: cloudant_lb.record_error}
 
     - name: Report the failure and the balancer's state
-      ansible.builtin.fail:
-        msg: "{{ __cloudant_lb_failure }} {{ cloudant_lb_out_of_service if cloudant_lb_is_out and __stays else '' }}"
-      vars:
-        __stays: "{{ fleet_standing | length == 0 and (fleet_swap | length == 0 or fleet_rollback != 'auto') }}"
-
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.fail_upgrade}
   always:
     - name: Stop monitoring the virtual address
-      ansible.builtin.include_tasks: watch.yml
-      vars:
-        cloudant_lb_watch: stopped
+      dbfleet.upgrade.fleet_step: {step: cloudant_lb.stop_watch}

@@ -65,14 +65,14 @@ def detected(info: NodeInfo, keepalived: Facts, mark: Facts, running: str, valid
     }
 
 
-def cloudant_release(result: Facts) -> str:
+def cloudant_version(result: Facts) -> str:
     """Return the version in a slurped version.txt, or ""."""
     return base64.b64decode(result.get("content") or "").decode("utf-8", "replace").strip()
 
 
-def haproxy_release(result: Facts) -> str:
+def haproxy_version(result: Facts) -> str:
     """Return the version in the output of haproxy -v, or "". Red Hat appends a commit, as in 2.4.22-f8e3218."""
-    match = re.match(r"HA-?Proxy version (\S+?)(?:-[0-9a-f]{6,})?(?:\s|$)", str(result.get("stdout") or ""))
+    match = re.search(r"(?m)^HA-?Proxy version (\S+?)(?:-[0-9a-f]{6,})?(?:\s|$)", str(result.get("stdout") or ""))
     return canonical(match[1]) if match else ""
 
 
@@ -93,11 +93,11 @@ def last_line(result: Facts) -> str:
 
 def start_error(log: Facts, failure: Facts) -> str:
     """Return HAProxy's latest alerts from the output of journalctl, or else the service manager's message."""
-    alerts = re.findall(r"\[ALERT\].*? : (.+)", str(log.get("stdout") or ""))
+    alerts = re.findall(r"\[ALERT\].*? : ([^\r\n]+)", str(log.get("stdout") or ""))
     return "; ".join(list(dict.fromkeys(alerts))[-3:]) or str(failure.get("msg") or "no reason was given")
 
 
-def kept(node: Node) -> Recovery:
+def rollback_state(node: Node) -> Recovery:
     """Return the unfinished change and the last finished one, for recover and rollback."""
     return recovery(node, SWAP_ID)
 

@@ -16,7 +16,7 @@ from urllib.parse import urlsplit
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 
-def others(hostvars: Mapping[str, Facts], name: str, cluster: str, groups: Facts | None = None) -> list[str]:
+def peer_names(hostvars: Mapping[str, Facts], name: str, cluster: str, groups: Facts | None = None) -> list[str]:
     """Return the other balancers of a cluster, including those outside the run.
 
     Extra variables give every host a cloudant_lb_stats_url, so the groups decide first. The variable is not evaluated here, because a
@@ -40,7 +40,7 @@ def addresses_of(url: str, resolve: Callable[..., Iterable[Any]] = socket.getadd
     """Return the addresses of a URL's host as ip shows them; none where there is no URL, or its name has none."""
     host = urlsplit(url).hostname
     try:
-        found = [str(answer[4][0]) for answer in resolve(host, None, 0, socket.SOCK_STREAM)] if host else []
+        found = [str(entry[4][0]) for entry in resolve(host, None, 0, socket.SOCK_STREAM)] if host else []
     except OSError:
         return []
     return list(dict.fromkeys(str(ipaddress.ip_address(address)) for address in found))
@@ -56,37 +56,42 @@ def balancers(
     names: Sequence[str],
     statistics: Sequence[Facts],
     addresses: Sequence[Facts],
-    takers: Sequence[Facts],
-    wanted: Sequence[str],
+    keepalived: Sequence[Facts],
+    virtual: Sequence[str],
 ) -> list[dict[str, Any]]:
     """Return {name, error, servers, up, holds, takes} for each balancer. Servers are named BACKEND/SERVER.
 
-    The results of haproxy_info, ip addr and pgrep keepalived are in the order of names. wanted is the virtual address.
+    The results of haproxy_info, ip addr and pgrep keepalived are in the order of names. virtual is the virtual address.
     """
     return [
-        {**_balancer(name, statistic, shown, wanted), "takes": taker.get("rc") == 0}
-        for name, statistic, shown, taker in zip(names, statistics, addresses, takers, strict=True)
+        {**_balancer(name, statistic, listing, virtual), "takes": process.get("rc") == 0}
+        for name, statistic, listing, process in zip(names, statistics, addresses, keepalived, strict=True)
     ]
 
 
-def _balancer(name: str, statistics: Facts, shown: Facts, wanted: Sequence[str]) -> dict[str, Any]:
+def backend_servers(statistics: Facts) -> dict[str, Any]:
+    """Return {error, servers, up} for a result of haproxy_info."""
     pools = statistics.get("backends") or []
     servers = [(f"{pool['name']}/{server['name']}", server["up"]) for pool in pools for server in pool["servers"]]
     error = "" if "backends" in statistics else str(statistics.get("msg") or "its statistics cannot be read")
-    if shown.get("rc") != 0:
-        error = error or f"the node itself did not report its addresses: {shown.get('msg') or 'no reason was given'}"
     return {
-        "name": name,
         "error": error.rstrip("."),
         "servers": sorted(server for server, _up in servers),
         "up": sorted(server for server, up in servers if up),
-        "holds": holds(shown, wanted),
     }
 
 
-def serving(seen: Sequence[Facts]) -> list[str]:
+def _balancer(name: str, statistics: Facts, listing: Facts, virtual: Sequence[str]) -> dict[str, Any]:
+    state = {"name": name, **backend_servers(statistics), "holds": holds(listing, virtual)}
+    if listing.get("rc") != 0 and not state["error"]:
+        cause = listing.get("msg") or "no reason was given"
+        state["error"] = f"the node itself did not report its addresses: {cause}".rstrip(".")
+    return state
+
+
+def serving(states: Sequence[Facts]) -> list[str]:
     """List the balancers that can take over."""
-    return [one["name"] for one in seen if not takeover_blocker(one)]
+    return [one["name"] for one in states if not takeover_blocker(one)]
 
 
 def takeover_blocker(one: Facts) -> str:
@@ -98,12 +103,16 @@ def takeover_blocker(one: Facts) -> str:
     return "" if one["takes"] else "keepalived does not run there, so it cannot take the virtual address"
 
 
-def holders(seen: Sequence[Facts]) -> list[str]:
+def holders(states: Sequence[Facts]) -> list[str]:
     """Return the names of the balancers that hold the virtual address."""
-    return [one["name"] for one in seen if one["holds"]]
+    return [one["name"] for one in states if one["holds"]]
 
 
-def lost(before: Facts, now: Facts) -> list[str]:
+def holder_names(states: Sequence[Facts]) -> str:
+    return " and ".join(holders(states)) or "no reachable balancer"
+
+
+def server_differences(before: Facts, now: Facts) -> list[str]:
     """Return how the servers differ from those of the mark: missing, new, or no longer up; what was down may stay so."""
     gone = [f"{name} is missing" for name in before["servers"] if name not in now["servers"]]
     new = [f"{name} is new" for name in now["servers"] if name not in before["servers"]]

@@ -16,38 +16,34 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Fa
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 from .detection import LbNode
-from .peers import (
-    holders,
-    serving,
-    takeover_blocker,
-)
+from .peers import holder_names, holders, serving, takeover_blocker
 
 SETTINGS = ("cloudant_lb_url", "cloudant_lb_stats_url", "cloudant_lb_virtual_url")
 
 
-def going_on(names: Sequence[str], hostvars: Mapping[str, Facts]) -> list[str]:
+def resuming_balancers(names: Sequence[str], hostvars: Mapping[str, Facts]) -> list[str]:
     """List the balancers whose interrupted change this run resumes first."""
     known = {name: hostvars[name].get("cloudant_lb_node") or {} for name in names}
     return [name for name, node in known.items() if node.get("resume") or node.get("mark")]
 
 
-def preflight(
-    node: LbNode, target: str, settings: Facts, seen: Sequence[Facts], responses: Facts, resuming: Sequence[str] = ()
+def upgrade_findings(
+    node: LbNode, target: str, settings: Facts, states: Sequence[Facts], responses: Facts, resuming: Sequence[str] = ()
 ) -> list[Finding]:
-    """Return the findings for an upgrade. seen lists this balancer, then its peers.
+    """Return the findings for an upgrade. states lists this balancer, then its peers.
 
     responses holds the responses of this balancer (own) and of the virtual address (virtual).
     For a balancer that an interrupted run left out of service, only the peers are checked.
     """
     if node["resume"] and not same(node["resume"]["target"], target):
         return [_unfinished(node["resume"])]
-    missing = _missing(settings, seen)
+    missing = _missing(settings, states)
     if missing:
         return missing
-    alone = last_balancer(seen, resuming)
+    alone = last_balancer(states, resuming)
     if node["resume"] or node["mark"]:
         return [] if node["resume"] or is_current(node, target, settings["offer"]) else alone
-    own = [*_service(node), *_endpoint_findings(seen, responses, settings)]
+    own = [*_service(node), *_endpoint_findings(states, responses, settings)]
     if is_current(node, target, settings["offer"]):
         return [*own, *_revision(node, settings["offer"])]
     return [*own, *alone, *_config(node, settings)]
@@ -62,24 +58,31 @@ def _unfinished(resume: Facts) -> Finding:
     )
 
 
-def _missing(settings: Facts, seen: Sequence[Facts]) -> list[Finding]:
-    needed = SETTINGS if len(seen) > 1 else SETTINGS[:2]
+def _missing(settings: Facts, states: Sequence[Facts]) -> list[Finding]:
+    needed = SETTINGS if len(states) > 1 else SETTINGS[:2]
     names = [name for name in needed if not settings[name]]
     if not names:
         return []
     return [finding("settings", "error", f"{', '.join(names)} is not set", "set it in the inventory")]
 
 
-def last_balancer(seen: Sequence[Facts], resuming: Sequence[str] = ()) -> list[Finding]:
+def rollback_findings(states: Sequence[Facts]) -> list[Finding]:
+    """Return the findings for a requested rollback of HAProxy. states is empty without a statistics URL."""
+    if not states:
+        return [finding("settings", "error", "cloudant_lb_stats_url is not set", "set it in the inventory")]
+    return last_balancer(states)
+
+
+def last_balancer(states: Sequence[Facts], resuming: Sequence[str] = ()) -> list[Finding]:
     """Return a blocker if no peer serves or is resuming, and otherwise a warning for each peer that is down."""
-    peers = seen[1:]
+    peers = states[1:]
     if not serving(peers) and not {one["name"] for one in peers} & set(resuming):
-        why = "; ".join(f"{one['name']}: {takeover_blocker(one)}" for one in peers)
+        cause = "; ".join(f"{one['name']}: {takeover_blocker(one)}" for one in peers)
         return [
             finding(
                 "last-balancer",
                 "blocker",
-                f"No other balancer serves ({why or 'no other host has this fleet_cluster and a cloudant_lb_stats_url'})",
+                f"No other balancer serves ({cause or 'no other host has this fleet_cluster and a cloudant_lb_stats_url'})",
                 "bring another one up; or add last-balancer to fleet_accept, and expect downtime",
             )
         ]
@@ -113,9 +116,9 @@ def _service(node: LbNode) -> list[Finding]:
     return [finding(id_, "error", message, remedy) for id_, message, remedy in found]
 
 
-def _endpoint_findings(seen: Sequence[Facts], responses: Facts, settings: Facts) -> list[Finding]:
+def _endpoint_findings(states: Sequence[Facts], responses: Facts, settings: Facts) -> list[Finding]:
     found = []
-    own = seen[0]
+    own = states[0]
     if own["error"]:
         found.append(finding("statistics", "error", own["error"], "correct cloudant_lb_stats_*, or fix the balancer"))
     down = [name for name in own["servers"] if name not in own["up"]]
@@ -127,16 +130,16 @@ def _endpoint_findings(seen: Sequence[Facts], responses: Facts, settings: Facts)
     if settings["cloudant_lb_virtual_url"]:
         if not is_success(responses["virtual"]):
             found.append(_no_response("virtual-url", settings["cloudant_lb_virtual_url"], responses["virtual"]))
-        found += _held(seen)
+        found += _held(states)
     return found
 
 
 def _no_response(id_: str, url: str, response: Facts) -> Finding:
-    why = response.get("msg") or "no reason was given"
+    cause = response.get("msg") or "no reason was given"
     return finding(
         id_,
         "error",
-        f"{url} does not return 2xx: {why}",
+        f"{url} does not return 2xx: {cause}",
         f"correct cloudant_lb_{id_.replace('-', '_')}",
     )
 
@@ -146,11 +149,10 @@ def is_success(response: Facts) -> bool:
     return 200 <= int(response.get("status") or 0) < 300
 
 
-def _held(seen: Sequence[Facts]) -> list[Finding]:
-    names = holders(seen)
-    if len(names) == 1:
+def _held(states: Sequence[Facts]) -> list[Finding]:
+    if len(holders(states)) == 1:
         return []
-    message = f"The virtual address is held by {' and '.join(names) or 'no reachable balancer'}"
+    message = f"The virtual address is held by {holder_names(states)}"
     return [finding("virtual-address", "error", message, "fix keepalived until exactly one of them holds it")]
 
 
@@ -161,26 +163,26 @@ def _config(node: LbNode, settings: Facts) -> list[Finding]:
     return [finding("config", "error", message, "correct it; the balancer would not restart")]
 
 
-def _revision(node: LbNode, offer: Facts) -> list[Finding]:
+def _revision(node: LbNode, candidate: Facts) -> list[Finding]:
     """Warn that an older revision is not installed."""
-    installed, given = node["package"].get("version"), offer.get("package_version")
+    installed, given = node["package"].get("version"), candidate.get("package_version")
     if not given or not is_newer(installed or "", given, node["package"].get("manager", "")):
         return []
     message = f"{installed} is installed and {given} is older, so nothing is changed"
     return [finding("package-revision", "warning", message, "to go back, run dbfleet.upgrade.rollback")]
 
 
-def of_packages(node: LbNode, offer: Facts, back: Facts) -> list[Finding]:
-    """Return the findings about the packages of HAProxy: offer and back are the results for the new and the old one."""
-    found = of_repositories(offer)
-    if "source" not in back:
-        why = str(back.get("msg") or "no reason was given")
-    elif not same(str(back.get("version") or ""), node["version"]):
-        why = f"fleet_rollback_package holds {back.get('version')}, the node runs {node['version']}"
+def of_packages(node: LbNode, candidate: Facts, old: Facts) -> list[Finding]:
+    """Return the findings about the packages of HAProxy: candidate and old are the results for the new and the old one."""
+    found = of_repositories(candidate)
+    if "source" not in old:
+        cause = str(old.get("msg") or "no reason was given")
+    elif not same(str(old.get("version") or ""), node["version"]):
+        cause = f"fleet_rollback_package holds {old.get('version')}, the node runs {node['version']}"
     else:
         return found
     remedy = "give it with fleet_rollback_package; if you accept this, a failed upgrade cannot be undone"
     return [
         *found,
-        finding("rollback-none", "blocker", f"The package of the running version is unavailable: {why}", remedy),
+        finding("rollback-none", "blocker", f"The package of the running version is unavailable: {cause}", remedy),
     ]

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import (
     Health,
     Installation,
@@ -19,6 +18,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product impo
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 from ..cloudant.local import installer_footprint
+from .scope import Balancer
+from .steps import change, failover, inspection
 
 
 def footprint(facts: Facts) -> Iterator[str]:
@@ -32,8 +33,33 @@ def health(node: Facts) -> Health:
 
 PRODUCT = Product(
     name="cloudant_lb",
-    scope=ProductScope,
-    steps=(),
+    scope=Balancer,
+    steps=(
+        inspection.detect,
+        inspection.find_peers,
+        inspection.preflight,
+        failover.start_watch,
+        failover.stop_watch,
+        failover.mark_out_of_service,
+        failover.wait_for_failover,
+        failover.require_failover,
+        failover.start_haproxy,
+        failover.compare_service,
+        failover.wait_for_failback,
+        failover.mark_in_service,
+        change.stage,
+        change.stage_rollback,
+        change.back_up,
+        change.install,
+        change.note_moved_address,
+        change.record_error,
+        change.fail_upgrade,
+        change.verify_version,
+        change.verify,
+        change.roll_back,
+        change.verify_restored_version,
+        change.fail_rollback,
+    ),
     footprint=footprint,
     installations=[
         Installation("cloudant (load balancer)", "cloudant-lbnode", "haproxy", "haproxy"),

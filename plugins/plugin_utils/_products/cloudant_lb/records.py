@@ -11,7 +11,7 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
 
-from .peers import lost
+from .peers import server_differences
 
 
 def mark(own: Facts, alone: bool, change: Facts) -> dict[str, Any]:
@@ -20,12 +20,13 @@ def mark(own: Facts, alone: bool, change: Facts) -> dict[str, Any]:
     return {**known, "change": change} if change["installer"] else known
 
 
-def watched(swap: Facts, seen: Facts) -> dict[str, Any]:
+def watched(swap: Facts, watch: Facts) -> dict[str, Any]:
     """Add the downtime of the virtual address to a swap's notes."""
-    if seen.get("skipped"):
+    if watch.get("skipped"):
         return dict(swap)
     return noted(
-        swap, absence(seen) if "requests" in seen else f"The virtual address was not measured: {seen.get('msg')}"
+        swap,
+        watch_summary(watch) if "requests" in watch else f"The virtual address was not measured: {watch.get('msg')}",
     )
 
 
@@ -34,31 +35,31 @@ def noted(swap: Facts, note: str) -> dict[str, Any]:
     return {**swap, "notes": [*swap["notes"], note]}
 
 
-def absence(seen: Facts) -> str:
+def watch_summary(watch: Facts) -> str:
     """Describe a result of http_watch."""
-    times = len(seen["outages"])
-    text = f"The virtual address was polled {seen['requests']} times during the change; "
-    if any(outage["seconds"] is None for outage in seen["outages"]):
+    times = len(watch["outages"])
+    text = f"The virtual address was polled {watch['requests']} times during the change; "
+    if any(outage["seconds"] is None for outage in watch["outages"]):
         text += "at its end it was down"
     elif times:
-        text += f"it was down for {seen['away']:.2f} s ({plural(times, 'time')})"
+        text += f"it was down for {watch['away']:.2f} s ({plural(times, 'time')})"
     else:
-        text += f"it always responded, within {seen['slowest']:.2f} s"
-    return text + ("" if seen["finished"] else "; the watch ended early")
+        text += f"it always responded, within {watch['slowest']:.2f} s"
+    return text + ("" if watch["finished"] else "; the watch ended early")
 
 
 def swaps(first: Facts, second: Facts) -> dict[str, Any]:
     """Merge the results of an upgrade and of its rollback."""
     if not first:
         return dict(second)
-    kept_notes = [*first["notes"], *second["notes"]]
+    notes = [*first["notes"], *second["notes"]]
     if second.get("outcome") == "unchanged":
-        return {**first, "notes": kept_notes}
+        return {**first, "notes": notes}
     times = [first["downtime"], second["downtime"]]
     return {
         **second,
         "steps": [*first["steps"], *second["steps"]],
-        "notes": kept_notes,
+        "notes": notes,
         "downtime": None if None in times else sum(times),
         "error": first["error"] or second["error"],
     }
@@ -66,7 +67,7 @@ def swaps(first: Facts, second: Facts) -> dict[str, Any]:
 
 def compared(before: Facts, now: Facts) -> Verification:
     """Return what the report says about the servers behind the balancer."""
-    differences = lost(before, now)
+    differences = server_differences(before, now)
     count = len(now["up"])
     return {
         "level": "servers",

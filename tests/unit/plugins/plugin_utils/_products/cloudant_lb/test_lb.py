@@ -80,7 +80,7 @@ def checked(
     seen: Any = None, answers: Any = None, target: str = "2.6.13", settings: Any = (), **changes: Any
 ) -> list[str]:
     return ids(
-        preflight.preflight(
+        preflight.upgrade_findings(
             node(**changes),
             target,
             {**SETTINGS, **dict(settings)},
@@ -103,7 +103,7 @@ def checked(
     ],
 )
 def test_version_is_parsed_from_binary_output(text: str, version: str) -> None:
-    assert detection.haproxy_release({"stdout": text}) == version
+    assert detection.haproxy_version({"stdout": text}) == version
 
 
 @pytest.mark.parametrize(
@@ -134,7 +134,7 @@ def test_an_interrupted_swap_is_seen() -> None:
     interrupted = look(state={**STATE, "swap": swap, "backups": ["haproxy-2.6.11-2.6.12"], "lock": {}})
     found = detection.detected(interrupted, {"service": {}}, {}, "", {"rc": 0})
     assert found["version"] == "2.6.12"
-    kept = detection.kept(found)
+    kept = detection.rollback_state(found)
     assert kept["unfinished"] == {"id": swap["id"], "source": "2.6.12", "target": "2.6.13"}
     assert kept["last"] == {"id": "haproxy-2.6.11-2.6.12", "source": "2.6.11", "target": "2.6.12"}
     assert kept["locked"]
@@ -158,15 +158,15 @@ def test_a_change_with_an_installer_resumes_from_the_mark() -> None:
     content = base64.b64encode(json.dumps(mark).encode())
     found = detection.detected(look(), {"service": {}}, {"content": content}, "1.1.0", {"rc": 0})
     assert (found["resume"], found["version"], found["running"]) == ({**CHANGE, "one_way": False}, "1.0.0.5", "1.1.0")
-    assert detection.kept(found)["unfinished"] == found["resume"]
+    assert detection.rollback_state(found)["unfinished"] == found["resume"]
     begun = look(state={**STATE, "installation": {"id": CHANGE["id"], "finished": False}})
     assert detection.detected(begun, {"service": {}}, {"content": content}, "", {"rc": 0})["resume"]["one_way"]
     assert "change" not in records.mark(balancer(), False, PACKAGED)
 
 
 def test_the_version_of_cloudant_local_is_the_one_that_was_installed() -> None:
-    assert detection.cloudant_release({"content": base64.b64encode(b"1.1.0\n").decode()}) == "1.1.0"
-    assert detection.cloudant_release({"msg": "no such file"}) == ""
+    assert detection.cloudant_version({"content": base64.b64encode(b"1.1.0\n").decode()}) == "1.1.0"
+    assert detection.cloudant_version({"msg": "no such file"}) == ""
 
 
 def test_cluster_peers() -> None:
@@ -178,8 +178,8 @@ def test_cluster_peers() -> None:
         "db1": {"fleet_cluster": "east"},
         "alone": dict(url),
     }
-    assert peers.others(hosts, "lb1", "east") == ["lb2"]
-    assert peers.others(hosts, "alone", "alone") == []
+    assert peers.peer_names(hosts, "lb1", "east") == ["lb2"]
+    assert peers.peer_names(hosts, "alone", "alone") == []
 
 
 def test_the_addresses_of_a_url() -> None:
@@ -226,16 +226,16 @@ def test_balancers_as_they_were_seen() -> None:
     ],
 )
 def test_lost_backend_servers(now: dict[str, Any], expected: list[str]) -> None:
-    assert peers.lost(records.mark(balancer(), False, PACKAGED), now) == expected
+    assert peers.server_differences(records.mark(balancer(), False, PACKAGED), now) == expected
     assert records.compared(balancer(), now)["differences"] == expected
 
 
 def test_a_server_that_was_down_before_may_stay_so() -> None:
-    assert peers.lost(balancer(up=SERVERS[:1]), balancer(up=SERVERS[:1])) == []
+    assert peers.server_differences(balancer(up=SERVERS[:1]), balancer(up=SERVERS[:1])) == []
 
 
 def test_unreadable_statistics_do_not_pass_verification() -> None:
-    assert peers.lost(balancer(), balancer(error="no answer"))[0] == "no answer"
+    assert peers.server_differences(balancer(), balancer(error="no answer"))[0] == "no answer"
 
 
 def test_two_balancers_that_are_healthy_have_no_findings() -> None:
@@ -285,7 +285,7 @@ def test_unavailable_packages(offer: dict[str, Any], way_back: dict[str, Any], e
 
 def test_only_last_balancer_and_nonessential_findings_can_be_accepted() -> None:
     seen = [balancer(up=SERVERS[:1]), balancer("lb2", error="down")]
-    found = preflight.preflight(node(), "2.6.13", SETTINGS, seen, {"own": {}, "virtual": OK})
+    found = preflight.upgrade_findings(node(), "2.6.13", SETTINGS, seen, {"own": {}, "virtual": OK})
     assert {one["id"] for one in found if one["severity"] == "blocker"} == {
         "servers-down",
         "last-balancer",
@@ -325,11 +325,11 @@ def test_resumed_balancer_does_not_block_the_others() -> None:
         "lb3": {"cloudant_lb_node": node(mark={"held": True})},
         "lb4": {},
     }
-    assert preflight.going_on(list(hosts), hosts) == ["lb2", "lb3"]
+    assert preflight.resuming_balancers(list(hosts), hosts) == ["lb2", "lb3"]
     seen = [balancer(), balancer("lb2", error="down")]
     answers = {"own": OK, "virtual": OK}
-    assert ids(preflight.preflight(node(), "2.6.13", SETTINGS, seen, answers, ["lb2"])) == ["balancer-down"]
-    assert ids(preflight.preflight(node(), "2.6.13", SETTINGS, seen, answers, ["lb3"])) == ["last-balancer"]
+    assert ids(preflight.upgrade_findings(node(), "2.6.13", SETTINGS, seen, answers, ["lb2"])) == ["balancer-down"]
+    assert ids(preflight.upgrade_findings(node(), "2.6.13", SETTINGS, seen, answers, ["lb3"])) == ["last-balancer"]
     assert [detection.summary(node(**one), {}, "x", 4, "haproxy")["rank"] for one in ({}, {"resume": CHANGE})] == [
         4,
         -1,
@@ -348,7 +348,7 @@ def test_resumed_balancer_does_not_block_the_others() -> None:
 def test_availability_watch_results(outages: list[Any], words: str) -> None:
     seen = {"requests": 9, "slowest": 0.03, "away": 1.5, "outages": outages, "finished": True}
     assert words in records.watched(SWAP, seen)["notes"][-1]
-    assert "ended early" in records.absence({**seen, "finished": False})
+    assert "ended early" in records.watch_summary({**seen, "finished": False})
     assert records.watched(SWAP, {"skipped": True}) == SWAP
     assert records.watched(SWAP, {"msg": "no watch"})["notes"][-1] == "The virtual address was not measured: no watch"
 
@@ -380,4 +380,4 @@ def test_the_summary_for_the_planner() -> None:
 def test_extra_variables_do_not_make_every_host_a_balancer():
     hosts = {name: {"cloudant_lb_stats_url": "u", "fleet_cluster": "east"} for name in ("lb1", "lb2", "db1", "app")}
     hosts["lb3"] = {"cloudant_lb_endpoint": {"stats_url": "from a play variable", "cluster": "east"}}
-    assert peers.others(hosts, "lb1", "east", {"cloudant_lb": ["lb1", "lb2", "lb3"]}) == ["lb2", "lb3"]
+    assert peers.peer_names(hosts, "lb1", "east", {"cloudant_lb": ["lb1", "lb2", "lb3"]}) == ["lb2", "lb3"]

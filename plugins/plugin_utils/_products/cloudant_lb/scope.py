@@ -1,0 +1,60 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The settings and facts of the role cloudant_lb. Its meta/argument_specs.yml describes the settings."""
+
+from __future__ import annotations
+
+from typing import cast
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Setting, text
+
+from .detection import LbNode, configuration
+
+
+class Balancer(ProductScope):
+    """A load balancer: HAProxy, with keepalived if it has peers."""
+
+    prefix = "cloudant_lb_"
+
+    flavour = Setting(text, "cloudant_db_flavour")
+    package = Setting(text)
+    service = Setting(text)
+    program = Setting(text)
+    config = Setting(text)
+    keepalived_service = Setting(text)
+    url = Setting(text)
+    virtual_url = Setting(text)
+    stats_url = Setting(text)
+    stats_user = Setting(text)
+    stats_password = Setting(text)
+    stats_backend = Setting(text)
+    ca_path = Setting(text)
+    ready_timeout = Setting(int)
+    failover_timeout = Setting(int)
+
+    endpoint = Fact[Facts]({})  # cluster and URLs for the peers, because hostvars lacks play variables
+    node = Fact(cast(LbNode, {}))
+    candidate = Fact[Result]({})  # the new package, from the controller or the node's repositories
+    probes = Fact[list[Facts]]([])  # host and argv of the commands that the tasks delegate to each balancer
+    states = Fact[list[Result]]([])  # of this balancer, then of its peers; see peers.balancers
+    alone = Fact(False)  # no peer serves
+    mark = Fact[Facts]({})  # the out-of-service record: the balancer's state from before the change
+    is_out = Fact(False)  # keepalived is stopped, or about to be
+    error = Fact("")  # why the upgrade failed
+
+    @property
+    def mark_file(self) -> str:
+        """Exists while the balancer is out of service."""
+        return f"{self.fleet.state_dir}/cloudant_lb_out.json"
+
+    @property
+    def config_files(self) -> list[str]:
+        return configuration(self.node, self.config)
+
+    def request(self, module: str, url: str, **options: object) -> Result:
+        """Run an HTTP module on the controller, and return its result, also if it failed."""
+        return self.host.via("localhost").attempt(module, url=url, ca_path=self.ca_path or None, **options)

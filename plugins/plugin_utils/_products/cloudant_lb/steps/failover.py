@@ -1,0 +1,173 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Takes a balancer out of service, and returns it once it is verified."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import time
+from collections.abc import Callable
+
+from ansible.utils.display import Display
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError
+
+from .. import peers, records
+from ..detection import start_error
+from ..preflight import is_success, last_balancer
+from ..scope import Balancer
+from .inspection import LIST_ADDRESSES, query_balancers, read_statistics
+
+CHECK_PEERS = "check keepalived on the others and run again"
+
+
+def _poll(
+    lb: Balancer, subject: str, retries: int, read: Callable[[], Result], is_done: Callable[[Result], bool]
+) -> Result:
+    """Repeat a read after a second until its result is the expected one, and return the last result."""
+    for retry in range(retries):
+        if is_done(result := read()):
+            return result
+        if retry % 3 == 2:
+            Display().display(f"{lb.host.name}  waiting for {subject} ({retries - retry} retries left)")
+        time.sleep(1)
+    return read()
+
+
+def start_watch(lb: Balancer) -> None:
+    """A failed measurement is reported, but does not fail the change."""
+    _watch(lb, "started")
+
+
+def stop_watch(lb: Balancer) -> None:
+    result = _watch(lb, "stopped")
+    if lb.fleet.swap:
+        lb.fleet.swap = records.watched(lb.fleet.swap, result)
+
+
+def _watch(lb: Balancer, state: str) -> Result:
+    run = lb.fleet.run
+    path = f"{os.path.expanduser(run.settings['cache_dir'])}/watch/{run.id}-{lb.host.name}.json"
+    return lb.request("http_watch", lb.virtual_url, state=state, path=path) if lb.virtual_url else {"skipped": True}
+
+
+def mark_out_of_service(lb: Balancer) -> None:
+    fleet, entry = lb.fleet, lb.fleet.plan_node
+    query_balancers(lb)
+    if not lb.alone and not peers.serving(lb.states[1:]):
+        raise FleetError(
+            f"No other balancer serves any more: {last_balancer(lb.states)[0]['message']}",
+            remedy="bring another one up and run again. This one serves as before",
+        )
+    if not lb.mark:  # The failover restarts HAProxy, so a run that finds the record keeps the baseline.
+        _observe_service(lb, "recorded")
+        change = {
+            "id": entry["backup_id"],
+            "source": entry["from"],
+            "target": entry["to"],
+            "installer": fleet.installer,
+        }
+        lb.mark = records.mark(lb.states[0], lb.alone, change)
+    lb.host.write_json(lb.mark_file, lb.mark)
+    hint = ", keepalived is stopped: the same command or recover starts it again" if lb.mark["keepalived"] else ""
+    event = {"phase": fleet.phase_entered, "state": "note", "detail": f"out of service{hint}", "data": lb.mark}
+    lb.host.call("node_journal", state_dir=fleet.state_dir, run_id=fleet.run.id, **event)
+    lb.is_out = lb.mark["keepalived"]
+
+
+def wait_for_failover(lb: Balancer) -> None:
+    url = lb.virtual_url
+    response = _poll(
+        lb, "the virtual address", lb.failover_timeout, lambda: lb.request("http_info", url, timeout=2), is_success
+    )
+    if not is_success(response):
+        problem = f"With keepalived and HAProxy stopped here, {url} does not respond: {response['msg']}"
+        raise FleetError(problem, "another balancer that takes over", CHECK_PEERS)
+
+
+def require_failover(lb: Balancer) -> None:
+    query_balancers(lb)
+    holders = peers.holders(lb.states)
+    if len(holders) != 1 or holders == [lb.host.name]:
+        problem = f"With keepalived stopped here, the virtual address is held by {peers.holder_names(lb.states)}"
+        raise FleetError(problem, "exactly one other balancer", CHECK_PEERS)
+
+
+def start_service(lb: Balancer) -> None:
+    result = lb.host.attempt("ansible.builtin.service", name=lb.service, state="started")
+    if result.get("failed"):
+        # Only the alerts leave the node: logged URLs may contain credentials, and -vvv shows a command's output.
+        journal = f"journalctl --no-pager --output=cat --since=-2min --unit {shlex.quote(lb.service)}"
+        alerts = lb.host.shell(f"{journal} | grep -aF '[ALERT]'")
+        raise FleetError(f"HAProxy did not start: {start_error(alerts, result)}")
+
+
+def start_haproxy(lb: Balancer) -> None:
+    start_service(lb)
+    verify_backends(lb, lb.mark)
+
+
+def verify_backends(lb: Balancer, before: Facts) -> None:
+    """Require that the balancer responds, and that the same backend servers are up as before."""
+
+    def own_state() -> Result:
+        statistics = read_statistics(lb, lb.stats_url, lb.stats_user, lb.stats_password, lb.stats_backend)
+        return peers.backend_servers(statistics)
+
+    response = _poll(lb, "HAProxy", lb.ready_timeout, lambda: lb.request("http_info", lb.url, timeout=5), is_success)
+    if not is_success(response):
+        raise ModuleError(response)
+    now = _poll(lb, "the backends", lb.ready_timeout, own_state, lambda now: not peers.server_differences(before, now))
+    lb.fleet.fingerprint = found = records.compared(before, now)
+    if found["differences"]:
+        raise FleetError(f"Through this balancer: {found['sentence']}. It gets no traffic until that is fixed")
+
+
+def compare_service(lb: Balancer) -> None:
+    _observe_service(lb, "compared")
+
+
+def _observe_service(lb: Balancer, state: str) -> None:
+    lb.fleet.service = lb.host.call(
+        "node_service",
+        state=state,
+        product="haproxy",
+        service=lb.service,
+        program=lb.program,
+        config=lb.config,
+        url=lb.endpoint["stats_url"] or None,
+        ca_path=lb.ca_path or None,
+        timeout=5,
+        backup_dir=lb.fleet.backup_dir,
+        accept=lb.fleet.accept,
+    )
+    fail_on(lb.fleet.service.get("objection"))
+
+
+def wait_for_failback(lb: Balancer) -> None:
+    """With nopreempt the address stays at the peer, which is no failure."""
+    lb.is_out = False
+    if lb.virtual_url:
+        virtual = peers.addresses_of(lb.virtual_url)
+        _poll(
+            lb,
+            "the virtual address to fail back",
+            lb.failover_timeout,
+            lambda: lb.host.attempt("ansible.builtin.command", argv=LIST_ADDRESSES),
+            lambda result: peers.holds(result, virtual) == lb.mark["held"],
+        )
+
+
+def mark_in_service(lb: Balancer) -> None:
+    query_balancers(lb)
+    if lb.virtual_url and len(peers.holders(lb.states)) != 1:
+        problem = f"The virtual address is held by {peers.holder_names(lb.states)}"
+        raise FleetError(problem, "exactly one balancer", "check keepalived")
+    lb.host.remove(lb.mark_file)
+    lb.fleet.safe_state = ""

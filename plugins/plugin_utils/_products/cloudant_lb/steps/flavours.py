@@ -1,0 +1,179 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What differs between HAProxy from a package and a load balancer node of Cloudant Local."""
+
+from __future__ import annotations
+
+import posixpath
+from abc import ABC, abstractmethod
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import downtime
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Result
+
+from ...cloudant.local import of_installer, one_way
+from ..detection import cloudant_version, haproxy_version
+from ..preflight import of_packages, rollback_findings
+from ..records import swaps
+from ..scope import Balancer
+
+VERSION_FILE = "/root/cloudant/version.txt"
+"""Written by the Cloudant Local installer."""
+
+
+def flavour(lb: Balancer) -> Flavour:
+    return CloudantLocal(lb) if lb.flavour == "cloudant" else HAProxy(lb)
+
+
+def node_info(lb: Balancer, **options: object) -> Result:
+    names = {"package": lb.package, "program": posixpath.basename(lb.program), "service": lb.service}
+    return lb.host.call("node_info", **names, state_dir=lb.fleet.state_dir, **options)
+
+
+class Flavour(ABC):
+    product: str
+
+    def __init__(self, lb: Balancer) -> None:
+        self.lb, self.fleet, self.host = lb, lb.fleet, lb.host
+
+    @abstractmethod
+    def version(self, info: Facts) -> str:
+        """Return the version that serves, or "", given a result of node_info."""
+
+    @abstractmethod
+    def check_package(self) -> None:
+        """Add the findings about what the upgrade installs."""
+
+    @abstractmethod
+    def rollback_findings(self) -> list[Finding]: ...
+
+    @abstractmethod
+    def stage(self) -> None: ...
+
+    @abstractmethod
+    def install(self) -> None: ...
+
+    @abstractmethod
+    def roll_back(self) -> None: ...
+
+    @abstractmethod
+    def require_version(self, expected: str) -> None: ...
+
+
+class HAProxy(Flavour):
+    product = "haproxy"
+
+    def version(self, info: Facts) -> str:
+        """The running binary can differ from the installed one."""
+        pid = info["node"]["service"]["pid"]
+        return haproxy_version(self.host.shell(f"/proc/{int(pid)}/exe -v")) if pid else ""
+
+    def check_package(self) -> None:
+        lb, fleet = self.lb, self.fleet
+        old = packages.find_rollback_package(fleet, lb.package, lb.node["version"])
+        fleet.findings += of_packages(lb.node, lb.candidate, old)
+        packages.check_installation(fleet, lb.candidate, service=lb.service)
+
+    def rollback_findings(self) -> list[Finding]:
+        return rollback_findings(self.lb.states)
+
+    def stage(self) -> None:
+        lb = self.lb
+        packages.stage_packages(self.fleet, lb.package, lb.node["version"], lb.candidate.get("sha256", ""))
+        if not lb.node["resume"]:
+            self.validate_config(self.fleet.new_package)
+
+    def validate_config(self, staged: Facts) -> None:
+        """Require that the binary of a staged package accepts the current configuration."""
+        lb, unpacked = self.lb, f"{self.fleet.stage_dir}/unpacked"
+        package = {"name": staged["name"], "version": staged["version"], "dest": posixpath.dirname(staged["path"])}
+        options = {"service": lb.service, "config": lb.config, "pid": lb.node["service"]["pid"] or None}
+        try:
+            self.host.call("node_package", **package, unpack=unpacked)
+            result = self.host.call("haproxy_config_info", **options, program=unpacked + lb.program)
+        finally:
+            self.host.remove(unpacked)
+        if not result["valid"]:
+            raise FleetError(
+                f"HAProxy {staged['version']} does not accept {lb.config}: {result['error']}",
+                remedy="correct it so that both versions accept it",
+            )
+
+    def install(self) -> None:
+        fleet = self.fleet
+        result = packages.swap_to_new(fleet, **self._swap_options())
+        fleet.phase_detail = f"{fleet.plan_node['to']} serves, down for {downtime(result)}"
+        if result["outcome"] not in ("swapped", "unchanged"):
+            raise FleetError(result["error"])
+
+    def roll_back(self) -> None:
+        """Unlike packages.swap_to_old, this never rolls forward: the peer serves until the balancer is fixed."""
+        fleet = self.fleet
+        packages.locate_rollback_package(fleet, self.lb.package)
+        options = {**packages.swap_options(fleet), **self._swap_options()}
+        old = packages.swap_package(fleet.old_package)
+        fleet.swap = swaps(fleet.swap, self.host.call("node_swap", **options, state="restored", rollback_package=old))
+
+    def _swap_options(self) -> Facts:
+        lb = self.lb
+        ready = {"url": lb.url, "timeout": lb.ready_timeout, **({"ca_path": lb.ca_path} if lb.ca_path else {})}
+        return {"service": lb.service, "stop_first": True, "preserve": lb.config_files, "ready": ready}
+
+    def require_version(self, expected: str) -> None:
+        if (found := self.version(node_info(self.lb))) != expected:
+            raise FleetError(f"HAProxy {found or 'of an unknown version'} runs", expected)
+
+
+class CloudantLocal(Flavour):
+    product = "cloudant"
+
+    def version(self, info: Facts) -> str:
+        return cloudant_version(info["files"][VERSION_FILE])
+
+    def check_package(self) -> None:
+        names = ["ansible_distribution", "ansible_distribution_major_version", "ansible_os_family"]
+        self.host.call("ansible.builtin.setup", gather_subset=["distribution"], filter=names)
+        self.fleet.findings += of_installer(self.lb.candidate, self.lb.variables["fleet_package"], self.host.facts)
+
+    def rollback_findings(self) -> list[Finding]:
+        return one_way(self.lb.node)
+
+    def stage(self) -> None:
+        """Check mode finds a mismatched host name or an unhashed password while the old version still serves."""
+        packages.stage_installer(self.fleet)
+        self.fleet.staged_detail = f"{posixpath.basename(self.fleet.installer)}, no rollback"
+        self.host.dry_run.call("cloudant_install", **self._install_options())
+
+    def install(self) -> None:
+        """The module resumes after an interruption."""
+        fleet = self.fleet
+        result = self.host.attempt("cloudant_install", **self._install_options(), timeout=fleet.swap_timeout)
+        if result.get("stopped", True):
+            fleet.safe_state = (
+                "The balancer stays out of service. Cloudant Local has no rollback."
+                " Fix the cause, then run again or run dbfleet.upgrade.recover."
+            )
+        if "version" not in result:
+            raise FleetError(result["msg"])
+        fleet.swap = {"outcome": "swapped", "downtime": result["downtime"], "notes": result["notes"]}
+        fleet.phase_detail = f"{fleet.plan_node['to']} is installed"
+
+    def roll_back(self) -> None:
+        """Once the old version is uninstalled, the upgrade can only be finished."""
+        if self.fleet.plan_node["one_way"]:
+            if not self.lb.node["resume"]:
+                raise FleetError("Cloudant Local has no rollback")
+            self.fleet.installer = self.lb.node["resume"]["installer"]
+            self.install()
+
+    def _install_options(self) -> Facts:
+        fleet = self.fleet
+        change = {"id": fleet.plan_node["backup_id"], "version": fleet.plan_node["to"]}
+        return {"kind": "lb", **change, "installer": fleet.installer, "state_dir": fleet.state_dir}
+
+    def require_version(self, expected: str) -> None:
+        if (found := cloudant_version(self.host.call("ansible.builtin.slurp", src=VERSION_FILE))) != expected:
+            raise FleetError(f"Cloudant Local {found or 'of an unknown version'} is installed", expected)
