@@ -10,7 +10,6 @@ import base64
 import re
 from collections.abc import Sequence
 from itertools import pairwise
-from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
@@ -35,14 +34,12 @@ SWAP_ID = swap_id("haproxy")
 """How a swap of a balancer is named: PATH-FROM-TO."""
 
 
-class LbNode(NodeInfo):
-    """The fact cloudant_lb_node."""
+class LbNode(Node):
+    """The fact cloudant_lb_node. For Cloudant Local, resume also has installer and one_way."""
 
     keepalived: Facts  # its service
     mark: Facts  # the out-of-service record, or {}
     running: str
-    version: str  # from before an interrupted change
-    resume: Any  # that Change, for Cloudant Local with installer and one_way; or None
     config_error: str
 
 

@@ -1,0 +1,158 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+import pytest
+from ansible.errors import AnsibleUndefinedVariable
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_lb.scope import Balancer
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_lb.steps import (
+    change,
+    failover,
+    inspection,
+)
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
+
+NODE = {"service": {"pid": 7}, "processes": [], "version": "1", "resume": None}
+PLAN = {"from": "1", "to": "2", "backup_id": "id", "state": "upgrade", "one_way": False}
+MARK = {"held": True, "servers": ["pool/db"], "up": ["pool/db"], "keepalived": True}
+PACKAGE = {"path": "/stage/p.deb", "name": "haproxy", "version": "1", "sha256": "0"}
+SWAP = {"outcome": "swapped", "error": "", "downtime": 1.0, "steps": [], "notes": []}
+HOLDS, OTHER, OK = {"rc": 0, "stdout": "inet 10.0.0.10/32"}, {"rc": 0, "stdout": "inet 10.0.0.1/24"}, {"status": 200}
+CLOUDANT = {"cloudant_db_flavour": "cloudant", "fleet_plan_node": {**PLAN, "one_way": True}}
+
+
+@pytest.fixture(autouse=True)
+def no_sleep(monkeypatch):
+    monkeypatch.setattr(failover.time, "sleep", lambda _seconds: None)
+
+
+def statistics(up=True):
+    return {"backends": [{"name": "pool", "servers": [{"name": "db", "up": up}]}]}
+
+
+def balancer(results=None, probed=(HOLDS, OTHER, {"rc": 0}, {"rc": 0}), **variables):
+    """Return the balancer a, whose peer is b. probed holds the results of ip on both, then those of pgrep."""
+    known = {
+        "groups": {"cloudant_lb": ["a", "b"]},
+        "others": {"b": {"fleet_cluster": "a", "cloudant_lb_stats_url": "http://b/"}},
+        "cloudant_lb_package": "haproxy",
+        "cloudant_lb_virtual_url": "http://10.0.0.10/",
+        "cloudant_lb_endpoint": {"stats_url": "http://a/"},
+        "cloudant_lb_node": NODE,
+        "cloudant_lb_mark": MARK,
+        "fleet_plan_node": PLAN,
+        "__cloudant_lb_probed": {"results": list(probed)},
+    }
+    lb, modules = scripted(Balancer, {"haproxy_info": statistics(), **(results or {})}, **{**known, **variables})
+    inspection.find_peers(lb)
+    return lb, modules
+
+
+def test_a_peer_is_queried_with_its_own_login_unless_that_is_undefined():
+    class Undefined(dict):
+        def items(self):
+            raise AnsibleUndefinedVariable("a play variable")
+
+    peer = {"fleet_cluster": "a", "cloudant_lb_stats_url": "http://u:p@b/", "cloudant_lb_stats_user": "peer"}
+    others = {"b": {**peer, "cloudant_lb_stats_password": Undefined()}}
+    lb, modules = balancer(others=others, cloudant_lb_stats_user="own", cloudant_lb_stats_password="secret")
+    inspection.query_balancers(lb)
+    assert [(one["url"], one["username"], one["password"]) for one in modules.arguments("haproxy_info")] == [
+        ("http://a/", "own", "secret"),
+        ("http://***@b/", "peer", "secret"),
+    ]
+    assert "secret" not in str(lb.host.facts)
+
+
+def test_a_balancer_whose_peer_lost_keepalived_stays_in_service():
+    lb, modules = balancer(probed=(HOLDS, OTHER, {"rc": 0}, {"rc": 1}), cloudant_lb_mark={})
+    with pytest.raises(FleetError, match=r"No other balancer serves any more.*b: keepalived does not run"):
+        failover.mark_out_of_service(lb)
+    assert set(modules.names) == {"haproxy_info"} and not lb.mark and not lb.is_out
+
+
+@pytest.mark.parametrize(("mark", "baselines"), [({}, 1), (MARK, 0)])
+def test_an_existing_record_keeps_the_baseline(mark, baselines):
+    lb, modules = balancer({"node_service": {}, "node_note": {}, "node_journal": {}}, cloudant_lb_mark=mark)
+    failover.mark_out_of_service(lb)
+    assert (modules.names.count("node_service"), lb.mark, lb.is_out) == (baselines, MARK, True)
+
+
+@pytest.mark.parametrize("addresses", [(HOLDS, OTHER), (HOLDS, HOLDS), (OTHER, OTHER)])
+def test_failover_requires_that_only_a_peer_holds_the_address(addresses):
+    with pytest.raises(FleetError, match="Expected: exactly one other balancer"):
+        failover.require_failover(balancer(probed=addresses * 2)[0])
+
+
+def test_the_record_stays_while_two_balancers_hold_the_address():
+    lb, modules = balancer(probed=[HOLDS] * 4)
+    with pytest.raises(FleetError, match="held by a and b"):
+        failover.mark_in_service(lb)
+    assert "file" not in modules.names
+
+
+def test_a_failed_start_quotes_the_alerts():
+    alerts = {"stdout": "[ALERT]    (1) : cannot bind\r\n" * 2}
+    with pytest.raises(FleetError, match=r"^HAProxy did not start: cannot bind\.$"):
+        failover.start_haproxy(balancer({"service": {"failed": True, "msg": "exit 1"}, "shell": alerts})[0])
+
+
+def test_unpacked_files_are_removed_when_the_old_version_rejects_the_configuration():
+    results = {"node_package": PACKAGE, "haproxy_config_info": {"valid": False, "error": "keyword"}, "file": {}}
+    lb, modules = balancer(results)
+    with pytest.raises(FleetError, match=r"HAProxy 1 does not accept .*: keyword"):
+        change.stage_rollback(lb)
+    assert modules.arguments("file")[0]["path"] == "/var/lib/dbfleet/stage/unpacked"
+
+
+def test_a_rollback_is_never_reversed_and_keeps_the_notes():
+    results = {"node_package": PACKAGE, "node_swap": {**SWAP, "outcome": "unchanged", "notes": ["note"]}}
+    lb, modules = balancer(results, direction="rollback", fleet_swap=SWAP)
+    change.roll_back(lb)
+    assert "roll_forward" not in modules.arguments("node_swap")[0] and lb.fleet.swap == {**SWAP, "notes": ["note"]}
+
+
+@pytest.mark.parametrize(
+    ("variables", "stays_out"),
+    [
+        ({}, True),
+        ({"cloudant_lb_is_out": False}, False),
+        ({"fleet_swap": SWAP}, False),
+        ({"fleet_swap": SWAP, "fleet_rollback": "manual"}, True),
+        ({"fleet_standing": "The engine appends this."}, False),
+    ],
+)
+def test_a_failed_upgrade_reports_whether_the_balancer_stays_out(variables, stays_out):
+    lb, _modules = balancer(**{"cloudant_lb_is_out": True, "ansible_failed_result": {"msg": "No"}, **variables})
+    change.record_error(lb)
+    change.record_error(lb)
+    with pytest.raises(FleetError, match=r"^No\. No\.") as error:
+        change.fail_upgrade(lb)
+    assert ("stays out of service" in str(error.value)) == stays_out
+
+
+def test_a_failed_rollback_records_that_the_balancer_is_out():
+    lb, _modules = balancer(cloudant_lb_is_out=True, ansible_failed_result={"msg": "No"})
+    with pytest.raises(FleetError, match=r"^No\. The balancer stays out of service"):
+        change.fail_rollback(lb)
+    assert lb.fleet.out_of_service
+
+
+@pytest.mark.parametrize("stopped", [True, False])
+def test_a_failed_installer_leaves_the_balancer_out_only_if_it_stopped_it(stopped):
+    lb, _modules = balancer({"cloudant_install": {"failed": True, "msg": "No.", "stopped": stopped}}, **CLOUDANT)
+    with pytest.raises(FleetError, match=r"^No\.$"):
+        change.install(lb)
+    assert bool(lb.fleet.safe_state) == stopped and not lb.fleet.swap
+
+
+def test_recovery_of_cloudant_local_finishes_only_a_begun_installation():
+    results = {"cloudant_install": {"version": "2", "downtime": 1.0, "notes": []}}
+    node = {**NODE, "resume": {"installer": "/x.bin"}}
+    for one_way, installers in ((True, ["/x.bin"]), (False, [])):
+        variables = {**CLOUDANT, "fleet_plan_node": {**PLAN, "one_way": one_way}}
+        lb, modules = balancer(results, cloudant_lb_node=node, **variables)
+        change.roll_back(lb)
+        assert [one["installer"] for one in modules.arguments("cloudant_install")] == installers
