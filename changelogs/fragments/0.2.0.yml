@@ -64,6 +64,8 @@ bugfixes:
   - influxdb_legacy role - writes that 0.7 had acknowledged but not applied at its stop are no longer lost. A correct migration no longer fails in a
     cluster, or because of clients' errors.
   - influxdb_legacy, cloudant_lb roles - an edit of the configuration during a change is no longer overwritten.
+  - cloudant_lb role - a virtual address that does not fail back (``nopreempt``) is noted instead of failing the upgrade. A failover or a backend that
+    times out is reported with its cause.
   - InfluxDB cluster modules - refuse to remove the last meta node, to lose the meta majority, or to rely on a replica whose files are deleted.
   - influxdb_transfer, influxdb_compare - wait for hinted handoff instead of reporting its values as missing.
   - cloudant_db role - users who got a password under CouchDB 3.4 or 3.5 can log in after a rollback to 3.3. Package scripts no longer change

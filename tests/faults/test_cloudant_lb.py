@@ -136,3 +136,18 @@ def test_service_environment_and_templated_urls_with_limit(pair: Fleet) -> None:
     assert run.statuses() == {"lb1": "done"}, run.report["verdict"]
     assert version(pair, "lb1") == "2.6.13" and is_untouched(pair, "lb2")
     assert "lab-stats-pw" not in run.text
+
+
+def test_a_failed_failover_is_undone_and_a_missing_failback_is_noted(pair: Fleet) -> None:
+    config, options = "/etc/keepalived/keepalived.conf", {"fleet_hosts": "lb1", "cloudant_lb_failover_timeout": 4}
+    pair.sh("lb2", f"sed -i 's/-x haproxy/-x absent/' {config}; systemctl restart keepalived")
+    failed = upgrade(pair, **options)
+    assert "Expected: another balancer that takes over" in failed.nodes["lb1"]["outcome"]["reason"], failed.text
+    assert failed.code != 0 and is_untouched(pair, "lb1")
+
+    pair.sh("lb2", f"sed -i 's/-x absent/-x haproxy/' {config}; systemctl restart keepalived")
+    pair.sh("lb1", f"sed -i 's/state MASTER/state BACKUP\\n    nopreempt/' {config}")
+    run = upgrade(pair, **options)
+    assert run.statuses() == {"lb1": "done"}, run.text
+    assert holds(pair, "lb2") and running(pair, "lb1") == ["active", "active"]
+    assert any("is now at lb2" in note for note in run.nodes["lb1"]["swap"]["notes"])

@@ -156,3 +156,35 @@ def test_recovery_of_cloudant_local_finishes_only_a_begun_installation():
         lb, modules = balancer(results, cloudant_lb_node=node, **variables)
         change.roll_back(lb)
         assert [one["installer"] for one in modules.arguments("cloudant_install")] == installers
+
+
+def test_cloudant_local_refuses_an_automatic_rollback():
+    with pytest.raises(FleetError, match="has no rollback"):
+        change.roll_back(balancer(**CLOUDANT)[0])
+
+
+def test_a_rollback_requires_the_statistics_url():
+    lb, _modules = balancer(direction="rollback", fleet_kept={"unfinished": None})
+    inspection.preflight(lb)
+    assert [(one["id"], one["severity"]) for one in lb.fleet.findings] == [("settings", "error")]
+
+
+def test_a_failover_that_times_out_names_the_remedy():
+    lb, modules = balancer({"http_info": {"status": -1, "msg": "refused."}}, cloudant_lb_failover_timeout=4)
+    with pytest.raises(FleetError, match=r"does not respond: refused\. Expected: another balancer"):
+        failover.wait_for_failover(lb)
+    assert len(modules.calls) == 5
+
+
+def test_a_backend_that_stays_down_is_named_and_recorded():
+    lb, _modules = balancer({"http_info": OK, "haproxy_info": statistics(up=False)})
+    with pytest.raises(FleetError, match="pool/db is not up"):
+        change.verify(lb)
+    assert lb.fleet.fingerprint["differences"] == ["pool/db is not up"]
+
+
+def test_an_address_that_does_not_fail_back_is_only_noted():
+    lb, _modules = balancer({"command": OTHER, "file": {}}, probed=(OTHER, HOLDS) * 2, fleet_swap=SWAP)
+    for step in (failover.wait_for_failback, failover.mark_in_service, change.note_moved_address):
+        step(lb)
+    assert lb.fleet.swap["notes"][0].startswith("The virtual address is now at b:")
