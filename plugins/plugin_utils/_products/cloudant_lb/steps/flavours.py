@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import posixpath
-from abc import ABC, abstractmethod
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
@@ -24,7 +23,8 @@ VERSION_FILE = "/root/cloudant/version.txt"
 """Written by the Cloudant Local installer."""
 
 
-def flavour(lb: Balancer) -> Flavour:
+def flavour(lb: Balancer) -> HAProxy | CloudantLocal:
+    """Both have the methods that the steps call, which mypy checks."""
     return CloudantLocal(lb) if lb.flavour == "cloudant" else HAProxy(lb)
 
 
@@ -33,41 +33,16 @@ def node_info(lb: Balancer, **options: object) -> Result:
     return lb.host.call("node_info", **names, state_dir=lb.fleet.state_dir, **options)
 
 
-class Flavour(ABC):
-    product: str
-
+class Flavour:
     def __init__(self, lb: Balancer) -> None:
         self.lb, self.fleet, self.host = lb, lb.fleet, lb.host
-
-    @abstractmethod
-    def version(self, info: Facts) -> str:
-        """Return the version that serves, or "", given a result of node_info."""
-
-    @abstractmethod
-    def check_package(self) -> None:
-        """Add the findings about what the upgrade installs."""
-
-    @abstractmethod
-    def rollback_findings(self) -> list[Finding]: ...
-
-    @abstractmethod
-    def stage(self) -> None: ...
-
-    @abstractmethod
-    def install(self) -> None: ...
-
-    @abstractmethod
-    def roll_back(self) -> None: ...
-
-    @abstractmethod
-    def require_version(self, expected: str) -> None: ...
 
 
 class HAProxy(Flavour):
     product = "haproxy"
 
     def version(self, info: Facts) -> str:
-        """The running binary can differ from the installed one."""
+        """Return the version of the running binary, which can differ from the installed one. info is from node_info."""
         pid = info["node"]["service"]["pid"]
         return haproxy_version(self.host.shell(f"/proc/{int(pid)}/exe -v")) if pid else ""
 
