@@ -118,28 +118,30 @@ def swap_options(fleet: Fleet) -> Result:
     }
 
 
-def swap_to_new(fleet: Fleet, **options: Any) -> Result:
-    """Change to the staged version, add the result to fleet_swap, and return it. options are the product's, of node_swap."""
-    packages = {
+def upgrade_options(fleet: Fleet) -> Result:
+    """Return the options of node_swap that change to the staged version."""
+    return {
         "package": swap_package(fleet.new_package),
         "rollback_package": swap_package(fleet.old_package) if fleet.old_package else None,
         "displaced": fleet.displaced_packages,
+        "rollback": fleet.rollback,
     }
-    return _swap(fleet, {**packages, "rollback": fleet.rollback, **options})
+
+
+def rollback_options(fleet: Fleet) -> Result:
+    """Return the options of node_swap that restore the located rollback package. A requested rollback that fails is reversed."""
+    roll_forward = fleet.direction == "rollback" and fleet.rollback == "auto"
+    return {"state": "restored", "rollback_package": swap_package(fleet.old_package), "roll_forward": roll_forward}
+
+
+def swap_to_new(fleet: Fleet, **options: Any) -> Result:
+    """Change to the staged version, add the result to fleet_swap, and return it. options are the product's, of node_swap."""
+    return _swap(fleet, {**upgrade_options(fleet), **options})
 
 
 def swap_to_old(fleet: Fleet, **options: Any) -> Result:
-    """Return to the located rollback package, like swap_to_new. A requested rollback that fails is reversed."""
-    roll_forward = fleet.direction == "rollback" and fleet.rollback == "auto"
-    return _swap(
-        fleet,
-        {
-            "state": "restored",
-            "rollback_package": swap_package(fleet.old_package),
-            "roll_forward": roll_forward,
-            **options,
-        },
-    )
+    """Return to the located rollback package, like swap_to_new."""
+    return _swap(fleet, {**rollback_options(fleet), **options})
 
 
 def _swap(fleet: Fleet, options: Facts) -> Result:
