@@ -196,6 +196,8 @@ def test_a_single_node_is_upgraded_and_reports_downtime(one: Cluster) -> None:
     assert run.nodes["db1"]["fingerprint"]["before"]["sole_copies"] > 0
 
 
+@pytest.mark.sample
+@pytest.mark.smoke
 def test_single_node_is_rolled_back_when_the_new_version_fails(one: Cluster) -> None:
     before = documents(one.couch("db1"))
     run = one.run(fleet_package=package(NEW, "bad"))
@@ -283,10 +285,13 @@ def test_a_node_that_is_down_keeps_all_others_in_service(three: Cluster) -> None
 
 MARKS = [
     pytest.param(task("cloudant_db", "Record members, _security and disk formats"), id="backup"),
-    pytest.param(task("cloudant_db", "Check views and unreplicated shards"), id="maintenance"),
+    pytest.param(
+        task("cloudant_db", "Record the service and the views, and configure a restart in maintenance mode"),
+        id="maintenance",
+    ),
     pytest.param(task("cloudant_db", "Enable maintenance mode"), id="record"),
     pytest.param(task("cloudant_db", "Disable the package's debconf setup"), id="configuration"),
-    pytest.param(task("cloudant_db", "Install the package"), id="package"),
+    pytest.param(task("cloudant_db", "Install the version"), id="package"),
     pytest.param("db1  swap: ", id="swap"),
     pytest.param(task("cloudant_db", "Wait until the node has rejoined the cluster"), id="answer"),
     pytest.param(task("cloudant_db", "Wait until the node has caught up"), id="sync"),

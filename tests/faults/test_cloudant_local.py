@@ -121,7 +121,7 @@ def test_host_name_mismatch_stops_the_run_while_the_old_version_serves(
 
 
 MARKS = [
-    pytest.param(task("cloudant_db", "Set maintenance mode with CAST"), id="maintenance"),
+    pytest.param(task("cloudant_db", "Enable maintenance mode with CAST"), id="maintenance"),
     pytest.param(task("cloudant_db", "Install the version"), id="change"),
     pytest.param(task("cloudant_db", "Read the shard checkpoints on each member"), id="sync"),
     pytest.param(task("cloudant_db", "Clear the maintenance state"), id="note"),

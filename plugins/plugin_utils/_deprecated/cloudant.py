@@ -10,6 +10,7 @@ from collections.abc import Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import baseline, marked
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import LEFT_BESIDE, PACKAGED
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.balancers import without_login
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.formats import is_unreadable, record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_lb.detection import configuration
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeInfo
@@ -43,6 +44,11 @@ def counted(result: Facts) -> dict[str, int]:
 def shares(result: Facts) -> bool:
     """Return whether any shard of the node has another replica."""
     return baseline.has_replicas(result["copies"])
+
+
+def loop_items(balancers: Sequence[Facts]) -> list[Facts]:
+    """Return the balancers without credentials, because Ansible prints loop items."""
+    return [{"index": index, "stats_url": without_login(one["stats_url"])} for index, one in enumerate(balancers)]
 
 
 def reading(node: NodeInfo, file: str, copy: str) -> list[str]:

@@ -1,78 +1,62 @@
 ---
-# Erlang nodes take a few seconds to connect. One that stays isolated has a different cookie or name than before.
 - name: Wait until the node has rejoined the cluster
-  dbfleet.upgrade.cloudant_cluster_info:
-    nodes: "{{ cloudant_db_node.nodes }}"
-    members: "{{ cloudant_db_record.names }}"
-    databases: false
-    port: "{{ cloudant_db_port }}"
-    ssl: "{{ cloudant_db_ssl }}"
-    validate_certs: "{{ cloudant_db_validate_certs }}"
-    ca_path: "{{ cloudant_db_ca_path or omit }}"
-    username: "{{ cloudant_db_admin_user or omit }}"
-    password: "{{ cloudant_db_admin_password or omit }}"
-    timeout: "{{ cloudant_db_timeout }}"
-  register: __cloudant_db_members
-  until: __cloudant_db_members | dbfleet.upgrade.cloudant_db('rejoin_errors', cloudant_db_wanted) | length == 0
-  retries: 30
-  delay: 1
-  failed_when: false
-  delegate_to: "{{ cloudant_db_delegate }}"
-  become: false
-  vars:
-    ansible_become: false
+  dbfleet.upgrade.fleet_step: {step: cloudant_db.await_cluster}
 
-- name: Require the expected version, maintenance mode and membership
-  ansible.builtin.fail:
-    msg: "{{ __cloudant_db_members | dbfleet.upgrade.cloudant_db('rejoin_errors', cloudant_db_wanted) | join('; ') }}"
-  when: __cloudant_db_members | dbfleet.upgrade.cloudant_db('rejoin_errors', cloudant_db_wanted) | length > 0
-
-- name: Compare the node with its baseline
-  ansible.builtin.include_tasks: baseline.yml
-  vars:
-    cloudant_db_baseline_state: compared
-
-# After a rollback, changed views are reported only once the node serves again.
-- name: Fail on differences from the baseline
-  ansible.builtin.include_tasks: differences.yml
-  vars:
-    cloudant_db_differences: "{{ __cloudant_db_baseline | dbfleet.upgrade.cloudant_db('unaccepted', cloudant_db_node, fleet_accept) }}"
-  when:
-    - cloudant_db_differences | length > 0
-    - cloudant_db_upgrading or cloudant_db_differences | rejectattr('id', 'eq', 'views-changed') | length > 0
-
-- name: Compare the service before clients reach it
-  ansible.builtin.include_tasks: compare_service.yml
+- name: Compare the data and the service with the baseline, before clients reach the node
+  dbfleet.upgrade.fleet_step: {step: cloudant_db.compare_node}
 
 - name: Wait until the node has caught up
-  ansible.builtin.include_tasks: "sync_{{ 'over_http' if cloudant_db_has_node_proxy else 'on_nodes' }}.yml"
-  vars:
-    cloudant_db_name: "{{ __cloudant_db_members.nodes[0].name }}"
-  when: __cloudant_db_baseline.replicated
+  dbfleet.upgrade.fleet_step: {step: cloudant_db.catch_up}
+
+- name: Poll the shards of versions before 3.0
+  ansible.builtin.include_tasks: poll_shards.yml
+  when: cloudant_db_polls
 
 - name: Apply the _security changes that the node missed
-  dbfleet.upgrade.cloudant_security_sync:
-    nodes: "{{ cloudant_db_node.nodes }}"
-    disputed: "{{ __cloudant_db_disputed }}"
-    wait: 0
+  dbfleet.upgrade.fleet_step: {step: cloudant_db.apply_missed_security}
+
+- name: Disable maintenance mode
+  dbfleet.upgrade.cloudant_maintenance:
+    state: disabled
+    host: "{{ cloudant_db_endpoint.host }}"
     port: "{{ cloudant_db_port }}"
+    node: "{{ cloudant_db_node.name or omit }}"
+    observers: "{{ cloudant_db_node.nodes[1:] }}"
+    balancers: "{{ (cloudant_db_balancers | from_yaml if cloudant_db_balancers is string else cloudant_db_balancers) or [] }}"
+    server: "{{ [cloudant_db_server, inventory_hostname] | select }}"
     ssl: "{{ cloudant_db_ssl }}"
     validate_certs: "{{ cloudant_db_validate_certs }}"
     ca_path: "{{ cloudant_db_ca_path or omit }}"
     username: "{{ cloudant_db_admin_user or omit }}"
     password: "{{ cloudant_db_admin_password or omit }}"
     timeout: "{{ cloudant_db_timeout }}"
-  register: __cloudant_db_missed_security
-  when: __cloudant_db_baseline.replicated and __cloudant_db_members.nodes[0].api_version is version('3', '>=')
+    interval: 0.2
+    wait: "{{ cloudant_db_maintenance_wait }}"
+  when: cloudant_db_flavour == 'couchdb'
   delegate_to: "{{ cloudant_db_delegate }}"
   become: false
   vars:
     ansible_become: false
 
-- name: Disable maintenance mode
-  ansible.builtin.include_tasks: "maintenance_{{ cloudant_db_flavour }}.yml"
-  vars:
-    cloudant_db_state: disabled
+- name: Disable maintenance mode with CAST
+  dbfleet.upgrade.cloudant_maintenance:
+    state: disabled
+    via: cast
+    port: "{{ cloudant_db_port }}"
+    node: "{{ cloudant_db_node.name or omit }}"
+    ssl: "{{ cloudant_db_ssl }}"
+    validate_certs: "{{ cloudant_db_validate_certs }}"
+    ca_path: "{{ cloudant_db_ca_path or omit }}"
+    timeout: "{{ cloudant_db_timeout }}"
+    wait: "{{ cloudant_db_maintenance_wait }}"
+  when: cloudant_db_flavour == 'cloudant'
+
+- name: Wait until the load balancers show the node as up
+  dbfleet.upgrade.fleet_step: {step: cloudant_db.await_rotation}
+  when: cloudant_db_flavour == 'cloudant'
 
 - name: Verify the cluster
-  ansible.builtin.include_tasks: verify_cluster.yml
+  dbfleet.upgrade.fleet_step: {step: cloudant_db.verify_cluster}
+
+- name: Clear the maintenance state
+  dbfleet.upgrade.fleet_step: {step: cloudant_db.clear_records}

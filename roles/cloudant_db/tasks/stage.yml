@@ -1,3 +1,3 @@
 ---
-- name: Stage the product's files
-  ansible.builtin.include_tasks: "stage_{{ cloudant_db_flavour }}.yml"
+- name: Stage the packages or the installer, and run the installation in check mode
+  dbfleet.upgrade.fleet_step: {step: cloudant_db.stage}

@@ -11,9 +11,10 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Node
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 INSTALLER = "installer"
 RED_HAT = "RedHat"
@@ -31,7 +32,7 @@ def _erlang_name(content: str) -> str:
     return match.group(1) if match else ""
 
 
-def not_shown(page: Facts, names: Sequence[str], state: str) -> str:
+def balancer_error(page: Facts, names: Sequence[str], state: str) -> str:
     """Return an error unless a result of haproxy_info shows the node, known by names, in the maintenance state."""
     where = page.get("item", {}).get("stats_url") or "The balancer"
     if "backends" not in page:
@@ -46,18 +47,18 @@ def not_shown(page: Facts, names: Sequence[str], state: str) -> str:
         )
     if own[0]["out" if state == "enabled" else "up"]:
         return ""
-    wanted = "no requests for it" if state == "enabled" else "UP"
-    return f"{where} shows {own[0]['name']} as {own[0]['status']} (check {own[0]['check_code']}). Expected: {wanted}"
+    expected = "no requests for it" if state == "enabled" else "UP"
+    return f"{where} shows {own[0]['name']} as {own[0]['status']} (check {own[0]['check_code']}). Expected: {expected}"
 
 
-def of_servers(pages: Sequence[Facts], names: Sequence[str]) -> list[Finding]:
+def server_findings(pages: Sequence[Facts], names: Sequence[str]) -> list[Finding]:
     """Return findings for balancers that do not show the node as UP."""
-    errors = [not_shown(page, names, "disabled") for page in pages if "backends" in page]
-    return [_of_server(text) for text in errors if text]
+    errors = [balancer_error(page, names, "disabled") for page in pages if "backends" in page]
+    return [_server_finding(text) for text in errors if text]
 
 
-def _of_server(text: str) -> Finding:
-    message, _do, remedy = text.partition(". What to do: ")
+def _server_finding(text: str) -> Finding:
+    message, remedy = split_remedy(text)
     return finding("balancer-server", "error", message, remedy or "fix its health check, or enable it there")
 
 
@@ -65,7 +66,7 @@ def _host(address: str | None) -> str | None:
     return address.rpartition(":")[0].strip("[]") if address else None
 
 
-def of_traffic(before: Sequence[Facts], after: Sequence[Facts], is_off: bool) -> list[Finding]:
+def traffic_findings(before: Sequence[Facts], after: Sequence[Facts], is_off: bool) -> list[Finding]:
     """Return findings unless traffic is declared off and the request counters did not grow. Health checks are not counted."""
     if not is_off:
         return [
@@ -106,29 +107,29 @@ def _busy(page: Facts, requests: int) -> Finding:
     )
 
 
-def of_installer(offer: Facts, package: Facts, system: Facts) -> list[Finding]:
-    """Return the findings about the installer: offer is the result of fleet_package, package what was given, system Ansible's facts."""
-    if offer.get("manager") != INSTALLER:
+def of_installer(installer: Facts, package: Facts, system: Facts) -> list[Finding]:
+    """Return the findings about the installer: installer is the result of fleet_package, package what was given, system Ansible's facts."""
+    if installer.get("manager") != INSTALLER:
         return [
             finding(
                 "package-product",
                 "error",
-                f"Cloudant Local needs its installer, but fleet_package is {offer.get('name') or 'nothing'}",
+                f"Cloudant Local needs its installer, but fleet_package is {installer.get('name') or 'nothing'}",
                 "give the installer of the target (cloudant-1.1.0-....bin) as file or url in fleet_package",
             )
         ]
     found = []
-    if not _fits(offer["system"], system):
+    if not _fits(installer["system"], system):
         found.append(
             finding(
                 "package-system",
                 "blocker",
-                f"The installer is made for {offer['system']}, and the node is {_system(system)}. It is run only when the old version is"
+                f"The installer is made for {installer['system']}, and the node is {_system(system)}. It is run only when the old version is"
                 " gone",
                 "use the installer for the node's system, or add package-system to fleet_accept if it is compatible",
             )
         )
-    if not (offer.get("checksum_verified") or (isinstance(package, Mapping) and package.get("sha256"))):
+    if not (installer.get("checksum_verified") or (isinstance(package, Mapping) and package.get("sha256"))):
         found.append(
             finding(
                 "package-unproved",
@@ -150,7 +151,7 @@ def _system(system: Facts) -> str:
     return f"{family}{system['ansible_distribution_major_version']}"
 
 
-def one_way(node: Node) -> list[Finding]:
+def one_way(node: Facts) -> list[Finding]:
     """Return the finding that refuses a rollback."""
     return [
         finding(
@@ -167,7 +168,7 @@ def cut_off(change: Facts, installation: Facts | None) -> dict[str, Any]:
     return {**change, "one_way": (installation or {}).get("id") == change["id"]} if change else {}
 
 
-def not_in_sync(compared: Facts, limit: int) -> str:
+def sync_error(compared: Facts, limit: int) -> str:
     """Describe replicas that could not be compared or did not catch up within the limit."""
     if compared.get("msg"):
         return str(compared["msg"])

@@ -7,9 +7,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
-from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
@@ -26,11 +25,10 @@ LATEST = 10
 """Only recent health checks count, because the balancer may have been reconfigured."""
 
 
-def of_leaving(result: Facts) -> list[Finding]:
+def drain_findings(result: Facts) -> list[Finding]:
     """Return findings for a dry run of cloudant_maintenance. Unreachable servers have their own findings."""
     if result.get("reason") in REFUSALS:
-        message, _do, remedy = str(result["msg"]).rstrip(".").partition(". What to do: ")
-        return [finding(REFUSALS[result["reason"]], "error", message, remedy)]
+        return [finding(REFUSALS[result["reason"]], "error", *split_remedy(result["msg"]))]
     return [
         finding(
             "balancer-server-down",
@@ -43,7 +41,7 @@ def of_leaving(result: Facts) -> list[Finding]:
     ]
 
 
-def of_checks(log: Facts) -> list[Finding]:
+def health_check_findings(log: Facts) -> list[Finding]:
     """Return findings for health checks of a path other than /_up, which the log shows without a Host header."""
     requested: dict[str, list[str]] = {}
     for peer, page in CHECK.findall(str(log.get("stdout") or "")):
@@ -59,11 +57,6 @@ def of_checks(log: Facts) -> list[Finding]:
         for peer, pages in ((peer, set(pages[-LATEST:])) for peer, pages in sorted(requested.items()))
         if "/_up" not in pages
     ]
-
-
-def loop_items(balancers: Sequence[Facts]) -> list[dict[str, Any]]:
-    """Return the balancers without credentials, because Ansible prints loop items."""
-    return [{"index": index, "stats_url": without_login(one["stats_url"])} for index, one in enumerate(balancers)]
 
 
 def without_login(url: str) -> str:

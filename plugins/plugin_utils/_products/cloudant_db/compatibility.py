@@ -37,7 +37,7 @@ MOZJS = re.compile(r"mozjs-?(\d+)|couch-js")
 LEGACY_ENGINE = "spidermonkey 1.8.5"
 
 
-def of_start(configured: Facts, target: str) -> list[Finding]:
+def start_findings(configured: Facts, target: str) -> list[Finding]:
     """Return findings for settings that keep the target from starting, given a result of cloudant_config_info."""
     found = []
     if release(target) >= NEEDS_ADMINISTRATOR and not any(

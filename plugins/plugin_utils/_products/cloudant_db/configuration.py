@@ -11,6 +11,7 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import PACKAGED
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
@@ -29,8 +30,8 @@ def effective_settings(files: Sequence[Facts]) -> dict[tuple[str, str], str]:
     return config.chain((one["content"] for one in files), any(one.get("first_wins") for one in files))
 
 
-def of_configuration(node: DbNode, files: Sequence[Facts], holds: Facts, etc: str) -> list[Finding]:
-    """Return findings for the ini files and for a result of cloudant_copies_info (holds)."""
+def configuration_findings(node: DbNode, files: Sequence[Facts], shards: Facts, etc: str) -> list[Finding]:
+    """Return findings for the ini files and for a result of cloudant_copies_info (shards)."""
     found = []
     uuid = setting(files, "couchdb", "uuid")  # default.ini has an empty one
     reported = (node["server"] or {}).get("uuid")  # the clustered port reports none before 2.3
@@ -53,19 +54,19 @@ def of_configuration(node: DbNode, files: Sequence[Facts], holds: Facts, etc: st
                 "check for a read-only file system or an immutable file (lsattr)",
             )
         )
-    if "copies" not in holds:
+    if "copies" not in shards:
         found.append(
             finding(
                 "copies-unread",
                 "error",
-                str(holds.get("msg") or "Cannot read the shards").partition(". What to do: ")[0],
+                split_remedy(shards.get("msg") or "Cannot read the shards")[0],
                 "check that the node responds locally on its configured address and port",
             )
         )
     return found
 
 
-def of_defaults(result: Facts, etc: str) -> list[Finding]:
+def edited_default_findings(result: Facts, etc: str) -> list[Finding]:
     """Return a finding for edited default files, given the output of dpkg --verify or rpm --verify."""
     own = tuple(f"{etc.rstrip('/')}/{name}" for name in PACKAGED)
     changed = [line.split()[-1] for line in str(result.get("stdout") or "").splitlines() if line[2:3] == "5"]
@@ -98,7 +99,7 @@ def _local_address(files: Sequence[Facts], section: str) -> str:
     return "127.0.0.1" if bound in ("0.0.0.0", "::", "any") else bound
 
 
-def ready(here: Facts, version: str, timeout: int) -> dict[str, Any]:
+def ready_probe(address: Facts, version: str, timeout: int) -> dict[str, Any]:
     """Return node_swap's readiness probe. With require_valid_user, only the Server header shows the version."""
-    url = f"{'https' if here.get('ssl') else 'http'}://{connection.address(here['host'])}:{here['port']}/"
+    url = f"{'https' if address.get('ssl') else 'http'}://{connection.address(address['host'])}:{address['port']}/"
     return {"url": url, "field": "version", "header": "Server", "version": version, "timeout": timeout}

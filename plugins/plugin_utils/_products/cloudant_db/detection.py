@@ -70,7 +70,7 @@ def _named(name: str | None) -> dict[str, str]:
     return {"name": name} if name else {}
 
 
-def looked_at(
+def node_record(
     info: NodeInfo, response: Facts, note: Facts, names: Sequence[str], nodes: Sequence[Facts], product: str
 ) -> DbNode:
     """Combine the results of node_info and cloudant_node_info with the maintenance record (note).
@@ -118,7 +118,7 @@ def summary(node: DbNode, package: Facts, cluster: str, rank: int) -> NodeSummar
     }
 
 
-def kept(node: DbNode) -> Recovery:
+def recovery_state(node: DbNode) -> Recovery:
     """Return the unfinished change and the last finished one, for recover and rollback."""
     resume = node["resume"]
     unfinished = _unfinished_change(resume) if resume else None

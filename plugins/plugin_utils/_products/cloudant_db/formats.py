@@ -23,7 +23,7 @@ NEW_DISK_FORMATS = ((2, 3), (3, 0))
 """The versions that raise disk_format_version, to 7 and 8."""
 
 
-def of_new_formats(former: str, target: str) -> list[Finding]:
+def conversion_findings(former: str, target: str) -> list[Finding]:
     """Return findings for the disk formats that the target converts."""
     if not any(release(former) < since <= release(target) for since in NEW_DISK_FORMATS):
         return []
@@ -34,11 +34,11 @@ def of_new_formats(former: str, target: str) -> list[Finding]:
 
 def is_unreadable(former: str, target: str) -> bool:
     """Return whether the target can write files that the old version silently shows as empty, or as before the upgrade."""
-    known, wanted = parse(former), parse(target)
-    return known is not None and wanted is not None and known.release < READS_BOTH <= wanted.release
+    old, new = parse(former), parse(target)
+    return old is not None and new is not None and old.release < READS_BOTH <= new.release
 
 
-def of_written_formats(files: Sequence[Facts], former: str, running: str) -> list[Finding]:
+def written_format_findings(files: Sequence[Facts], former: str, running: str) -> list[Finding]:
     """Return a finding if the ini files let the running version write formats that the old one cannot read."""
     on = [f"{key} = false" for section, key in FORMATS if setting(files, section, key) != "false"]
     if not on or not is_unreadable(former, running):
@@ -62,16 +62,16 @@ def record(cluster: Facts) -> dict[str, Any]:
     }
 
 
-def of_format(noted: Facts, there: Facts) -> list[Finding]:
+def format_findings(recorded: Facts, current: Facts) -> list[Finding]:
     """Return a finding if a database has a newer disk format than before the upgrade.
 
-    noted is cluster.json; there is a result of cloudant_copies_info or cloudant_cluster_info.
+    recorded is cluster.json; current is a result of cloudant_copies_info or cloudant_cluster_info.
     A database created since is compared with the newest format recorded.
     """
-    before = noted.get("formats") or {}
+    before = recorded.get("formats") or {}
     known = [value for value in before.values() if value]
-    if "databases" not in there and "copies" not in there:
-        return of_cluster(there)
+    if "databases" not in current and "copies" not in current:
+        return of_cluster(current)
     if not known:
         return [
             finding(
@@ -81,7 +81,7 @@ def of_format(noted: Facts, there: Facts) -> list[Finding]:
                 "replicate the data into a new cluster of the old version",
             )
         ]
-    now = formats(there) if "copies" in there else record(there)["formats"]
+    now = formats(current) if "copies" in current else record(current)["formats"]
     newer = sorted(name for name, value in now.items() if (value or 0) > (before.get(name) or max(known)))
     if not newer:
         return []

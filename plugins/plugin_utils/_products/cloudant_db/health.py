@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages, finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
@@ -31,13 +32,13 @@ def of_cluster(cluster: Facts, excused: Sequence[str] = ()) -> list[Finding]:
     if "problems" not in cluster:
         if 0 < len(cluster.get("nodes") or ()) <= len(excused):
             return []
-        message = str(cluster.get("msg") or "no cluster member responded").partition(". What to do: ")[0]
+        message = split_remedy(cluster.get("msg") or "no cluster member responded")[0]
         return [finding("cluster-unchecked", "error", message, FIX_CLUSTER)]
     return [
         finding(
             one["id"],
             "blocker" if one["id"] == SINGLE else "error",
-            str(one["message"]).partition(". What to do: ")[0],
+            split_remedy(one["message"])[0],
             REMEDIES.get(one["id"], FIX_CLUSTER),
         )
         for one in cluster["problems"]
@@ -81,7 +82,7 @@ def stranded(cluster: Facts, response: Facts) -> str:
     return left[0] if len(left) == 1 else ""
 
 
-def not_as_wanted(response: Facts, version: str) -> str:
+def restart_error(response: Facts, version: str) -> str:
     """Return an error unless the node runs the version in maintenance mode."""
     if "version" not in response:
         return f"The node does not respond: {response.get('msg') or response.get('error') or 'no reason was given'}"
@@ -107,7 +108,7 @@ def not_serving(response: Facts, version: str) -> str:
     return ""
 
 
-def tells_all(cluster: Facts) -> bool:
+def exposes_shards(cluster: Facts) -> bool:
     """Return whether all nodes expose their shards on the clustered port, as 3.x does."""
     return all(int(one["api_version"].partition(".")[0]) >= 3 for one in cluster["nodes"] if one["reached"])
 
@@ -115,6 +116,6 @@ def tells_all(cluster: Facts) -> bool:
 def rejoin_errors(cluster: Facts, version: str) -> list[str]:
     """Return why the first node has not rejoined its cluster, in maintenance mode and with the version."""
     node = (cluster.get("nodes") or [cluster])[0]
-    if error := not_as_wanted(node, version):
+    if error := restart_error(node, version):
         return [error]
     return blocker_messages(of_cluster(cluster, [node["name"]]), [])

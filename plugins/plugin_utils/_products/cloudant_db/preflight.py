@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PRODUCTS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
@@ -95,7 +96,7 @@ def _api_unreachable(node: DbNode) -> Finding:
     return finding(
         ids.get(reason, "api-unreachable"),
         "error",
-        str(node["api"]["message"]).partition(". What to do: ")[0],
+        split_remedy(node["api"]["message"])[0],
         "check that cloudant_db_host and cloudant_db_port point to the node itself, and that cloudant_db_admin_user and"
         " cloudant_db_admin_password are those of a server administrator",
     )
@@ -120,10 +121,9 @@ def _no_balancer() -> Finding:
 
 
 def _balancer_unreachable(result: Facts) -> Finding:
-    message = str(result.get("msg") or "A load balancer is unreachable")
     return finding(
         "balancer-unreachable",
         "error",
-        message.partition(". What to do: ")[0],
+        split_remedy(result.get("msg") or "A load balancer is unreachable")[0],
         "check that stats_url, stats_user, stats_password and backend in cloudant_db_balancers are those of the balancer",
     )

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import (
     Health,
     Installation,
@@ -21,6 +20,9 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product impo
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 from ..cloudant.local import installer_footprint
+from .scope import CloudantDb
+from .steps import detection, maintenance, rejoin, remote, rollback, upgrade
+from .steps.preflight import preflight
 
 
 def footprint(facts: Facts) -> Iterator[str]:
@@ -47,8 +49,45 @@ def health(node: Facts) -> Health:
 
 PRODUCT = Product(
     name="cloudant_db",
-    scope=ProductScope,
-    steps=(),
+    scope=CloudantDb,
+    steps=(
+        detection.resolve_address,
+        detection.inspect_installation,
+        detection.detect,
+        preflight,
+        upgrade.stage,
+        upgrade.back_up_files,
+        upgrade.record_cluster,
+        upgrade.prepare_upgrade,
+        upgrade.install,
+        upgrade.summarize,
+        upgrade.verify,
+        maintenance.write_record,
+        maintenance.prepare_restart,
+        maintenance.disable_debconf,
+        maintenance.restore_debconf,
+        maintenance.await_drain,
+        maintenance.await_rotation,
+        maintenance.complete_baseline,
+        maintenance.cancel_maintenance,
+        maintenance.clear_state,
+        maintenance.clear_records,
+        rejoin.await_cluster,
+        rejoin.compare_node,
+        rejoin.catch_up,
+        rejoin.compare_checkpoints,
+        rejoin.apply_missed_security,
+        rejoin.verify_cluster,
+        rollback.prepare_rollback,
+        rollback.undo,
+        rollback.record_failure,
+        rollback.add_failure,
+        rollback.report_failure,
+        remote.find_stranded,
+        remote.await_sync,
+        remote.report_recovery,
+        remote.report_failed_recovery,
+    ),
     footprint=footprint,
     installations=[
         Installation("couchdb", "couchdb", "beam.smp", "couchdb"),

@@ -61,7 +61,7 @@ def fingerprint(baseline: Facts, security: Sequence[Facts], cluster: Facts, pair
     }
 
 
-def proved(counts: Facts) -> str:
+def verified_summary(counts: Facts) -> str:
     """Describe what was verified."""
     nouns = {"pairs": "replica pair", "sole_copies": "unreplicated shard", "views": "view"}
     parts = [plural(counts[key], noun) for key, noun in nouns.items() if counts.get(key)]

@@ -11,7 +11,7 @@ import re
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
 
-WEATHER = re.compile(r"^\['(?P<node>[^']+)'\] \[(?P<level>\w+)\] (?P<text>.+)$", re.MULTILINE)
+LINE = re.compile(r"^\['(?P<node>[^']+)'\] \[(?P<level>\w+)\] (?P<text>.+)$", re.MULTILINE)
 HARMLESS = ("debug", "info", "notice")
 WARNINGS = ("warn", "warning")
 NOT_RUN = ("Bad rpc call", "Could not run check")
@@ -19,9 +19,9 @@ SHOWN = 150
 """Maximum characters quoted from a line."""
 
 
-def of_weather(result: Facts) -> list[Finding]:
+def weatherreport_findings(result: Facts) -> list[Finding]:
     """Return a blocker for errors and a warning for warnings. A check that could not run is only a warning."""
-    lines = [match.groupdict() for match in WEATHER.finditer(result.get("stdout") or "")]
+    lines = [match.groupdict() for match in LINE.finditer(result.get("stdout") or "")]
     relevant = [line for line in lines if line["level"] not in HARMLESS]
     bad = [line for line in relevant if line["level"] not in WARNINGS and not line["text"].startswith(NOT_RUN)]
     groups: tuple[tuple[Severity, list[dict[str, str]]], ...] = (

@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated import cloudant as deprecated
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import changes as node_changes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import checks
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant import deprecated
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db import (
     balancers,
     compatibility,
@@ -49,7 +49,7 @@ HEALTHY: dict[str, Any] = {
 
 def node(answer: dict[str, Any] | None = None, note: dict[str, Any] | None = None, **look: Any) -> dict[str, Any]:
     answered = ANSWER if answer is None else answer
-    return detection.looked_at({**LOOK, **look}, answered, note or {}, HOSTS, NODES, "couchdb")
+    return detection.node_record({**LOOK, **look}, answered, note or {}, HOSTS, NODES, "couchdb")
 
 
 def ini(text: str, *, writable: bool = True) -> dict[str, Any]:
@@ -108,12 +108,12 @@ def test_custom_settings_in_packaged_files_are_detected_in_advance() -> None:
 missing     /opt/couchdb/etc/default.d/README
 ??5??????   /opt/couchdb/etc/default.ini
 """
-    found = configuration.of_defaults({"stdout": said}, ETC)
+    found = configuration.edited_default_findings({"stdout": said}, ETC)
     assert (
         ids(found) == [("default-changed", "warning")] and "/opt/couchdb/etc/default.ini is not" in found[0]["message"]
     )
-    assert configuration.of_defaults({"stdout": said.replace("default.ini", "x.ini")}, ETC) == []
-    assert configuration.of_defaults({"msg": "no dpkg"}, ETC) == []
+    assert configuration.edited_default_findings({"stdout": said.replace("default.ini", "x.ini")}, ETC) == []
+    assert configuration.edited_default_findings({"msg": "no dpkg"}, ETC) == []
 
 
 REPORT = """['couchdb@10.0.0.1'] [crit] Bad rpc call executing check weatherreport_check_disk: nodedown
@@ -124,7 +124,7 @@ REPORT = """['couchdb@10.0.0.1'] [crit] Bad rpc call executing check weatherrepo
 
 
 def test_weatherreport_is_judged_by_its_lines() -> None:
-    found = weatherreport.of_weather({"rc": 1, "stdout": REPORT})
+    found = weatherreport.weatherreport_findings({"rc": 1, "stdout": REPORT})
     assert ids(found) == [("weatherreport", "blocker"), ("weatherreport", "warning")]
     assert "[error] of couchdb@10.0.0.1: Rebuilding this node" in found[0]["message"]
     assert "Bad rpc call" in found[1]["message"]
@@ -133,7 +133,7 @@ def test_weatherreport_is_judged_by_its_lines() -> None:
 
 def test_a_long_list_of_weatherreport_is_cut() -> None:
     lines = "".join(f"['a@b'] [warning] {number} {'x' * 500}\n" for number in range(9))
-    [found] = weatherreport.of_weather({"stdout": lines})
+    [found] = weatherreport.weatherreport_findings({"stdout": lines})
     assert len(found["message"]) < 700 and found["message"].endswith("and 6 more")
 
 
@@ -146,7 +146,7 @@ def test_a_long_list_of_weatherreport_is_cut() -> None:
     ],
 )
 def test_what_weatherreport_accepts_is_no_finding(result: dict[str, Any]) -> None:
-    assert weatherreport.of_weather(result) == []
+    assert weatherreport.weatherreport_findings(result) == []
 
 
 def test_node_record_reflects_the_reported_state() -> None:
@@ -162,8 +162,8 @@ def test_a_change_under_way_resumes_from_where_it_began_and_comes_first(running:
     assert (one["version"], one["running"]) == ("3.3.3", running)
     assert detection.summary(one, {}, "east", 3)["rank"] == -1
     change = {"id": NOTE["id"], "source": "3.3.3", "target": "3.4.3"}
-    assert detection.kept(one)["unfinished"] == {**change, "one_way": False}
-    assert detection.kept(node(note={**NOTE, "one_way": True}))["unfinished"]["one_way"]
+    assert detection.recovery_state(one)["unfinished"] == {**change, "one_way": False}
+    assert detection.recovery_state(node(note={**NOTE, "one_way": True}))["unfinished"]["one_way"]
     assert health.own_name(one) == ["couchdb@10.0.0.1"]
 
 
@@ -185,8 +185,8 @@ def test_a_swap_that_did_not_end_is_a_change_under_way(swap: dict[str, Any] | No
 def test_the_last_change_is_the_one_that_brought_the_version() -> None:
     backups = ["couchdb-3.2.1-3.3.3", "couchdb-3.3.3-3.4.3", "influxdb-1.3.9-1.4.3"]
     one = node(state={**LOOK["state"], "backups": backups})
-    assert detection.kept(one)["last"] == {"id": "couchdb-3.2.1-3.3.3", "source": "3.2.1", "target": "3.3.3"}
-    assert detection.kept(node())["last"] is None
+    assert detection.recovery_state(one)["last"] == {"id": "couchdb-3.2.1-3.3.3", "source": "3.2.1", "target": "3.3.3"}
+    assert detection.recovery_state(node())["last"] is None
 
 
 def test_healthy_node_of_a_complete_cluster_has_no_findings() -> None:
@@ -292,7 +292,7 @@ def test_settings_are_read_as_couchdb_reads_them() -> None:
 )
 def test_the_node_itself_is_queried_where_it_listens(settings: str, url: str) -> None:
     here = configuration.listens_at([ini(f"[chttpd]\n{settings}\n")])
-    probe = configuration.ready(here, "3.4.3", 600)
+    probe = configuration.ready_probe(here, "3.4.3", 600)
     assert (probe["url"], probe["version"], probe["field"], probe["header"]) == (url, "3.4.3", "version", "Server")
 
 
@@ -315,7 +315,7 @@ def test_a_single_node_needs_no_balancer_and_reports_downtime() -> None:
     ],
 )
 def test_maintenance_blockers_are_found_in_advance(result: dict[str, Any], expected: list[str]) -> None:
-    findings = balancers.of_leaving(result)
+    findings = balancers.drain_findings(result)
     assert ids(findings) == [(id_, "error") for id_ in expected]
     assert "What to do" not in "".join(one["message"] + one["remedy"] for one in findings)
 
@@ -332,7 +332,7 @@ def test_maintenance_blockers_are_found_in_advance(result: dict[str, Any], expec
     ],
 )
 def test_startup_blockers_are_found(settings: str, vm_args: str, target: str, expected: list[str]) -> None:
-    found = compatibility.of_start({"files": [ini(settings)], "vm_args": vm_args}, target)
+    found = compatibility.start_findings({"files": [ini(settings)], "vm_args": vm_args}, target)
     assert ids(found) == [(id_, "error") for id_ in expected]
 
 
@@ -349,12 +349,12 @@ def test_startup_blockers_are_found(settings: str, vm_args: str, target: str, ex
 )
 def test_new_version_is_pinned_to_formats_the_old_one_reads(former: str, target: str, kept: bool) -> None:
     settings = deprecated.former_formats(former, target)
-    told = formats.of_new_formats(former, target)
+    told = formats.conversion_findings(former, target)
     assert ids(told) == [("format-one-way", "warning")] * former.startswith("2")
     assert bool(settings) == kept
     # Written behind what was there, it counts, and the way back is open.
     files = [ini("[couchdb]\nwrite_xxhash_checksums = true\n" + settings)]
-    assert ids(formats.of_written_formats(files, former, target)) == []
+    assert ids(formats.written_format_findings(files, former, target)) == []
 
 
 @pytest.mark.parametrize(
@@ -369,7 +369,7 @@ def test_new_version_is_pinned_to_formats_the_old_one_reads(former: str, target:
     ],
 )
 def test_no_rollback_where_the_former_version_could_not_read_what_was_written(settings: str, refused: str) -> None:
-    (found,) = formats.of_written_formats([ini(settings)], "3.3.3", "3.5.0")
+    (found,) = formats.written_format_findings([ini(settings)], "3.3.3", "3.5.0")
     assert (found["id"], found["severity"]) == ("data-format", "error")
     assert refused in found["message"]
 
@@ -393,8 +393,8 @@ def test_a_check_of_another_page_is_seen_in_the_log(
 ) -> None:
     """The lines come from a real 3.3.3 behind HAProxy 2.6."""
     log = "".join(ASKED.format(*line) for line in lines)
-    assert ids(balancers.of_checks({"stdout": "cut off 200 ok\n" + log})) == expected
-    assert balancers.of_checks({"rc": 1, "msg": "no such file"}) == []
+    assert ids(balancers.health_check_findings({"stdout": "cut off 200 ok\n" + log})) == expected
+    assert balancers.health_check_findings({"rc": 1, "msg": "no such file"}) == []
 
 
 @pytest.mark.parametrize(
@@ -414,7 +414,7 @@ def test_a_configuration_that_would_fail_in_the_middle_is_found(changes: dict[st
         "holds": {"copies": {}},
     }
     one = node(answer={**ANSWER, "uuid": "a"})
-    assert ids(configuration.of_configuration(one, etc=ETC, **{**usual, **changes})) == [
+    assert ids(configuration.configuration_findings(one, etc=ETC, **{**usual, **changes})) == [
         (id_, "error") for id_ in expected
     ]
 
@@ -424,13 +424,13 @@ def test_a_configuration_that_would_fail_in_the_middle_is_found(changes: dict[st
 )
 def test_replicas_are_queried_locally_if_the_version_requires_it(releases: list[str], tells: bool) -> None:
     nodes = [{"reached": True, "api_version": release} for release in releases]
-    assert health.tells_all({"nodes": [*nodes, {"reached": False}]}) is tells
+    assert health.exposes_shards({"nodes": [*nodes, {"reached": False}]}) is tells
 
 
 def test_what_was_verified_is_reported() -> None:
-    assert verification.proved({"pairs": 0, "sole_copies": 0}) == "no databases to compare"
-    assert verification.proved({"pairs": 4, "sole_copies": 0}) == "verified 4 replica pairs"
-    both = verification.proved({"pairs": 4, "sole_copies": 2})
+    assert verification.verified_summary({"pairs": 0, "sole_copies": 0}) == "no databases to compare"
+    assert verification.verified_summary({"pairs": 4, "sole_copies": 0}) == "verified 4 replica pairs"
+    both = verification.verified_summary({"pairs": 4, "sole_copies": 2})
     assert both == "verified 4 replica pairs, 2 unreplicated shards"
 
 
@@ -444,7 +444,7 @@ def test_what_was_verified_is_reported() -> None:
     ],
 )
 def test_node_returns_to_service_only_in_the_expected_state(answer: dict[str, Any], words: str) -> None:
-    told = health.not_as_wanted(answer, "3.4.3")
+    told = health.restart_error(answer, "3.4.3")
     assert words in told
     assert bool(words) == bool(told)
 
@@ -485,7 +485,7 @@ def test_an_older_version_is_given_no_format_that_it_need_not_know(
         **HEALTHY,
         "databases": [{"name": name, "security": {}, "disk_format": value} for name, value in now.items()],
     }
-    told = formats.of_format({"formats": noted}, cluster)
+    told = formats.format_findings({"formats": noted}, cluster)
     assert [one["id"] for one in told] == (["data-format"] if refused else [])
     assert refused in "".join(one["message"] for one in told)
 
@@ -507,13 +507,15 @@ def test_a_node_that_nobody_reaches_is_known_by_its_response_or_by_being_left_ov
 
 
 def test_unreadable_format_is_unknown() -> None:
-    assert ids(formats.of_format({"formats": {"a": 8}}, {"msg": "nobody answers"})) == [("cluster-unchecked", "error")]
+    assert ids(formats.format_findings({"formats": {"a": 8}}, {"msg": "nobody answers"})) == [
+        ("cluster-unchecked", "error")
+    ]
 
 
 def test_server_without_a_uuid_is_accepted():
     """CouchDB 2.1 and 2.2 write a uuid to local.ini, but omit it from the clustered welcome response."""
     one = node(answer={**ANSWER, "version": "2.2.0", "uuid": None})
-    assert configuration.of_configuration(one, [ini("[couchdb]\nuuid = a\n")], {"copies": {}}, ETC) == []
+    assert configuration.configuration_findings(one, [ini("[couchdb]\nuuid = a\n")], {"copies": {}}, ETC) == []
 
 
 @pytest.mark.parametrize(("version", "hidden"), [("2.1.2", True), ("2.2.0", False), (None, False)])
@@ -555,7 +557,7 @@ def test_change_of_javascript_engine(engine, package, settings, expected):
 
 def test_loop_items_hold_no_credentials():
     given = [{"stats_url": "http://u:se@cret@lb/stats", "stats_password": "secret"}]
-    assert balancers.loop_items(given) == [{"index": 0, "stats_url": "http://***@lb/stats"}]
+    assert deprecated.loop_items(given) == [{"index": 0, "stats_url": "http://***@lb/stats"}]
 
 
 def test_peer_does_not_inherit_a_host_variable():

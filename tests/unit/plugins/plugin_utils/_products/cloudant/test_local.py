@@ -56,23 +56,23 @@ OUT = {"name": "db1.lan", "out": True, "up": False, "status": "NOLB", "check_cod
     ],
 )
 def test_balancer_shows_the_expected_or_another_state(seen: dict[str, Any], state: str, words: str) -> None:
-    said = local.not_shown(seen, ["db1.lan", "10.0.0.1"], state)
+    said = local.balancer_error(seen, ["db1.lan", "10.0.0.1"], state)
     assert said.startswith(URL) and words in said if words else said == ""
 
 
 def test_an_upgrade_under_traffic_is_refused() -> None:
     quiet = [page({"name": "db1.lan", "requests": 7})]
     busy = [page({"name": "db1.lan", "requests": 9})]
-    assert ids(local.of_traffic(quiet, quiet, False)) == [("traffic-not-off", "error")]
-    assert local.of_traffic(quiet, quiet, True) == []
-    assert local.of_traffic([], [], True) == []
-    found = local.of_traffic(quiet, busy, True)
+    assert ids(local.traffic_findings(quiet, quiet, False)) == [("traffic-not-off", "error")]
+    assert local.traffic_findings(quiet, quiet, True) == []
+    assert local.traffic_findings([], [], True) == []
+    found = local.traffic_findings(quiet, busy, True)
     assert ids(found) == [("traffic", "error")] and f"{URL} shows 2 requests" in found[0]["message"]
     unreachable = [{"item": {"stats_url": URL}, "msg": "401"}]
-    assert ids(local.of_traffic(quiet, unreachable, True)) == [("traffic-unseen", "error")]
-    assert ids(local.of_traffic(unreachable, quiet, True)) == [("traffic-unseen", "error")]
+    assert ids(local.traffic_findings(quiet, unreachable, True)) == [("traffic-unseen", "error")]
+    assert ids(local.traffic_findings(unreachable, quiet, True)) == [("traffic-unseen", "error")]
     # A balancer that was restarted counts from the beginning.
-    assert local.of_traffic(busy, quiet, True) == []
+    assert local.traffic_findings(busy, quiet, True) == []
 
 
 @pytest.mark.parametrize(
@@ -118,10 +118,10 @@ def test_no_rollback_once_the_old_version_is_uninstalled(installation: dict[str,
 def test_copies_that_did_not_catch_up_are_named() -> None:
     behind = {"database": "metrics", "range": "0-7", "source": "a", "target": "b", "at": 3, "wanted": 5}
     seen = {"pairs": {"done": 1, "total": 2}, "behind": [behind], "differing_maps": ["new"], "jobs": {"a": 0}}
-    said = local.not_in_sync(seen, 60)
+    said = local.sync_error(seen, 60)
     assert (
         "After 60 s without progress, 1 of 2 replica pairs" in said
         and "metrics 0-7 from a to b at 3 of 5" in said
         and "only: new" in said
     )
-    assert local.not_in_sync({"msg": "a member is away", "reason": "members"}, 60) == "a member is away"
+    assert local.sync_error({"msg": "a member is away", "reason": "members"}, 60) == "a member is away"

@@ -1,0 +1,213 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The settings and facts of the role cloudant_db. Its meta/argument_specs.yml describes the settings."""
+
+from __future__ import annotations
+
+from typing import Any, cast
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_list
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Setting, flag, text
+
+from .balancers import without_login
+from .configuration import listens_at, ready_probe
+from .detection import DbNode
+
+PROGRAM = "beam.smp"
+
+
+class CloudantDb(ProductScope):
+    """A database node of Apache CouchDB or Cloudant Local."""
+
+    prefix = "cloudant_db_"
+
+    flavour = Setting(text)
+    package = Setting(text)
+    service = Setting(text)
+    etc_dir = Setting(text)
+    weatherreport = Setting(text)
+    traffic_is_off = Setting(flag)
+    traffic_watch = Setting(int)
+    api_host = Setting(text, "cloudant_db_host")
+    port = Setting(int)
+    ssl = Setting(flag)
+    validate_certs = Setting(flag)
+    ca_path = Setting(text)
+    admin_user = Setting(text)
+    admin_password = Setting(text)
+    timeout = Setting(int)
+    delegate = Setting(text)
+    balancers = Setting(as_list)
+    server = Setting(text)
+    maintenance_wait = Setting(int)
+    sync_limit = Setting(int)
+    ready_timeout = Setting(int)
+    check_views = Setting(flag)
+
+    # Set by detect and preflight:
+    endpoint = Fact[Result]({})  # host and port of the API, as the delegate reaches it
+    local_address = Fact[Result]({})  # the same as the node itself reaches it
+    cluster_hosts = Fact[list[str]]([])  # this node first
+    unnamed_hosts = Fact[list[str]]([])  # those whose Erlang name must be read from vm.args
+    configured_name = Fact("")  # this node's, if it was read
+    installation = Fact[Result]({})  # the result of node_info
+    node = Fact(cast(DbNode, {}))
+    candidate = Fact[Result]({})  # the new package, from the controller or the node's repositories
+    unverified = Fact(False)  # the change failed its comparison, and keeps its baseline
+    response = Fact[Result]({})  # the latest result of cloudant_node_info
+    versions = Fact[list[str]]([])  # those in the cluster
+    balancer_pages = Fact[list[Result]]([])  # results of haproxy_info in preflight
+
+    # Set by a change:
+    upgrading = Fact(False)
+    next_version = Fact("")  # the version that the node is to run afterwards
+    record = Fact[Result]({})  # the content of cluster.json
+    swap_begun = Fact(False)
+    disputed = Fact[list[str]]([])  # databases whose replicas disagreed on _security before the node left
+    baseline = Fact[Result]({})  # the latest result of cloudant_baseline
+    preserved = Fact[list[str]]([])  # the files that the package must not change
+    debconf_mode = Fact("")  # the value to restore
+    left_at = Fact(0.0)
+    returned_at = Fact(0.0)
+    members = Fact[list[Facts]]([])  # the nodes of cloudant_cluster_info after the restart, this one first
+    sync = Fact[Result]({})  # the result of cloudant_sync, or of the latest poll of the checkpoints
+    polls = Fact(False)  # another poll is due
+    polling_since = Fact(0.0)
+    checkpoints = Fact[list[Facts]]([])  # results of cloudant_copies_info in the latest poll
+    missed_security = Fact[Result]({})  # the result of cloudant_security_sync in maintenance mode
+    rollback_error = Fact("")
+    rolled_forward = Fact(False)
+    stranded = Fact("")  # the Erlang name of a node without SSH access that may be in maintenance mode
+
+    config: Facts
+    """The result of read_config. It holds secrets, so it is no fact and ends with the step."""
+
+    @property
+    def is_couchdb(self) -> bool:
+        return self.flavour == "couchdb"
+
+    @property
+    def maintenance_path(self) -> str:
+        return f"{self.fleet.state_dir}/maintenance.json"
+
+    @property
+    def up_status(self) -> str:
+        """The status of /_up in the latest query, or "" if the node did not respond."""
+        return str(self.response.get("up", {}).get("status", ""))
+
+    @property
+    def replaced_version(self) -> str:
+        change = self.fleet.plan_node
+        return str(change["from"] if self.next_version == change["to"] else change["to"])
+
+    @property
+    def checked_version(self) -> str:
+        """The version that preflight checks the node for."""
+        if self.fleet.direction == "upgrade":
+            return self.fleet.target_version
+        change = self.fleet.recovery["unfinished"] or self.fleet.recovery["last"]
+        return change["source"] if change else self.node["running"]
+
+    @property
+    def all_disputed(self) -> list[str]:
+        return [*self.disputed, *self.node["resume"].get("disputed", ())]
+
+    @property
+    def server_names(self) -> list[str]:
+        """The names that the node may have in a load balancer."""
+        names = (self.server, self.host.name, self.endpoint["host"], self.node["name"].partition("@")[2])
+        return [name for name in names if name]
+
+    @property
+    def api_client(self) -> Host:
+        return self.host.via(self.delegate)
+
+    @property
+    def client_options(self) -> Facts:
+        return {"validate_certs": self.validate_certs, "ca_path": self.ca_path or None, "timeout": self.timeout}
+
+    @property
+    def login_options(self) -> Facts:
+        return {**self.client_options, "username": self.admin_user or None, "password": self.admin_password or None}
+
+    @property
+    def api_options(self) -> Facts:
+        """The connection options of a module that api_client runs."""
+        return {"port": self.port, "ssl": self.ssl, **self.login_options}
+
+    @property
+    def local_options(self) -> Facts:
+        """The connection options of a module that runs on the node."""
+        return {**self.local_address, "name": self.node["name"] or None, **self.login_options}
+
+    def query_node(self) -> Result:
+        """Return the node's version and state, or the error."""
+        self.response = self.api_client.attempt(
+            "cloudant_node_info",
+            host=self.endpoint["host"],
+            name=self.configured_name or None,
+            gather=["version", "up", "name", "membership", "maintenance", "replication", "javascript"],
+            **self.api_options,
+        )
+        return self.response
+
+    def query_cluster(self, members: list[str] | None = None, databases: bool = True) -> Result:
+        """Return the cluster's state and problems, or the error. members are the expected Erlang names."""
+        options = {"nodes": self.node["nodes"], "members": members or None, "databases": databases}
+        cluster = self.api_client.attempt("cloudant_cluster_info", **options, **self.api_options)
+        self.versions = list(cluster.get("versions", ()))
+        return cluster
+
+    def query_balancer(self, balancer: Facts) -> Result:
+        """Return a load balancer's statistics or the error, with the URL in item."""
+        url = without_login(balancer["stats_url"])
+        page = self.api_client.attempt(
+            "haproxy_info",
+            url=url,
+            username=balancer.get("stats_user"),
+            password=balancer.get("stats_password"),
+            **{key: balancer.get(key) for key in ("backend", "validate_certs", "ca_path")},
+        )
+        return {**page, "item": {"stats_url": url}}
+
+    def query_balancers(self) -> list[Result]:
+        return [self.query_balancer(one) for one in self.balancers]
+
+    def read_config(self, **checks: Any) -> None:
+        """Read CouchDB's ini files and vm.args. The step's task needs no_log: at -vvv, SSH shows a module's output."""
+        self.config = self.host.call(
+            "cloudant_config_info", etc_dir=self.etc_dir, version=self.node["running"], **checks
+        )
+        self.local_address = listens_at(self.config["files"])
+
+    def configure(self, state: str, version: str, **options: Any) -> Result:
+        """Add or remove the settings that CouchDB needs during a change."""
+        directories = {"etc_dir": self.etc_dir, "state_dir": self.fleet.state_dir}
+        return self.host.call("cloudant_config", state=state, version=version, **directories, **options)
+
+    def observe_service(self, state: str, backup_dir: str, **options: Any) -> Result:
+        """Predict, record or compare the settings, ports, access and replications."""
+        return self.host.call(
+            "node_service",
+            state=state,
+            backup_dir=backup_dir,
+            product=self.flavour,
+            service=self.service,
+            program=PROGRAM,
+            config=self.etc_dir,
+            url=ready_probe(self.local_address, "", 0)["url"],
+            **self.login_options,
+            **options,
+        )
+
+    def observe_data(self, state: str) -> None:
+        """Record or compare the views and the unreplicated shards."""
+        views = self.is_couchdb and self.check_views
+        self.baseline = self.host.call(
+            "cloudant_baseline", state=state, state_dir=self.fleet.state_dir, views=views, **self.local_options
+        )

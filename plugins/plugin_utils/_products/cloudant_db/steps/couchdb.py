@@ -1,0 +1,117 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Checks, installs and restores the package of Apache CouchDB."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
+    blocker_messages,
+    rollback_package_findings,
+)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+
+from .. import compatibility, formats
+from ..balancers import drain_findings, health_check_findings
+from ..configuration import configuration_findings, edited_default_findings, ready_probe, setting
+from ..scope import CloudantDb
+from .maintenance import DOWN, IN_MAINTENANCE, predict_service, prepare_config
+
+
+def check_maintenance(db: CloudantDb) -> None:
+    fleet, node, files = db.fleet, db.node, db.config["files"]
+    shards = _query_shards(db, only_unreplicated=True)
+    fleet.findings += configuration_findings(node, files, shards, db.etc_dir)
+    if all("backends" in page for page in db.balancer_pages):
+        drained = db.api_client.dry_run.attempt(
+            "cloudant_maintenance",
+            state="enabled",
+            host=db.endpoint["host"],
+            node=node["name"] or None,
+            observers=node["nodes"][1:],
+            balancers=db.balancers,
+            server=[name for name in (db.server, db.host.name) if name],
+            interval=0.2,
+            wait=db.maintenance_wait,
+            **db.api_options,
+        )
+        fleet.findings += drain_findings(drained)
+    if len(node["nodes"]) > 1:
+        tail = ["tail", "-c", "100000", setting(files, "log", "file") or ""]
+        fleet.findings += health_check_findings(db.host.attempt("ansible.builtin.command", argv=tail))
+    if "copies" in shards and db.checked_version != node["running"]:
+        last = fleet.recovery["last"]
+        predicted = predict_service(db, db.checked_version, fleet.backup_dir_of(last["id"] if last else ""))
+        fleet.findings += predicted.get("findings", [])
+
+
+def check_upgrade(db: CloudantDb) -> None:
+    fleet, node, files, target = db.fleet, db.node, db.config["files"], db.fleet.target_version
+    rollback_package = packages.find_rollback_package(fleet, db.package, node["version"])
+    manager = "rpm" if fleet.node["package_manager"] == "rpm" else "dpkg"
+    edited = db.host.attempt("ansible.builtin.command", argv=[manager, "--verify", db.package])
+    if node["server"]:
+        fleet.findings += compatibility.start_findings(db.config, target)
+        fleet.findings += compatibility.behavior_findings(files, node["version"], target)
+        fleet.findings += compatibility.engine_findings(node["server"], files, db.candidate, target)
+    fleet.findings += edited_default_findings(edited, db.etc_dir)
+    fleet.findings += rollback_package_findings(rollback_package)
+    fleet.findings += formats.conversion_findings(node["version"], target)
+    packages.check_installation(fleet, db.candidate, service=node["service"]["name"])
+
+
+def check_rollback(db: CloudantDb) -> None:
+    """Check that the old version can read the data."""
+    fleet = db.fleet
+    if last := fleet.recovery["last"]:
+        recorded = read_note(db.host.slurp(f"{fleet.backup_dir_of(last['id'])}/cluster.json"))
+        fleet.findings += formats.format_findings(recorded, _query_shards(db))
+        fleet.findings += formats.written_format_findings(db.config["files"], last["source"], last["target"])
+
+
+def stage(db: CloudantDb) -> None:
+    packages.stage_packages(db.fleet, db.package, db.node["version"], db.candidate.get("sha256", ""))
+    if not db.node["resume"]:
+        db.host.dry_run.call("node_swap", **_swap_options(db), **packages.upgrade_options(db.fleet))
+
+
+def install(db: CloudantDb) -> None:
+    """Once the new version runs, a failure leaves a cluster member in maintenance mode to catch up. A single node is rolled back."""
+    fleet = db.fleet
+    fleet.swap = db.host.call("node_swap", **_swap_options(db), **packages.upgrade_options(fleet))
+    if fleet.swap["outcome"] in ("swapped", "unchanged") and len(db.node["nodes"]) > 1:
+        fleet.safe_state = IN_MAINTENANCE
+    elif fleet.swap["outcome"] == "failed" and fleet.safe_state:
+        fleet.safe_state = DOWN
+
+
+def undo(db: CloudantDb) -> None:
+    if not db.swap_begun:
+        return
+    shards = _query_shards(db)
+    if shards.get("copies", {}).get("shards") and (unreadable := formats.format_findings(db.record, shards)):
+        raise FleetError(f"{'; '.join(blocker_messages(unreadable, []))}; or finish the upgrade")
+    packages.locate_rollback_package(db.fleet, db.package)
+    prepare_config(db)  # again, for the administrators' passwords that were set while the node was drained
+    db.fleet.swap = db.host.call("node_swap", **_swap_options(db), **packages.rollback_options(db.fleet))
+
+
+def _query_shards(db: CloudantDb, only_unreplicated: bool = False) -> Result:
+    """Read the shards on the node, because the clustered API would report the disk formats of other nodes."""
+    return db.host.attempt("cloudant_copies_info", sole=only_unreplicated, **db.local_options)
+
+
+def _swap_options(db: CloudantDb) -> Result:
+    return {
+        **packages.swap_options(db.fleet),
+        "service": db.service,
+        # From 3.2.2, the Debian package adds an environment file that binds epmd to loopback.
+        "preserve": [*db.preserved, f"/etc/default/{db.package}"],
+        "stop_first": True,
+        "ready": ready_probe(db.local_address, db.fleet.plan_node["to"], db.ready_timeout),
+        "rollback_ready": ready_probe(db.local_address, db.fleet.plan_node["from"], db.ready_timeout),
+    }

@@ -1,0 +1,57 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Detects a database node and its cluster's members, without changing it."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.inventory import members
+
+from ...cloudant.local import cut_off, erlang_names
+from ..detection import addresses, hides_name, node_record, recovery_state, summary
+from ..scope import PROGRAM, CloudantDb
+
+
+def resolve_address(db: CloudantDb) -> None:
+    """Each node resolves its own address for the later tasks of its peers, to which play variables are not visible."""
+    host = db.host
+    db.reset()
+    address = db.api_host or host.variables.get("ansible_host", host.name)
+    db.endpoint = {"host": address, "port": db.port}
+    # A certificate is issued for the node's name. CouchDB's ini files override this address once they are read.
+    db.local_address = {"host": address if db.ssl else "127.0.0.1", "port": db.port, "ssl": db.ssl}
+    group = host.variables["groups"][host.variables.get("fleet_group", "all")]
+    db.cluster_hosts = members(host.name, host.hostvars, group)
+
+
+def inspect_installation(db: CloudantDb) -> None:
+    resolve_address(db)
+    db.installation = db.host.call(
+        "node_info",
+        package=db.package,
+        program=PROGRAM,
+        service=db.service,
+        files=[db.maintenance_path],
+        state_dir=db.fleet.state_dir,
+        wait=db.fleet.swap_timeout,
+    )
+    db.unnamed_hosts = db.cluster_hosts if hides_name(db.installation["node"], db.flavour) else []
+
+
+def detect(db: CloudantDb) -> None:
+    fleet, info = db.fleet, db.installation["node"]
+    change = cut_off(read_note(db.installation["files"][db.maintenance_path]), info["state"]["installation"])
+    names = erlang_names(db.variables["__cloudant_db_vm_args"]["results"], change) if db.unnamed_hosts else [""]
+    db.configured_name = names[0]
+    response = db.query_node()
+    db.candidate = fleet.packages["new"]
+    if db.candidate.get("source") == "repository" and info["package"]["upstream"] == fleet.target_version:
+        db.candidate = db.host.call("node_package_info", name=db.package, version=fleet.target_version, only_newer=True)
+    nodes = addresses(db.cluster_hosts, db.host.hostvars, db.port, names)
+    db.node = node = node_record(info, response, change, db.cluster_hosts, nodes, db.flavour)
+    db.unverified = change.get("unverified", False)
+    fleet.unprotected_conffiles = info["unprotected_conffiles"]
+    fleet.recovery = recovery_state(node)
+    fleet.node = summary(node, db.candidate, fleet.cluster, fleet.rank)

@@ -1,0 +1,178 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The steps around a node's maintenance mode: its record, its baseline, and the settings for its restart."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from functools import partial
+
+from ansible.utils.display import Display
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, require_no_blockers
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
+
+from ...cloudant.local import balancer_error
+from ..health import not_serving
+from ..scope import CloudantDb
+
+# The node's state after a failure without rollback.
+IN_MAINTENANCE = (
+    "The node stays in maintenance mode: it serves no clients, and internal replication continues. Fix the cause and run again, or run"
+    " dbfleet.upgrade.recover."
+)
+DOWN = (
+    "The node is out of service. Its server may be stopped, and starts in maintenance mode. Fix the cause and run again, or run"
+    " dbfleet.upgrade.recover."
+)
+NO_ROLLBACK = (
+    "The node stays out of service and keeps its data. Cloudant Local has no rollback. Fix the cause and run again to resume, or run"
+    " dbfleet.upgrade.recover, which finishes the upgrade if the old version is already uninstalled."
+)
+
+
+def write_record(db: CloudantDb) -> None:
+    """The record precedes every change, so that an interrupted run never leaves an unexplained maintenance flag."""
+    node, change = db.node, db.fleet.plan_node
+    db.query_node()
+    if db.is_couchdb and len(node["nodes"]) > 1 and not node["resume"] and db.up_status == "ok":
+        # If the replicas agree now, a difference after the restart is a change that this node missed.
+        security = db.api_client.dry_run.call("cloudant_security_sync", nodes=node["nodes"], wait=0, **db.api_options)
+        db.disputed = [one["database"] for one in security.get("differences", ())]
+    if not node["resume"] and not db.unverified:
+        record = {
+            "id": change["backup_id"],
+            "from": change["from"],
+            "to": change["to"],
+            "node": node["name"],
+            "left": time.time(),
+            "disputed": db.disputed,
+            "installer": db.fleet.installer,
+        }
+        db.host.write_json(db.maintenance_path, record)
+
+
+def prepare_restart(db: CloudantDb) -> None:
+    """A node that is already out of service, or already changed, keeps the baseline from before."""
+    fleet = db.fleet
+    if not not_serving(db.response, db.replaced_version):
+        # Predicted again: an automatic rollback has no preflight, and a package from a repository is known only once it is staged.
+        predicted = predict_service(db, db.next_version, fleet.backup_dir) if db.is_couchdb else {}
+        require_no_blockers(fleet, [one for one in predicted.get("findings", ()) if one["id"] == "logins-lost"])
+        db.observe_service("recorded", fleet.backup_dir, announced=predicted.get("announced", []))
+    if _needs_baseline(db):
+        db.observe_data("recorded")
+    if db.is_couchdb:
+        prepare_config(db)
+
+
+def _needs_baseline(db: CloudantDb) -> bool:
+    return "up" in db.response and not db.unverified
+
+
+def predict_service(db: CloudantDb, version: str, backup_dir: str) -> Result:
+    target = {"version": version, "defaults": db.candidate.get("defaults"), "package": db.fleet.new_package.get("path")}
+    known = {key: value for key, value in target.items() if value is not None}
+    return db.observe_service("predicted", backup_dir, target=known)
+
+
+def prepare_config(db: CloudantDb) -> None:
+    """Make the next start one in maintenance mode, with formats that both versions read.
+
+    This runs while the node serves: CouchDB reads its ini files only when it starts.
+    """
+    prepared = db.configure("prepared", db.next_version, source=db.replaced_version, members=db.versions)
+    db.preserved = prepared.get("preserve", [])
+
+
+def settle_config(db: CloudantDb, version: str) -> None:
+    """Let the node restart in service, and remove the settings that it no longer needs."""
+    if db.is_couchdb:
+        db.configure("settled", version)
+
+
+def disable_debconf(db: CloudantDb) -> None:
+    """Otherwise the package's scripts reconfigure the node, or prompt forever for a cookie."""
+    if db.is_couchdb and db.fleet.node["package_manager"] != "rpm":
+        db.debconf_mode = (_set_debconf(db, "none").get("previous") or {}).get("couchdb/mode", "")
+    db.left_at = float(db.node["resume"].get("left", time.time()))  # the next task takes the node out of service
+
+
+def restore_debconf(db: CloudantDb) -> None:
+    if db.debconf_mode:
+        _set_debconf(db, db.debconf_mode)
+
+
+def _set_debconf(db: CloudantDb, mode: str) -> Result:
+    """The step's task needs diff: false, because the module's diff shows the Erlang cookie."""
+    return db.host.call("ansible.builtin.debconf", name=db.package, question="couchdb/mode", value=mode, vtype="select")
+
+
+def poll(db: CloudantDb, query: Callable[[], Result], error_of: Callable[[Result], str], retries: int) -> Result:
+    """Repeat a query every second while its result has an error, and return the last result."""
+    result = query()
+    for attempt in range(retries):
+        if not (error := error_of(result)):
+            break
+        if attempt % 10 == 2:
+            Display().display(f"{db.host.name}  waiting: {problem_of(error)}")
+        time.sleep(1)
+        result = query()
+    return result
+
+
+def _await_balancers(db: CloudantDb, state: str) -> str:
+    """Return the error of the first load balancer that does not show a state of maintenance mode in time, or ""."""
+    error_of = partial(balancer_error, names=db.server_names, state=state)
+    pages = [poll(db, partial(db.query_balancer, one), error_of, db.maintenance_wait) for one in db.balancers]
+    return next(filter(None, map(error_of, pages)), "")
+
+
+def await_drain(db: CloudantDb) -> None:
+    """CAST has no nolb mode that would drain the node first, so the node returns to service if it still gets requests."""
+    if error := _await_balancers(db, "enabled"):
+        options = {"port": db.port, "ssl": db.ssl, "node": db.node["name"] or None, **db.client_options}
+        db.host.call("cloudant_maintenance", state="disabled", via="cast", wait=db.maintenance_wait, **options)
+        raise FleetError(error)
+
+
+def await_rotation(db: CloudantDb) -> None:
+    fail_on(_await_balancers(db, "disabled"))
+
+
+def complete_baseline(db: CloudantDb) -> None:
+    if _needs_baseline(db) and not db.baseline["complete"]:
+        db.observe_data("recorded")
+    if db.upgrading and not (db.is_couchdb and db.fleet.rollback == "auto"):
+        db.fleet.safe_state = IN_MAINTENANCE if db.is_couchdb else NO_ROLLBACK
+
+
+def cancel_maintenance(db: CloudantDb) -> None:
+    clear_state(db)
+    raise FleetError(reason(db.variables["ansible_failed_result"]))
+
+
+def clear_state(db: CloudantDb) -> None:
+    """Remove the traces of a change, if the node serves."""
+    response = db.query_node()
+    if db.up_status == "ok":
+        settle_config(db, response["version"])
+        clear_records(db)
+
+
+def clear_records(db: CloudantDb) -> None:
+    for name in () if db.unverified else ("maintenance_views.jsonl", "maintenance_copies.json", "maintenance.json"):
+        db.host.remove(f"{db.fleet.state_dir}/{name}")
+
+
+def mark_unverified(db: CloudantDb) -> None:
+    """While the maintenance record has this mark, later runs compare with the same baseline, even if the node is back in service."""
+    record = read_note(db.host.slurp(db.maintenance_path)) or db.node["resume"]
+    db.host.write_json(db.maintenance_path, {**record, "unverified": True})
+    db.unverified = True

@@ -1,0 +1,47 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Returns a node to its old version. For Cloudant Local, recover finishes the change instead."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
+
+from ..health import not_serving
+from ..scope import CloudantDb
+from .flavours import FLAVOURS
+from .maintenance import DOWN, IN_MAINTENANCE, NO_ROLLBACK, clear_state
+from .upgrade import load_state
+
+
+def prepare_rollback(db: CloudantDb) -> None:
+    fleet = db.fleet
+    db.upgrading, db.next_version = False, fleet.serving
+    load_state(db)
+    response = db.query_node()
+    is_changed = db.swap_begun if db.is_couchdb else fleet.plan_node["one_way"]
+    fleet.untouched = not (is_changed or db.unverified or not_serving(response, fleet.serving))
+
+
+def undo(db: CloudantDb) -> None:
+    FLAVOURS[db.flavour].undo(db)
+
+
+def record_failure(db: CloudantDb) -> None:
+    result = db.variables["ansible_failed_result"]
+    db.rollback_error, db.rolled_forward = reason(result), result.get("outcome") == "swapped"
+    if db.rolled_forward:
+        db.next_version = db.fleet.plan_node["to"]
+
+
+def add_failure(db: CloudantDb) -> None:
+    db.rollback_error += f" {reason(db.variables['ansible_failed_result'])}"
+
+
+def report_failure(db: CloudantDb) -> None:
+    clear_state(db)
+    db.fleet.out_of_service = db.up_status != "ok"
+    state = NO_ROLLBACK if not db.is_couchdb else IN_MAINTENANCE if "up" in db.response else DOWN
+    raise FleetError(f"{db.rollback_error} {state}" if db.fleet.out_of_service else db.rollback_error)

@@ -1,0 +1,77 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Stages, backs up, upgrades and verifies a database node."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, require_no_blockers
+
+from ...cloudant.local import traffic_findings
+from ..formats import record
+from ..health import not_serving, of_cluster, own_name
+from ..scope import CloudantDb
+from ..verification import verified_summary
+from .flavours import FLAVOURS
+
+
+def stage(db: CloudantDb) -> None:
+    FLAVOURS[db.flavour].stage(db)
+
+
+def back_up_files(db: CloudantDb) -> None:
+    """The checks are repeated, because in a large fleet preflight may have run hours ago."""
+    fleet, resumes = db.fleet, bool(db.node["resume"])
+    cluster = db.query_cluster()
+    require_no_blockers(fleet, of_cluster(cluster, own_name(db.node)))
+    if not db.is_couchdb and not resumes:
+        require_no_blockers(fleet, traffic_findings(db.balancer_pages, db.query_balancers(), True))
+    copies = db.host.call(
+        "node_copies",
+        paths=[db.etc_dir, *db.node["service"]["unit_files"]],
+        dest=f"{fleet.backup_dir}/files",
+        attempt=None if resumes else fleet.run.id,
+    )
+    size = {"bytes": copies["bytes"], "files": len(copies["files"])}
+    fleet.backup = {"kind": "configuration", "path": fleet.backup_dir, **size, "verified": True}
+    db.record = {} if resumes else record(cluster)
+
+
+def record_cluster(db: CloudantDb) -> None:
+    fleet = db.fleet
+    if not db.node["resume"]:
+        db.host.write_json(f"{fleet.backup_dir}/cluster.json", db.record)
+    fleet.phase_detail = f"files copied: {fleet.backup['files']}; members, _security and disk formats recorded"
+
+
+def load_state(db: CloudantDb) -> None:
+    """Read the cluster's state from before the upgrade, the node's local address, and whether its package swap has begun."""
+    db.record = db.host.read_json(f"{db.fleet.backup_dir}/cluster.json")
+    if db.is_couchdb:
+        db.read_config()
+        db.swap_begun = db.host.stat(f"{db.fleet.backup_dir}/swap/before.json")["stat"]["exists"]
+
+
+def prepare_upgrade(db: CloudantDb) -> None:
+    db.upgrading, db.next_version = True, db.fleet.plan_node["to"]
+    load_state(db)
+    if db.is_couchdb:
+        db.fleet.swap = {"outcome": "begun"}  # enables the automatic rollback
+
+
+def install(db: CloudantDb) -> None:
+    FLAVOURS[db.flavour].install(db)
+
+
+def summarize(db: CloudantDb) -> None:
+    fleet, seconds = db.fleet, round(db.returned_at - db.left_at)
+    verified = verified_summary(fleet.fingerprint["after"])
+    fleet.safe_state = ""
+    fleet.phase_detail = f"{fleet.plan_node['to']} serves; {verified}; out of service for {seconds} s"
+
+
+def verify(db: CloudantDb) -> None:
+    version = db.fleet.plan_node["to"]
+    fail_on(not_serving(db.query_node(), version))
+    db.fleet.phase_detail = f"{version} serves, and the cluster is healthy"
