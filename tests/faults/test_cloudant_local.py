@@ -138,7 +138,7 @@ def test_a_killed_controller(local: Callable[..., Local], words: str) -> None:
 
 
 CUT_OFF = [
-    pytest.param([], id="before-the-package-goes"),
+    pytest.param([], id="before-the-package-goes", marks=[pytest.mark.sample, pytest.mark.smoke]),
     pytest.param(["cloudant-dbnode"], id="package-gone"),
 ]
 

@@ -108,7 +108,7 @@ def _busy(page: Facts, requests: int) -> Finding:
 
 
 def of_installer(installer: Facts, package: Facts, system: Facts) -> list[Finding]:
-    """Return the findings about the installer: installer is the result of fleet_package, package what was given, system Ansible's facts."""
+    """Return the findings about a result of fleet_package. package is what was given, and system holds Ansible's facts."""
     if installer.get("manager") != INSTALLER:
         return [
             finding(
@@ -124,8 +124,8 @@ def of_installer(installer: Facts, package: Facts, system: Facts) -> list[Findin
             finding(
                 "package-system",
                 "blocker",
-                f"The installer is made for {installer['system']}, and the node is {_system(system)}. It is run only when the old version is"
-                " gone",
+                f"The installer is made for {installer['system']}, and the node is {_system(system)}. It is run only when the old"
+                " version is gone",
                 "use the installer for the node's system, or add package-system to fleet_accept if it is compatible",
             )
         )
