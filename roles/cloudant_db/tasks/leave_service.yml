@@ -18,19 +18,20 @@
           dbfleet.upgrade.cloudant_maintenance:
             state: enabled
             host: "{{ cloudant_db_endpoint.host }}"
-            port: "{{ cloudant_db_port }}"
-            node: "{{ cloudant_db_node.name or omit }}"
             observers: "{{ cloudant_db_node.nodes[1:] }}"
             balancers: "{{ (cloudant_db_balancers | from_yaml if cloudant_db_balancers is string else cloudant_db_balancers) or [] }}"
             server: "{{ [cloudant_db_server, inventory_hostname] | select }}"
-            ssl: "{{ cloudant_db_ssl }}"
-            validate_certs: "{{ cloudant_db_validate_certs }}"
-            ca_path: "{{ cloudant_db_ca_path or omit }}"
             username: "{{ cloudant_db_admin_user or omit }}"
             password: "{{ cloudant_db_admin_password or omit }}"
-            timeout: "{{ cloudant_db_timeout }}"
             interval: 0.2
-            wait: "{{ cloudant_db_maintenance_wait }}"
+            <<: &node
+              port: "{{ cloudant_db_port }}"
+              node: "{{ cloudant_db_node.name or omit }}"
+              ssl: "{{ cloudant_db_ssl }}"
+              validate_certs: "{{ cloudant_db_validate_certs }}"
+              ca_path: "{{ cloudant_db_ca_path or omit }}"
+              timeout: "{{ cloudant_db_timeout }}"
+              wait: "{{ cloudant_db_maintenance_wait }}"
           when: cloudant_db_flavour == 'couchdb'
           delegate_to: "{{ cloudant_db_delegate }}"
           become: false
@@ -42,13 +43,7 @@
           dbfleet.upgrade.cloudant_maintenance:
             state: enabled
             via: cast
-            port: "{{ cloudant_db_port }}"
-            node: "{{ cloudant_db_node.name or omit }}"
-            ssl: "{{ cloudant_db_ssl }}"
-            validate_certs: "{{ cloudant_db_validate_certs }}"
-            ca_path: "{{ cloudant_db_ca_path or omit }}"
-            timeout: "{{ cloudant_db_timeout }}"
-            wait: "{{ cloudant_db_maintenance_wait }}"
+            <<: *node
           when: cloudant_db_flavour == 'cloudant'
 
         - name: Wait until the load balancers send no requests to the node

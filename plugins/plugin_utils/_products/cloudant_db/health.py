@@ -85,7 +85,7 @@ def stranded(cluster: Facts, response: Facts) -> str:
 def restart_error(response: Facts, version: str) -> str:
     """Return an error unless the node runs the version in maintenance mode."""
     if "version" not in response:
-        return f"The node does not respond: {response.get('msg') or response.get('error') or 'no reason was given'}"
+        return not_serving(response, version)
     if not same(str(response["version"]), version):
         return (
             f"The node runs {response['version']} after the change. Expected: {version}. What to do: check the package's version and that"

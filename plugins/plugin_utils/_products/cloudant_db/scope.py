@@ -114,10 +114,6 @@ class CloudantDb(ProductScope):
         return change["source"] if change else self.node["running"]
 
     @property
-    def all_disputed(self) -> list[str]:
-        return [*self.disputed, *self.node["resume"].get("disputed", ())]
-
-    @property
     def server_names(self) -> list[str]:
         """The names that the node may have in a load balancer."""
         names = (self.server, self.host.name, self.endpoint["host"], self.node["name"].partition("@")[2])

@@ -96,7 +96,8 @@ def compare_checkpoints(db: CloudantDb) -> None:
 
 def apply_missed_security(db: CloudantDb) -> None:
     applies = db.baseline["replicated"] and exposes_shards({"nodes": db.members[:1]})
-    db.missed_security = _sync_security(db, 0, db.all_disputed) if applies else {}
+    disputed = [*db.disputed, *db.node["resume"].get("disputed", ())]
+    db.missed_security = _sync_security(db, 0, disputed) if applies else {}
 
 
 def _sync_security(db: CloudantDb, wait: int, disputed: list[str] | None = None) -> Result:
