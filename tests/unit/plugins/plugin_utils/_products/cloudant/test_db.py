@@ -405,13 +405,13 @@ def test_a_check_of_another_page_is_seen_in_the_log(
         ({"files": [ini("[couchdb]\nuuid = \n")]}, []),
         ({"files": []}, ["configuration-locked"]),
         ({"files": [ini("[couchdb]\nuuid = a\n", writable=False)]}, ["configuration-locked"]),
-        ({"holds": {"msg": "401. What to do: w."}}, ["copies-unread"]),
+        ({"shards": {"msg": "401. What to do: w."}}, ["copies-unread"]),
     ],
 )
 def test_a_configuration_that_would_fail_in_the_middle_is_found(changes: dict[str, Any], expected: list[str]) -> None:
     usual: dict[str, Any] = {
         "files": [ini("[couchdb]\nuuid = a\n")],
-        "holds": {"copies": {}},
+        "shards": {"copies": {}},
     }
     one = node(answer={**ANSWER, "uuid": "a"})
     assert ids(configuration.configuration_findings(one, etc=ETC, **{**usual, **changes})) == [
