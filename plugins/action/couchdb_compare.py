@@ -6,18 +6,17 @@
 
 from __future__ import annotations
 
-from typing import Any
-
-from ansible_collections.dbfleet.upgrade.plugins.action.cloudant_sync import duration
 from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_compare
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ProgressAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._progress import duration
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 
 
 class ActionModule(ProgressAction):
     module = couchdb_compare
-    what = "compare"
+    label = "compare"
 
-    def words(self, progress: dict[str, Any]) -> str:
+    def describe(self, progress: Result) -> str:
         """Return rows of both feeds, rate and time left."""
         parts = [f"{progress['rows_done']}/{progress['rows_total']} changes read", f"{progress['rows_per_second']}/s"]
         left = progress["seconds_left"]

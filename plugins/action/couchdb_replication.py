@@ -6,17 +6,16 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_replication
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ProgressAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 
 
 class ActionModule(ProgressAction):
     module = couchdb_replication
-    what = "replicate"
+    label = "replicate"
 
-    def words(self, progress: dict[str, Any]) -> str:
+    def describe(self, progress: Result) -> str:
         """Return the job's cumulative document count, and its state unless it is running."""
         state = progress["state"] or "running"
         return f"{progress['docs_read']} documents read" + (f", {state}" if state != "running" else "")

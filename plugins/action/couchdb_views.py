@@ -6,17 +6,16 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_views
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ProgressAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 
 
 class ActionModule(ProgressAction):
     module = couchdb_views
-    what = "views"
+    label = "views"
 
-    def words(self, progress: dict[str, Any]) -> str:
+    def describe(self, progress: Result) -> str:
         """Return the design document being indexed and its pending changes."""
         left = progress["left"]
         return progress["design"] + (f", {left} changes pending" if left is not None else "")

@@ -13,10 +13,9 @@ from functools import partial
 from typing import Any
 from urllib.parse import urlsplit
 
-from ansible.plugins.action import ActionBase
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import ControllerAction
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.files import find_file
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import package_source
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import signature
@@ -24,6 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.checksum 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.download import Fetched, file_name, get, obtain
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import Package
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.reading import digest_of, read_package
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import to_builtin
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
@@ -57,20 +57,12 @@ ARGUMENTS: dict[str, Any] = {
 _PACKAGE_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9+._-]*")
 
 
-class ActionModule(ActionBase):
+class ActionModule(ControllerAction):
     """Read a package on the controller, without connecting to a host."""
 
-    _requires_connection = False
-
-    def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
-        """Run the task."""
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        try:
-            self._task.args["package"] = package_source(self._task.args.get("package"))
-            arguments = self.validate_argument_spec(argument_spec=ARGUMENTS)[1]
-            return {**result, **_describe(to_builtin(arguments), task_vars.get("playbook_dir", ""))}
-        except FleetError as error:
-            return {**result, "failed": True, "msg": str(error), **error.facts}
+    def _run(self) -> Result:
+        self._task.args["package"] = package_source(self._task.args.get("package"))
+        return _describe(to_builtin(self._validate(ARGUMENTS)), self.task_vars.get("playbook_dir", ""))
 
 
 def _describe(arguments: dict[str, Any], playbook_dir: str) -> dict[str, Any]:
@@ -152,9 +144,9 @@ def _check(package: Package, name: str | None, version: str | None) -> None:
     _expect("version", package.version, version, same(package.package_version, version or ""))
 
 
-def _expect(what: str, found: str, expected: str | None, matches: bool) -> None:
+def _expect(field: str, found: str, expected: str | None, matches: bool) -> None:
     if expected and not matches:
-        raise FleetError(f"The package's {what} is {found}", expected, "Correct fleet_package or fleet_target_version")
+        raise FleetError(f"The package's {field} is {found}", expected, "Correct fleet_package or fleet_target_version")
 
 
 def _facts(package: Package) -> dict[str, Any]:

@@ -11,12 +11,10 @@ import os
 from dataclasses import replace
 from typing import Any
 
-from ansible.plugins.action import ActionBase
-from ansible.utils.display import Display
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import replacing
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import ControllerAction
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.files import find_file
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
     DIRECTIONS,
@@ -28,6 +26,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import make_plan
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import plan_differences
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.artifacts import unpack
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import to_builtin
 
@@ -51,43 +50,30 @@ ARGUMENTS: dict[str, Any] = {
     "dest": {"type": "path"},
 }
 
-display = Display()
 
-
-class ActionModule(ActionBase):
+class ActionModule(ControllerAction):
     """Plan the run on the controller, without connecting to a host."""
 
-    _requires_connection = False
-
-    def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
-        """Run the task."""
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        arguments = self.validate_argument_spec(argument_spec=ARGUMENTS)[1]
-        try:
-            return {**result, **_run(to_builtin(arguments), self._task.check_mode)}
-        except FleetError as error:
-            return {**result, "failed": True, "msg": str(error), **error.facts}
-
-
-def _run(arguments: dict[str, Any], check_mode: bool) -> dict[str, Any]:
-    """Build, print and save the plan, and return the task's result."""
-    plan = make_plan(arguments["nodes"], arguments["options"])
-    saved, dest = arguments["saved"], arguments["dest"]
-    if saved:
-        saved = find_file(saved)
-        plan = _require_match(_load(saved), plan)
-    if arguments["artifact"] is not None:
-        plan = _require_match(read_plan(json.loads(unpack(arguments["artifact"], "plan"))), plan)
-    display.display(table(plan, with_reason=plan.verdict != REFUSED))  # the summary explains a refusal
-    if dest and not check_mode and not _same_file(saved, dest):
-        _save(plan, dest)
-    return {
-        "changed": False,
-        "plan": plan.to_dict(),
-        "verdict": plan.verdict,
-        "reason": plan.verdict_reason,
-        "table": table(plan),
-    }
+    def _run(self) -> Result:
+        """Build, print and save the plan, and return the task's result."""
+        arguments = to_builtin(self._validate(ARGUMENTS))
+        plan = make_plan(arguments["nodes"], arguments["options"])
+        saved, dest = arguments["saved"], arguments["dest"]
+        if saved:
+            saved = find_file(saved)
+            plan = _require_match(_load(saved), plan)
+        if arguments["artifact"] is not None:
+            plan = _require_match(read_plan(json.loads(unpack(arguments["artifact"], "plan"))), plan)
+        self._display.display(table(plan, with_reason=plan.verdict != REFUSED))  # the summary explains a refusal
+        if dest and not self._task.check_mode and not _same_file(saved, dest):
+            _save(plan, dest)
+        return {
+            "changed": False,
+            "plan": plan.to_dict(),
+            "verdict": plan.verdict,
+            "reason": plan.verdict_reason,
+            "table": table(plan),
+        }
 
 
 def _require_match(saved: Plan, plan: Plan) -> Plan:

@@ -11,11 +11,8 @@ import time
 from pathlib import Path
 from typing import Any
 
-from ansible.plugins.action import ActionBase
-from ansible.utils.display import Display
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import ControllerAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.artifacts import artifact, unpack
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.merge import merge
@@ -43,42 +40,32 @@ RULES: dict[str, Any] = {
 COLLECTION = Path(__file__).resolve().parents[2]
 
 
-class ActionModule(ActionBase):
+class ActionModule(ControllerAction):
     """Write the report of a run on the controller, without connecting to a host."""
 
-    _requires_connection = False
-
-    def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
-        """Run the task."""
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validation, arguments = self.validate_argument_spec(argument_spec=ARGUMENTS, **RULES)
-        try:
-            return {**result, **_run(to_builtin(arguments), self._task.check_mode)}
-        except FleetError as error:
-            return {**result, "failed": True, "msg": str(error), **error.facts}
-
-
-def _run(arguments: Facts, check_mode: bool) -> Facts:
-    """Write the report, print its summary, and return the task's result."""
-    source = Path(arguments["source"]).absolute() if arguments["source"] else None
-    directory = Path(arguments["dest"] or Path(arguments["source"]).parent).absolute()
-    report = load(files.read(source), str(source)) if source else _build(arguments)
-    texts = files.rendered(report) if source else {**files.rendered(report), files.JSON: files.dumped(report)}
-    if not check_mode:
-        files.write(directory, texts)
-    if not arguments["quiet"]:
-        Display().display(summary(report, None if check_mode else str(directory / files.HTML), bool(arguments["plan"])))
-    return {
-        "changed": False,  # no node changes
-        "quiet": arguments["quiet"],
-        "ok": report["ok"],
-        "verdict": report["verdict"],
-        "artifact": artifact(report, arguments["plan"]),
-        "report": str(source or directory / files.JSON),
-        "html": str(directory / files.HTML),
-        "markdown": str(directory / files.MARKDOWN),
-        "junit": str(directory / files.JUNIT),
-    }
+    def _run(self) -> Result:
+        """Write the report, print its summary, and return the task's result."""
+        arguments = to_builtin(self._validate(ARGUMENTS, **RULES))
+        source = Path(arguments["source"]).absolute() if arguments["source"] else None
+        directory = Path(arguments["dest"] or Path(arguments["source"]).parent).absolute()
+        report = load(files.read(source), str(source)) if source else _build(arguments)
+        texts = files.rendered(report) if source else {**files.rendered(report), files.JSON: files.dumped(report)}
+        if not self._task.check_mode:
+            files.write(directory, texts)
+        if not arguments["quiet"]:
+            html = None if self._task.check_mode else str(directory / files.HTML)
+            self._display.display(summary(report, html, bool(arguments["plan"])))
+        return {
+            "changed": False,  # no node changes
+            "quiet": arguments["quiet"],
+            "ok": report["ok"],
+            "verdict": report["verdict"],
+            "artifact": artifact(report, arguments["plan"]),
+            "report": str(source or directory / files.JSON),
+            "html": str(directory / files.HTML),
+            "markdown": str(directory / files.MARKDOWN),
+            "junit": str(directory / files.JUNIT),
+        }
 
 
 def _build(arguments: Facts) -> Report:

@@ -9,9 +9,8 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from ansible.plugins.action import ActionBase
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import ControllerAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import to_builtin, without_secrets
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.hops import select_hops
@@ -24,21 +23,14 @@ ARGUMENTS: dict[str, Any] = {
 }
 
 
-class ActionModule(ActionBase):
+class ActionModule(ControllerAction):
     """Print and save the status, without connecting to a host."""
 
-    _requires_connection = False
-
-    def run(self, tmp: Any = None, task_vars: Any = None) -> dict[str, Any]:
-        """Run the task."""
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        arguments = to_builtin(self.validate_argument_spec(argument_spec=ARGUMENTS)[1])
+    def _run(self) -> Result:
+        arguments = to_builtin(self._validate(ARGUMENTS))
         nodes = without_secrets(arguments["nodes"])
         status = {"format": 1, "nodes": nodes}
         self._display.display(table(nodes))
-        try:
-            if arguments["dest"] and not self._task.check_mode:
-                files.write(Path(arguments["dest"]), {"status.json": files.dumped(status)})
-            return {**result, "changed": False, "status": status, "hops": select_hops(nodes, arguments["hops"])}
-        except FleetError as error:
-            return {**result, "failed": True, "msg": str(error)}
+        if arguments["dest"] and not self._task.check_mode:
+            files.write(Path(arguments["dest"]), {"status.json": files.dumped(status)})
+        return {"changed": False, "status": status, "hops": select_hops(nodes, arguments["hops"])}

@@ -6,18 +6,17 @@
 
 from __future__ import annotations
 
-from typing import Any
-
-from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data import format_progress
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_cluster_rebalance
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ProgressAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._progress import format_progress
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 
 
 class ActionModule(ProgressAction):
     module = influxdb_cluster_rebalance
-    what = "rebalance"
+    label = "rebalance"
 
-    def words(self, progress: dict[str, Any]) -> str:
+    def describe(self, progress: Result) -> str:
         """Return shards, bytes, rate and time left, or what is waited for."""
         left = progress["shards_total"] - progress["shards_done"]
         return f"waiting until more shards are cold, {left} left" if progress["waits"] else format_progress(progress)

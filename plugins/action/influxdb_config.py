@@ -13,14 +13,13 @@ import shlex
 from collections.abc import Sequence
 from typing import Any
 
-from ansible.errors import AnsibleActionFail
-from ansible.plugins.action import ActionBase
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import Action
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import keys
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.config import Merge, merge
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.config_rollback import carry_back
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import decode, mask
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
 
@@ -67,27 +66,17 @@ def _common(content: bytes, announced: Sequence[str]) -> dict[str, Any]:
     }
 
 
-class ActionModule(ActionBase):
+class ActionModule(Action):
     """See plugins/modules/influxdb_config.py for the documentation."""
 
-    _supports_check_mode = True
-
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        """Return the documented result; a FleetError becomes the failure of the task."""
-        result: dict[str, Any] = super().run(tmp, task_vars)
+    def _run(self) -> Result:
         is_rollback = self._task.args.get("direction") == "rollback"
         needed = "backup_dir" if is_rollback else "packaged"
-        _validation, options = self.validate_argument_spec(
-            argument_spec={**ARGUMENTS, needed: {"type": "str", "required": True}}
-        )
-        try:
-            result.update((self._carry_back if is_rollback else self._merge)(options, task_vars or {}))
-        except FleetError as error:
-            raise AnsibleActionFail(str(error)) from error
-        return result
+        options = self._validate({**ARGUMENTS, needed: {"type": "str", "required": True}})
+        return self._carry_back(options) if is_rollback else self._merge(options)
 
-    def _merge(self, options: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
-        content = self._read(options["path"], task_vars)
+    def _merge(self, options: dict[str, Any]) -> dict[str, Any]:
+        content = self._read(options["path"])
         old = decode(content)
         defaults = self._run_config(
             options["program"],
@@ -111,7 +100,7 @@ class ActionModule(ActionBase):
             "fix this error and check that the service starts",
             quiet=True,
         )
-        changed = self._stage(options["dest"], merged.text, options["path"] if merged.is_kept else "", task_vars)
+        changed = self._stage(options["dest"], merged.text, options["path"] if merged.is_kept else "")
         return {
             **_common(content, merged.announced),
             "changed": changed,
@@ -124,19 +113,16 @@ class ActionModule(ActionBase):
             "findings": merged.findings,
         }
 
-    def _carry_back(self, options: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
+    def _carry_back(self, options: dict[str, Any]) -> dict[str, Any]:
         """The file stays if the old version can read it, unless it is still what the upgrade placed."""
         path, swap = options["path"], f"{options['backup_dir']}/swap"
-        content, before = self._read(path, task_vars), json.loads(self._read(f"{swap}/before.json", task_vars))
+        content, before = self._read(path), json.loads(self._read(f"{swap}/before.json"))
         entry = next((one for one in before["files"] if one["existed"]), None)
         copy = f"{swap}/{entry['copy']}" if entry else path
-        current, saved = decode(content), decode(self._read(copy, task_vars))
+        current, saved = decode(content), decode(self._read(copy))
         printed = self._low_level_execute_command(command([options["program"], "config", "-config", "/dev/null"]))
         defaults = printed["stdout"] if printed["rc"] == 0 else ""  # a broken binary is a reason to roll back
-        is_placed = (
-            hashlib.sha256(content).hexdigest()
-            in json.loads(self._read(f"{swap}/placed.json", task_vars, b"{}")).values()
-        )
+        is_placed = hashlib.sha256(content).hexdigest() in json.loads(self._read(f"{swap}/placed.json", b"{}")).values()
         versions = options["from_version"], options["to_version"]
         carried = carry_back(current, saved, defaults, *versions, options["environment"], is_placed)
         if release(options["to_version"]) >= (1, 0) and not is_placed and (carried.edits or before.get("tracks_edits")):
@@ -146,20 +132,20 @@ class ActionModule(ActionBase):
         return {
             **_common(content, carried.announced),
             **{key: [] for key in ("renamed", "dropped", "unchanged_defaults_that_change")},
-            "changed": self._stage(options["dest"], text, link, task_vars),
+            "changed": self._stage(options["dest"], text, link),
             "diff": self._diff(options, current, text),
             "carried": [{"key": name, "value": None} for name in carried.edits],
             "findings": carried.findings,
         }
 
-    def _stage(self, dest: str | None, text: str, link: str, task_vars: dict[str, Any]) -> bool:
+    def _stage(self, dest: str | None, text: str, link: str) -> bool:
         """Stage a file that exists on the node as a link: that keeps its bytes, and follows a later edit."""
         if not dest or (link and self._task.check_mode):
             return False
         if not link:
-            return self._write(dest, text, task_vars)
+            return self._write(dest, text)
         arguments = {"src": link, "dest": dest, "state": "link", "force": True, "follow": False}
-        result = self._execute_module(module_name="ansible.legacy.file", module_args=arguments, task_vars=task_vars)
+        result = self._call("ansible.legacy.file", arguments)
         if result.get("failed"):
             raise FleetError(f"{dest} cannot be written: {result.get('msg')}")
         return bool(result["changed"])
@@ -193,11 +179,9 @@ class ActionModule(ActionBase):
             raise FleetError(f"{program} rejects {path}: {output}", expected, remedy)
         return str(done["stdout"])
 
-    def _read(self, path: str, task_vars: dict[str, Any], default: bytes = b"") -> bytes:
+    def _read(self, path: str, default: bytes = b"") -> bytes:
         """Read a file on the node, also in check mode. With a default, it may be missing."""
-        result = self._execute_module(
-            module_name="ansible.legacy.slurp", module_args={"src": path}, task_vars=task_vars
-        )
+        result = self._call("ansible.legacy.slurp", {"src": path})
         if result.get("failed") and not default:
             raise FleetError(
                 f"{path} cannot be read: {result.get('msg') or result.get('module_stderr')}",
@@ -206,11 +190,9 @@ class ActionModule(ActionBase):
             )
         return base64.b64decode(result["content"]) if "content" in result else default
 
-    def _write(self, path: str, text: str, task_vars: dict[str, Any]) -> bool:
+    def _write(self, path: str, text: str) -> bool:
         """Write a file with mode 0600, except in check mode, and return whether it differed."""
-        result = self._execute_module(
-            module_name="dbfleet.upgrade.node_note", module_args={"path": path, "content": text}, task_vars=task_vars
-        )
+        result = self._call("dbfleet.upgrade.node_note", {"path": path, "content": text})
         if result.get("failed"):
             raise FleetError(
                 f"{path} cannot be written: {result.get('msg')}",

@@ -8,44 +8,42 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
-import time
-from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
-from ansible.utils.display import Display
-
-from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data import format_progress
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import replace
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.job import EARLIER_RUN
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import (
-    Answer,
-    FollowingAction,
-    Reconnecting,
-    playbook_alive,
-)
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import ResumingAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._progress import format_progress
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._skipped_alias import with_alias
 
 
-class ActionModule(FollowingAction):
+class ActionModule(ResumingAction):
     module = "dbfleet.upgrade.influxdb_data_check"
     label = "data check"
+    disconnect_note = "reading pauses"
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Answer:
-        result: Answer = super().run(tmp, task_vars)
-        host = self._task.delegate_to or (task_vars or {}).get("inventory_hostname", "")
+    def _run(self) -> Result:
+        self._checkpoint = Checkpoint(self._task.args.get("checkpoint"), f"{self.module} {self._host()}")
+        self._begun = self.clock()
+        return with_alias(self._resume(self._checkpoint.arguments()), self._task)
 
-        def call(arguments: Answer) -> Answer:
-            return self._execute_module(self.module, {**self._task.args, **arguments}, task_vars=task_vars)
+    def _host(self) -> str:
+        return self._task.delegate_to or super()._host()
 
-        def say(text: str) -> None:
-            Display().display(f"{host}  {self.label}: {text}")
-
-        patience = float(self._task.args.get("reconnect_timeout", 300))
-        resumer = Resumer(self._reset, say, playbook_alive, patience, time.monotonic, time.sleep)
-        result.update(resumer.complete(call, Checkpoint(self._task.args.get("checkpoint"), f"{self.module} {host}")))
-        return with_alias(result, self._task)
+    def _observe(self, result: Result) -> bool:
+        progress, is_running = result.get("progress", {}), "resume" in result
+        if progress.get("shards_total"):
+            before = progress.get("bytes_before", 0)
+            rate = speed(before, progress["bytes_done"], progress["bytes_total"], self.clock() - self._begun)
+            queried = (
+                f"; {progress['series_done']} series queried" if progress.get("series_done") and is_running else ""
+            )
+            self._show(format_progress({**progress, **rate}) + queried)
+        if progress:
+            self._checkpoint.save(result.get("resume"))
+        return is_running
 
 
 class Checkpoint:
@@ -56,7 +54,7 @@ class Checkpoint:
             Path(directory).expanduser() / hashlib.sha256(name.encode()).hexdigest()[:32] if directory else None
         )
 
-    def arguments(self) -> Answer:
+    def arguments(self) -> Result:
         with contextlib.suppress(OSError, ValueError):
             return {"resume": EARLIER_RUN + self._path.read_text("ascii")} if self._path else {}
         return {}
@@ -68,34 +66,3 @@ class Checkpoint:
                 replace(str(self._path), state.encode("ascii"))
             elif self._path:
                 self._path.unlink()
-
-
-class Resumer(Reconnecting):
-    """Passes the state that each call returns to the next. A call that is cut off is repeated."""
-
-    disconnect_note = "reading pauses"
-
-    def complete(self, call: Callable[[Answer], Answer], checkpoint: Checkpoint | None = None) -> Answer:
-        """Return the result of the last call."""
-        checkpoint = checkpoint or Checkpoint(None, "")
-        self._call, self._arguments, begun = call, checkpoint.arguments(), self.clock()
-        while True:
-            result = self._call_with_reconnect()
-            progress = result.get("progress", {})
-            if progress.get("shards_total"):
-                before = progress.get("bytes_before", 0)
-                rate = speed(before, progress["bytes_done"], progress["bytes_total"], self.clock() - begun)
-                queried = (
-                    f"; {progress['series_done']} series queried"
-                    if progress.get("series_done") and "resume" in result
-                    else ""
-                )
-                self.show(format_progress({**progress, **rate}) + queried)
-            if progress:
-                checkpoint.save(result.get("resume"))
-            if "resume" not in result:
-                return result
-            self._arguments = {"resume": result["resume"]}
-
-    def _call_module(self, _was_lost: bool) -> Answer:
-        return self._call(self._arguments)

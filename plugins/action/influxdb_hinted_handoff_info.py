@@ -7,12 +7,13 @@
 from __future__ import annotations
 
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_hinted_handoff_info
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import Answer, ProgressAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ProgressAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 
 
 class ActionModule(ProgressAction):
     module = influxdb_hinted_handoff_info
-    what = "hinted handoff"
+    label = "hinted handoff"
 
-    def words(self, progress: Answer) -> str:
+    def describe(self, progress: Result) -> str:
         return str(progress.get("error") or f"{progress['bytes']:,} bytes queued")

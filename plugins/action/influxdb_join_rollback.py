@@ -8,11 +8,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible.errors import AnsibleActionFail
-from ansible.plugins.action import ActionBase
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import Action
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_to_enterprise.join_rollback import plan
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurp_text
 
 ARGUMENTS: dict[str, Any] = {
@@ -23,27 +22,17 @@ ARGUMENTS: dict[str, Any] = {
 }
 
 
-class ActionModule(ActionBase):
+class ActionModule(Action):
     """See plugins/modules/influxdb_join_rollback.py for the documentation."""
 
-    _supports_check_mode = True
-
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        """Return the documented result; a FleetError becomes the failure of the task."""
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validation, options = self.validate_argument_spec(argument_spec=ARGUMENTS)
-        try:
-            return result | self._prepare(options, task_vars or {})
-        except FleetError as error:
-            raise AnsibleActionFail(str(error)) from error
-
-    def _prepare(self, options: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
-        def call(module: str, **arguments: Any) -> dict[str, Any]:
-            found: dict[str, Any] = self._execute_module(module, arguments, task_vars=task_vars)
+    def _run(self) -> Result:
+        def call(module: str, **arguments: Any) -> Result:
+            found = self._call(module, arguments)
             if found.get("failed"):
                 raise FleetError(str(found.get("msg") or found.get("module_stderr")))
             return found
 
+        options = self._validate(ARGUMENTS)
         join = call("dbfleet.upgrade.influxdb_join_info", state_dir=options["state_dir"])["join"]
         if not join.get("configs"):
             return {"changed": False, "join": join, "findings": [], "announced": [], "config_diff": ""}

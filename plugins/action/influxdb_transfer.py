@@ -10,33 +10,27 @@ from ansible_collections.dbfleet.upgrade.plugins.action import influxdb_migrate_
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.call import too_late
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.transfer import OPTIONS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import Answer
-
-
-class TransferFollower(influxdb_migrate_data.Follower):
-    """Only the first call starts the job."""
-
-    disconnect_note = "a transfer or comparison that has started continues on the node"
-    wait = 7.0
-    """With the module's startup, new figures appear within 10 seconds."""
-
-    def _timed_out(self, progress: Answer) -> FleetError:
-        if self.deadline.is_total:
-            return too_late(self.deadline.seconds, progress)
-        return FleetError(
-            f"After {self.deadline.describe()}, {progress['shards_done']} of {progress['shards_total']} shards are done",
-            remedy="check the source server and the data nodes; then run again, which joins the running job",
-            reason="limit",
-        )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 
 
 class ActionModule(influxdb_migrate_data.ActionModule):
     module = "dbfleet.upgrade.influxdb_transfer"
     label = "transfer"
+    disconnect_note = "a transfer or comparison that has started continues on the node"
     spec = OPTIONS
     start_option = "begin"
-    follower = TransferFollower
+    wait = 7.0
+    """With the module's startup, new figures appear within 10 seconds."""
 
-    def _display_progress(self, line: str) -> None:
+    def _timeout_error(self, progress: Result) -> FleetError:
+        if self._deadline.is_total:
+            return too_late(self._deadline.seconds, progress)
+        return FleetError(
+            f"After {self._deadline.describe()}, {progress['shards_done']} of {progress['shards_total']} shards are done",
+            remedy="check the source server and the data nodes; then run again, which joins the running job",
+            reason="limit",
+        )
+
+    def _print(self, text: str) -> None:
         if not self._task.check_mode:
-            super()._display_progress(line)
+            super()._print(text)

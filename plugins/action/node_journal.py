@@ -11,33 +11,29 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible import constants as C
-from ansible.plugins.action import ActionBase
-from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.journal import ARGUMENTS, mask_secrets
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import Action
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import latest_timeline
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 
 COLORS = {"ok": C.COLOR_OK, "failed": C.COLOR_ERROR, "skipped": C.COLOR_SKIP, "note": C.COLOR_VERBOSE}
 
 
-class ActionModule(ActionBase):
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        known = task_vars or {}
-        _validation, args = self.validate_argument_spec(argument_spec=ARGUMENTS)
+class ActionModule(Action):
+    def _run(self) -> Result:
+        args = self._validate(ARGUMENTS)
         args["data"] = mask_secrets(args["data"])  # modules log their arguments on the node
         events = [{**args, **args["former"], "state": "ok"}] if args["former"] else []
-        timeline = current_timeline(known, args["run_id"])
+        timeline = current_timeline(self.task_vars, args["run_id"])
         for event in [*events, args]:
             timeline, took = advance(timeline, event, time.time())
             if event["state"] != "started":
-                reported = line(str(known.get("inventory_hostname", "")), event, took)
-                Display().display(reported, color=COLORS[event["state"]])
-        result["changed"] = args["write"]
+                reported = line(str(self.task_vars.get("inventory_hostname", "")), event, took)
+                self._display.display(reported, color=COLORS[event["state"]])
+        result = {"changed": args["write"]}
         if args["write"] and not self._task.check_mode:
-            result.update(
-                self._execute_module(module_name="dbfleet.upgrade.node_journal", module_args=args, task_vars=task_vars)
-            )
+            result.update(self._call("dbfleet.upgrade.node_journal", args))
         result["ansible_facts"] = {"fleet_timeline": timeline}
         return result
 

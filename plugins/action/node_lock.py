@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import getpass
-import multiprocessing
 import os
 import platform
 import subprocess
@@ -15,36 +14,30 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from ansible.plugins.action import ActionBase
-
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.lock import ARGUMENTS, holder
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import Action
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import playbook_pid
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 
+MODULE = "dbfleet.upgrade.node_lock"
 PROC = Path("/proc")
 CONTROLLER_KEYS = ("host", "boot_id", "namespace")
 
 
-class ActionModule(ActionBase):
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
-        _validation, args = self.validate_argument_spec(argument_spec=ARGUMENTS)
+class ActionModule(Action):
+    def _run(self) -> Result:
+        args = self._validate(ARGUMENTS)
         args.update(controller=identity(), user=user(), takeover_from=None)
-        answer = self._call_module(dict(args, break_lock=False), task_vars)
-        if answer.get("reason") == "lock-held":
+        result = self._call(MODULE, dict(args, break_lock=False))
+        if result.get("reason") == "lock-held":
             try:
-                require_stale(answer["held_by"], answer["age"], args, start_of)
+                require_stale(result["held_by"], result["age"], args, start_of)
             except FleetError as error:
-                answer["msg"] = str(error)
+                result["msg"] = str(error)
             else:
-                answer = self._call_module(dict(args, takeover_from=answer["held_by"]["run_id"]), task_vars)
-        result.update(answer)
-        return result
-
-    def _call_module(self, args: dict[str, Any], task_vars: dict[str, Any] | None) -> dict[str, Any]:
-        result: dict[str, Any] = self._execute_module(
-            module_name="dbfleet.upgrade.node_lock", module_args=args, task_vars=task_vars
-        )
+                result = self._call(MODULE, dict(args, takeover_from=result["held_by"]["run_id"]))
         return result
 
 
@@ -74,9 +67,8 @@ def require_stale(lock: dict[str, Any], age: float, args: dict[str, Any], start:
 
 
 def identity() -> dict[str, Any]:
-    """Identify the ansible-playbook process, which forks a worker for every task."""
-    parent = multiprocessing.parent_process()
-    pid = int(parent.pid) if parent and parent.pid else os.getpid()
+    """Identify the ansible-playbook process."""
+    pid = playbook_pid()
     return {
         "host": platform.node(),
         "boot_id": _boot(),

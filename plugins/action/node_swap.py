@@ -6,27 +6,19 @@
 
 from __future__ import annotations
 
-import time
 import uuid
-from collections.abc import Callable
-from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
-from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import (
-    BROKEN_LIMIT,
-    PAUSES,
-    Answer,
+    RECONNECT_TIMEOUT,
     FollowingAction,
-    Reconnecting,
-    playbook_alive,
+    crashed,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 
-MODULE = "dbfleet.upgrade.node_swap"
 STALL_TIMEOUT = 3600
-RECONNECT_TIMEOUT = 300
 
 STEPS = {
     "look": "inspecting the node",
@@ -70,102 +62,50 @@ OUTCOMES = {
 
 
 class ActionModule(FollowingAction):
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Answer:
-        result: Answer = super().run(tmp, task_vars)
-        arguments = dict(self._task.args)
+    module = "dbfleet.upgrade.node_swap"
+    label = "swap"
+    disconnect_note = "a swap that has begun continues by itself"
+
+    def _run(self) -> Result:
+        arguments = self._arguments = dict(self._task.args)
         if self._task.check_mode or arguments.get("state") == "prepared":  # no swap to follow
-            result.update(self._execute_module(module_name=MODULE, module_args=arguments, task_vars=task_vars))
-            return result
+            return self._call(self.module, arguments)
         arguments.setdefault("run", uuid.uuid4().hex)
-
-        def ask(at_once: bool) -> Answer:
-            asked = dict(arguments, wait=0) if at_once else arguments
-            answer: Answer = self._execute_module(module_name=MODULE, module_args=asked, task_vars=task_vars)
-            arguments["run"] = answer.get("run", arguments["run"])
-            return answer
-
-        name = (task_vars or {}).get("inventory_hostname", "")
         total = None if arguments.get("timeout") is None else int(arguments["timeout"])
-        follower = Follower(
-            ask=ask,
-            reset=self._reset,
-            say=lambda text: Display().display(f"{name}  swap: {text}"),
-            driven=playbook_alive,
-            deadline=Deadline(self._number("stall_timeout", STALL_TIMEOUT), time.monotonic, total),
-            reconnect_timeout=float(self._number("reconnect_timeout", RECONNECT_TIMEOUT)),
-        )
-        follower.shows_downtime = boolean(self._task.args.get("serving", True), strict=False)
-        result.update(follower.follow())
+        self._deadline = Deadline(int(arguments.get("stall_timeout", STALL_TIMEOUT)), self.clock, total)
+        self._step = ""
+        result = self._follow(int(arguments.get("reconnect_timeout", RECONNECT_TIMEOUT)), self._deadline)
+        return dict(result, disconnected=round(self.disconnected, 1))
+
+    def _poll(self, reconnecting: bool) -> Result:
+        result = self._call(self.module, dict(self._arguments, wait=0) if reconnecting else self._arguments)
+        self._arguments["run"] = result.get("run", self._arguments["run"])
         return result
 
-    def _number(self, option: str, default: int) -> int:
-        return int(self._task.args.get(option, default))
+    def _observe(self, result: Result) -> bool:
+        is_running = not result.get("finished", True)
+        if is_running or crashed(result):
+            self._show_step(result.get("step", ""))
+            self._deadline.observe(result.get("progress", 0))
+        elif result.get("outcome") in OUTCOMES:
+            # If the service was down before, the swap knows only a part of the downtime.
+            downtime = boolean(self._arguments.get("serving", True), strict=False) and result.get("downtime")
+            self._print(OUTCOMES[result["outcome"]] + (f", it was down for {downtime:.2f} s" if downtime else ""))
+        return is_running
 
-
-class Follower(Reconnecting):
-    """Polls the swap and reports each step through say. ask(True) returns without waiting.
-
-    Polling stops once driven() is false: a worker can outlive a killed ansible-playbook, and must not resume a swap during a recovery.
-    """
-
-    disconnect_note = "a swap that has begun continues by itself"
-    shows_downtime = True
-    """False if the service was down before the swap, which then knows only a part of the downtime."""
-
-    def __init__(
-        self,
-        ask: Callable[[bool], Answer],
-        reset: Callable[[], None],
-        say: Callable[[str], None],
-        driven: Callable[[], bool],
-        deadline: Deadline,
-        reconnect_timeout: float,
-        clock: Callable[[], float] = time.monotonic,
-        sleep: Callable[[float], None] = time.sleep,
-    ) -> None:
-        super().__init__(reset, say, driven, reconnect_timeout, clock, sleep)
-        self.ask = ask
-        self.deadline = deadline
-        self.shown = ""
-
-    def follow(self) -> Answer:
-        broken = 0
-        while True:
-            begun = self.clock()
-            result = self._call_with_reconnect()
-            broken = broken + 1 if "module_stdout" in result else 0
-            if result.get("finished", not 0 < broken < BROKEN_LIMIT):
-                return self._end(result)
-            self._show(result.get("step", ""))
-            self.deadline.observe(result.get("progress", 0))
-            if not self.deadline.left():
-                return self._timed_out(result)
-            # An early response means that a process was killed on the node; do not race with whatever killed it.
-            self.sleep(max(0.0, PAUSES[0] - (self.clock() - begun)))
-
-    def _show(self, step: str) -> None:
-        if step and step != self.shown and not self.shown.startswith("redo_"):
-            self.shown = step
-            self.show(
+    def _show_step(self, step: str) -> None:
+        if step and step != self._step and not self._step.startswith("redo_"):
+            self._step = step
+            self._show(
                 "the rollback failed: returning to the new version"
                 if step.startswith("redo_")
                 else STEPS.get(step, step)
             )
 
-    def _end(self, result: Answer) -> Answer:
-        outcome = result.get("outcome", "")
-        if outcome in OUTCOMES:
-            downtime = result.get("downtime") if self.shows_downtime else None
-            self.say(OUTCOMES[outcome] + (f", it was down for {downtime:.2f} s" if downtime else ""))
-        return dict(result, disconnected=round(self.disconnected, 1))
-
-    def _timed_out(self, result: Answer) -> Answer:
+    def _timed_out(self, result: Result) -> Result:
         step = STEPS.get(result.get("step", ""), "an unknown step")
         message = (
-            f"The swap has not finished after {self.deadline.describe()}; current step: {step}. It continues on the node. "
+            f"The swap has not finished after {self._deadline.describe()}; current step: {step}. It continues on the node. "
             "What to do: call again with the same id and state to keep waiting."
         )
-        return dict(result, failed=True, msg=message, disconnected=round(self.disconnected, 1))
-
-    def _call_module(self, was_lost: bool) -> Answer:
-        return self.ask(was_lost)
+        return dict(result, failed=True, msg=message)

@@ -11,32 +11,29 @@ import multiprocessing
 import os
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from datetime import timedelta
-from typing import Any, ClassVar
+from typing import ClassVar
 
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
-from ansible.plugins.action import ActionBase
 
-Answer = dict[str, Any]
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import Action
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+
+RECONNECT_TIMEOUT = 300
 
 PAUSES = (1.0, 2.0, 4.0, 8.0, 15.0)
 """Seconds between reconnection attempts; the last value repeats."""
-
-BROKEN_LIMIT = 3
-"""Consecutive module crashes (killed, or no Python) after which polling fails."""
 
 HEARTBEAT = 9.0
 """Seconds of silence after which the elapsed time is displayed. With a pause between two calls, lines are at most 10 seconds apart."""
 
 
-class FollowingAction(ActionBase):
-    """An action that survives a lost connection."""
-
-    def _reset(self) -> None:
-        """Close a stale connection, such as ssh's control master."""
-        if hasattr(self._connection, "reset"):
-            self._connection.reset()
+def playbook_pid() -> int:
+    """Return the PID of ansible-playbook, which forks a worker for every task."""
+    parent = multiprocessing.parent_process()
+    return parent.pid if parent and parent.pid else os.getpid()
 
 
 def playbook_alive() -> bool:
@@ -45,43 +42,107 @@ def playbook_alive() -> bool:
     An orphan gets a new parent at once. multiprocessing's is_alive() is unreliable here: later workers inherit the pipe that it
     checks.
     """
-    parent = multiprocessing.parent_process()
-    return parent is None or os.getppid() == parent.pid
+    return playbook_pid() in (os.getpid(), os.getppid())
 
 
-class Reconnecting:
-    """Calls a module and reconnects as needed, until ansible-playbook is killed. say reports disconnects and reconnects."""
+def crashed(result: Result) -> bool:
+    """Return whether the module ended without a result: it was killed, or found no Python."""
+    return "module_stdout" in result
 
+
+class FollowingAction(Action):
+    """Polls a module until its work ends, displays the progress, and survives a lost connection.
+
+    Polling stops with ansible-playbook: a worker can outlive a killed one, and must not resume a swap during a recovery.
+    """
+
+    module: ClassVar[str]
+    label: ClassVar[str]
+    """The label of the progress lines."""
     disconnect_note: ClassVar[str]
     """A lowercase clause that says what happens to the work during a disconnect."""
+    crash_limit = 3
+    """Consecutive module crashes after which polling fails."""
+    interval = 1.0
+    """Minimum seconds between calls. An early response can mean that a process was killed; do not race with whatever killed it."""
+    has_heartbeat = True
+    clock = staticmethod(time.monotonic)
+    sleep = staticmethod(time.sleep)
 
-    def __init__(
-        self,
-        reset: Callable[[], None],
-        say: Callable[[str], None],
-        driven: Callable[[], bool],
-        reconnect_timeout: float,
-        clock: Callable[[], float],
-        sleep: Callable[[float], None],
-    ) -> None:
-        self.reset = reset
-        self._display = say
-        self.driven = driven
-        self.reconnect_timeout = reconnect_timeout
-        self.clock = clock
-        self.sleep = sleep
+    def _poll(self, reconnecting: bool) -> Result:
+        """Call the module once. While reconnecting, it need not wait for the work."""
+        raise NotImplementedError
+
+    def _observe(self, result: Result) -> bool:
+        """Record and display the progress, and return whether the work continues."""
+        raise NotImplementedError
+
+    def _timed_out(self, result: Result) -> Result:
+        return result
+
+    def _follow(self, reconnect_timeout: float, deadline: Deadline | None = None) -> Result:
+        """Return the module's last result."""
         self.disconnected = 0.0
-        self._status = ""
-        self._created = self._said = time.monotonic()
+        self.status = ""
+        self._started_at = self._printed_at = time.monotonic()
+        crashes = 0
+        while True:
+            begun = self.clock()
+            result = self._poll_with_reconnect(reconnect_timeout)
+            crashes = crashes + 1 if crashed(result) else 0
+            if not self._observe(result) and not 0 < crashes < self.crash_limit:
+                return result
+            if deadline and not deadline.left():
+                return self._timed_out(result)
+            self.sleep(max(0.0, self.interval - (self.clock() - begun)))
 
-    def say(self, text: str) -> None:
-        self._said = time.monotonic()
-        self._display(text)
+    def _poll_with_reconnect(self, timeout: float) -> Result:
+        """Return the module's result. Raises AnsibleConnectionFailure after the timeout."""
+        lost_at: float | None = None
+        attempt = 0
+        while True:
+            begun = self.clock()
+            if not playbook_alive():
+                raise AnsibleActionFail(self._exit_message())
+            try:
+                with self._heartbeat() if self.has_heartbeat else contextlib.nullcontext():
+                    result = self._poll(lost_at is not None)
+            except AnsibleConnectionFailure:
+                lost_at = self.clock() if lost_at is None else lost_at
+                left = timeout - (self.clock() - lost_at)
+                if left <= 0:
+                    raise
+                self._prepare_reconnect(attempt, left)
+                attempt += 1
+                continue
+            if lost_at is not None:
+                self.disconnected += begun - lost_at
+                self._print("the node can be reached again")
+            return result
 
-    def show(self, status: str) -> None:
+    def _prepare_reconnect(self, attempt: int, seconds_left: float) -> None:
+        """Pause, and close a stale connection, such as ssh's control master."""
+        if attempt == 0:
+            self._print(f"the connection is lost; {self.disconnect_note}; trying to reach the node again")
+        self.sleep(min(PAUSES[min(attempt, len(PAUSES) - 1)], seconds_left))
+        if hasattr(self._connection, "reset"):
+            with contextlib.suppress(AnsibleConnectionFailure):
+                self._connection.reset()
+
+    def _exit_message(self) -> str:
+        return f"ansible-playbook has exited. {self.disconnect_note[0].upper()}{self.disconnect_note[1:]}"
+
+    def _host(self) -> str:
+        return str(self.task_vars.get("inventory_hostname", ""))
+
+    def _print(self, text: str) -> None:
+        self._printed_at = time.monotonic()
+        self._display.display(f"{self._host()}  {self.label}: {text}")
+
+    def _show(self, status: str) -> None:
         """Display the state of the work, which the heartbeat repeats."""
-        self._status = status
-        self.say(status)
+        self.status = status
+        self._print(status)
 
     @contextlib.contextmanager
     def _heartbeat(self) -> Iterator[None]:
@@ -89,9 +150,9 @@ class Reconnecting:
         done = threading.Event()
 
         def beat() -> None:
-            while not done.wait(self._said + HEARTBEAT - time.monotonic()):
-                elapsed = timedelta(seconds=round(time.monotonic() - self._created))
-                self.say(f"{elapsed} elapsed" + (f"; last status: {self._status}" if self._status else ""))
+            while not done.wait(self._printed_at + HEARTBEAT - time.monotonic()):
+                elapsed = timedelta(seconds=round(time.monotonic() - self._started_at))
+                self._print(f"{elapsed} elapsed" + (f"; last status: {self.status}" if self.status else ""))
 
         thread = threading.Thread(target=beat, daemon=True)
         thread.start()
@@ -101,41 +162,19 @@ class Reconnecting:
             done.set()
             thread.join()
 
-    def _call_module(self, was_lost: bool) -> Answer:
-        """Call the module. was_lost: the connection broke, so it should return immediately."""
-        raise NotImplementedError
 
-    def _call_with_reconnect(self) -> Answer:
-        """Return the module's result. Raises AnsibleConnectionFailure after reconnect_timeout."""
-        lost_at: float | None = None
-        attempt = 0
-        while True:
-            begun = self.clock()
-            if not self.driven():
-                raise AnsibleActionFail(
-                    f"ansible-playbook has exited. {self.disconnect_note[0].upper()}{self.disconnect_note[1:]}"
-                )
-            try:
-                with self._heartbeat():
-                    result = self._call_module(lost_at is not None)
-            except AnsibleConnectionFailure:
-                lost_at = self.clock() if lost_at is None else lost_at
-                if self.clock() - lost_at >= self.reconnect_timeout:
-                    raise
-                self._pause(attempt, lost_at)
-                attempt += 1
-                continue
-            if lost_at is not None:
-                self.disconnected += begun - lost_at
-                self.say("the node can be reached again")
-            return result
+class ResumingAction(FollowingAction):
+    """For a module that works only while it is called. Each call passes its state to the next; one that is cut off is repeated."""
 
-    def _pause(self, attempt: int, lost_at: float) -> None:
-        if attempt == 0:
-            self.say(f"the connection is lost; {self.disconnect_note}; trying to reach the node again")
-        left = self.reconnect_timeout - (self.clock() - lost_at)
-        self.sleep(min(PAUSES[min(attempt, len(PAUSES) - 1)], max(0.0, left)))
-        try:
-            self.reset()
-        except AnsibleConnectionFailure:
-            return
+    crash_limit = 1
+    interval = 0.0
+
+    def _resume(self, state: Result) -> Result:
+        """Return the result of the last call. state holds additional arguments of the first."""
+        self._state = state
+        return self._follow(float(self._task.args.get("reconnect_timeout", RECONNECT_TIMEOUT)))
+
+    def _poll(self, reconnecting: bool) -> Result:
+        result = self._call(self.module, {**self._task.args, **self._state})
+        self._state = {"resume": result.get("resume")}
+        return result

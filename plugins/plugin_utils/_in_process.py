@@ -26,9 +26,10 @@ from ansible.utils.display import Display
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, without_secrets
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import routing
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import playbook_alive
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ssh_routes import Routes
 
-Answer = dict[str, Any]
+Answer = Result  # imported by action/api.py
 
 QUIET = 4.0
 """Minimum seconds between progress lines."""
@@ -40,12 +41,12 @@ class ApiAction(NormalAction):
     module: ModuleType
     """A module with SPEC, the arguments of AnsibleModule, and answer(params, check_mode)."""
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Answer:
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
         in_process = can_run_in_process(self, task_vars or {})
         with routed(self, task_vars or {}, in_process):
             if in_process:
                 return execute(self._module_for(task_vars or {}), self._task.args, self._task.check_mode)
-            result: Answer = super().run(tmp, task_vars)
+            result: Result = super().run(tmp, task_vars)
             return result
 
     def _module_for(self, task_vars: dict[str, Any]) -> Any:
@@ -59,10 +60,10 @@ class ProgressAction(ApiAction):
     """
 
     module: Any
-    what: ClassVar[str]
+    label: ClassVar[str]
     """The label of the progress lines."""
 
-    def words(self, progress: Answer) -> str:
+    def describe(self, progress: Result) -> str:
         """Format the progress, for one database if there are several."""
         raise NotImplementedError
 
@@ -70,24 +71,24 @@ class ProgressAction(ApiAction):
         name = task_vars.get("inventory_hostname", "")
         last_shown = [time.monotonic() - QUIET]
 
-        def tell(progress: Answer) -> None:
+        def tell(progress: Result) -> None:
             if not playbook_alive():
                 raise AnsibleActionFail("ansible-playbook has exited")
             if time.monotonic() - last_shown[0] >= QUIET:
                 last_shown[0] = time.monotonic()
-                Display().display(f"{name}  {self.what}: {self._format_overall(progress)}")
+                Display().display(f"{name}  {self.label}: {self._format_overall(progress)}")
 
         return SimpleNamespace(
             SPEC=self.module.SPEC, answer=lambda params, check_mode: self.module.answer(params, check_mode, tell)
         )
 
-    def _format_overall(self, progress: Answer) -> str:
+    def _format_overall(self, progress: Result) -> str:
         """Format the overall progress and that of the current database."""
         if "databases_total" not in progress:
             database = self._task.args.get("database")
-            return f"{database}, {self.words(progress)}" if database else self.words(progress)
+            return f"{database}, {self.describe(progress)}" if database else self.describe(progress)
         done = f"{progress['databases_done']}/{progress['databases_total']} databases"
-        now = f"; {progress['database']}, {self.words(progress['progress'])}" if progress["progress"] else ""
+        now = f"; {progress['database']}, {self.describe(progress['progress'])}" if progress["progress"] else ""
         return done + now
 
 
@@ -127,7 +128,7 @@ def can_run_in_process(action: ActionBase, task_vars: dict[str, Any]) -> bool:
     )
 
 
-def execute(module: ModuleType, arguments: dict[str, Any], check_mode: bool) -> Answer:
+def execute(module: ModuleType, arguments: dict[str, Any], check_mode: bool) -> Result:
     """Validate the arguments, run the module, and return its result with secrets masked."""
     validation = ArgumentSpecValidator(**module.SPEC).validate(arguments)
     params = validation.validated_parameters
@@ -141,6 +142,6 @@ def execute(module: ModuleType, arguments: dict[str, Any], check_mode: bool) -> 
     return without_secrets(result, params, validation._no_log_values)
 
 
-def failure(message: str, **facts: Any) -> Answer:
+def failure(message: str, **facts: Any) -> Result:
     """Return the result of a failed module."""
     return {"failed": True, "changed": False, "msg": message, **facts}

@@ -6,12 +6,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 from ansible.errors import AnsibleActionFail
 
-from ansible_collections.dbfleet.upgrade.plugins.action.cloudant_sync import Follower, duration, judged, progress
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
+from ansible_collections.dbfleet.upgrade.plugins.action import cloudant_sync
+from ansible_collections.dbfleet.upgrade.plugins.action.cloudant_sync import fail_if_behind, progress
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._progress import duration
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.scripted import run_action
 
 LAGGING = {"database": "db", "range": "00000000-7fffffff", "source": "a", "target": "b", "at": 100, "wanted": 250}
 REFUSED: dict[str, Any] = {"failed": True, "msg": "a member is down", "reason": "members"}
@@ -46,18 +49,21 @@ class Node:
     def ask(self, left: int) -> dict[str, Any]:
         self.left.append(left)
         self.time += min(self.seconds, left)
-        return self.answers.pop(0) if len(self.answers) > 1 else self.answers[0]
+        return dict(self.answers.pop(0) if len(self.answers) > 1 else self.answers[0])
 
     def sleep(self, seconds: float) -> None:
         self.time += seconds
 
-    def follow(self, limit: float | None = 3600.0) -> dict[str, Any]:
+    def follow(self, limit: int | None = 3600) -> dict[str, Any]:
         def driven() -> bool:
             return self.time < self.killed_at
 
-        return Follower(
-            self.ask, self.said.append, driven, Deadline(60, lambda: self.time, limit), lambda: self.time, self.sleep
-        ).follow()
+        def call(arguments: dict[str, Any]) -> dict[str, Any]:
+            return self.ask(arguments["limit"])
+
+        args = {"nodes": [{"host": "a"}], "stall_timeout": 60, "limit": limit}
+        with patch.object(cloudant_sync, "fail_if_behind", lambda result, _waited: result):  # tested separately
+            return run_action(cloudant_sync, args, call, self.said, lambda: self.time, self.sleep, alive=driven)
 
 
 def test_polls_until_in_sync_and_shows_progress() -> None:
@@ -98,7 +104,7 @@ def test_a_node_that_does_not_wait_is_not_queried_without_pause() -> None:
 def test_refusal_stops_polling() -> None:
     node = Node([answer(2, 3000), REFUSED])
     assert node.follow() == REFUSED
-    assert judged(REFUSED, "3600 seconds") == REFUSED
+    assert fail_if_behind(REFUSED, "3600 seconds") == REFUSED
 
 
 def test_polling_stops_when_the_playbook_is_terminated() -> None:
@@ -110,12 +116,12 @@ def test_polling_stops_when_the_playbook_is_terminated() -> None:
 
 
 def test_in_sync_result_succeeds() -> None:
-    assert judged(answer(8), "3600 seconds") == answer(8)
+    assert fail_if_behind(answer(8), "3600 seconds") == answer(8)
 
 
 def test_the_failure_reports_what_was_seen_last() -> None:
     gone = {**LAGGING, "at": None}
-    found = judged(answer(6, 160, behind=[LAGGING, gone], jobs={"a": None, "b": 12}), "300 seconds")
+    found = fail_if_behind(answer(6, 160, behind=[LAGGING, gone], jobs={"a": None, "b": 12}), "300 seconds")
     assert found["failed"] and found["reason"] == "behind" and found["pairs"] == {"done": 6, "total": 8}
     for words in (
         "after 300 seconds",

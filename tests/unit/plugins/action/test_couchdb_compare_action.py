@@ -26,7 +26,7 @@ ARGUMENTS = {"source": {"host": "old"}, "target": {"host": "new"}, "database": "
 )
 def test_progress_message(changes: dict[str, Any], expected: str) -> None:
     plugin = action.ActionModule.__new__(action.ActionModule)
-    assert plugin.words({**PROGRESS, **changes}) == expected
+    assert plugin.describe({**PROGRESS, **changes}) == expected
 
 
 @pytest.mark.parametrize("transport", ["local", "ssh"])

@@ -19,4 +19,4 @@ from ansible_collections.dbfleet.upgrade.plugins.action import couchdb_replicati
 )
 def test_progress_message(state: str | None, said: str) -> None:
     plugin = action.ActionModule.__new__(action.ActionModule)
-    assert plugin.words({"docs_read": 7, "state": state}) == said
+    assert plugin.describe({"docs_read": 7, "state": state}) == said

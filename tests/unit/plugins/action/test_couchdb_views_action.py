@@ -9,5 +9,5 @@ from ansible_collections.dbfleet.upgrade.plugins.action import couchdb_views as 
 
 def test_progress_message() -> None:
     plugin = action.ActionModule.__new__(action.ActionModule)
-    assert plugin.words({"design": "_design/app", "left": 7}) == "_design/app, 7 changes pending"
-    assert plugin.words({"design": "_design/app", "left": None}) == "_design/app"
+    assert plugin.describe({"design": "_design/app", "left": 7}) == "_design/app, 7 changes pending"
+    assert plugin.describe({"design": "_design/app", "left": None}) == "_design/app"

@@ -47,11 +47,12 @@ class Node(influxdb_config.ActionModule):
         self.commands: list[str] = []
         self.written = 0
         self._task = Task(check_mode)
+        self.task_vars = {}
 
     def merge(self, **options: Any) -> dict[str, Any]:
         given = {"packaged": PACKAGED, "from_version": "1.3.9", "to_version": "1.4.3", **options}
         defaults = {name: spec.get("default") for name, spec in influxdb_config.ARGUMENTS.items()}
-        return self._merge({**defaults, **given}, {})
+        return self._merge({**defaults, **given})
 
     def _execute_module(
         self, module_name: str, module_args: dict[str, Any], task_vars: dict[str, Any]
@@ -217,6 +218,6 @@ def test_a_rollback_stages_the_saved_file_only_if_nothing_was_edited(current, pl
         files["/backup/swap/placed.json"] = json.dumps({PATH: hashlib.sha256(placed.encode()).hexdigest()}).encode()
     node = Node(files)
     options = {"path": PATH, "program": "/usr/bin/influxd", "backup_dir": "/backup", "environment": {}, "dest": DEST}
-    result = node._carry_back({**options, "from_version": "1.4.3", "to_version": old}, {})
+    result = node._carry_back({**options, "from_version": "1.4.3", "to_version": old})
     assert node.files[DEST].decode() == expected
     assert "hunter2" not in json.dumps(result)

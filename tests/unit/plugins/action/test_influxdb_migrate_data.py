@@ -10,8 +10,10 @@ from typing import Any
 import pytest
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 
-from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data import WAIT, Follower, format_progress
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
+from ansible_collections.dbfleet.upgrade.plugins.action import influxdb_migrate_data
+from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data import WAIT
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._progress import format_progress
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.scripted import run_action
 
 MIB = 1 << 20
 LOST = AnsibleConnectionFailure("lost")
@@ -83,20 +85,12 @@ class Node:
     def driven(self) -> bool:
         return self.time < self.killed_at
 
-    def follow(
-        self, limit: float | None = None, reconnect_timeout: float = 300.0, start: bool = True
-    ) -> dict[str, Any]:
-        return Follower(
-            self.ask,
-            self.reset,
-            self.said.append,
-            self.driven,
-            start,
-            Deadline(3600.0, lambda: self.time, limit),
-            reconnect_timeout,
-            lambda: self.time,
-            self.sleep,
-        ).follow()
+    def follow(self, **args: Any) -> dict[str, Any]:
+        def call(arguments: dict[str, Any]) -> dict[str, Any]:
+            return self.ask(arguments["limit"], arguments["start"])
+
+        fakes = lambda: self.time, self.sleep, self.reset, self.driven
+        return run_action(influxdb_migrate_data, {"stall_timeout": 3600, **args}, call, self.said, *fakes)
 
 
 def test_polls_until_finished_and_combines_the_results() -> None:

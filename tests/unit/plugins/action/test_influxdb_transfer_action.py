@@ -16,8 +16,8 @@ from ansible_collections.dbfleet.upgrade.plugins.action import (
     influxdb_migrate_data,
     influxdb_transfer,
 )
-from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_transfer import TransferFollower
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.scripted import run_action
 
 
 def answer(done: int, **more: Any) -> dict[str, Any]:
@@ -34,29 +34,19 @@ def answer(done: int, **more: Any) -> dict[str, Any]:
 def follow(answers: list[Any], limit: float) -> tuple[dict[str, Any], list[str], list[tuple[float, bool]]]:
     time, said, asked = [0.0], [], []
 
-    def ask(limit: float, begin: bool) -> dict[str, Any]:
-        asked.append((limit, begin))
+    def call(arguments: dict[str, Any]) -> dict[str, Any]:
+        asked.append((arguments["limit"], arguments["begin"]))
         found = answers.pop(0)
         if isinstance(found, Exception):
             raise found
-        time[0] += limit
+        time[0] += arguments["limit"]
         return found
 
     def sleep(seconds: float) -> None:
         time[0] += seconds
 
-    follower = TransferFollower(
-        ask,
-        lambda: None,
-        said.append,
-        lambda: True,
-        True,
-        Deadline(0, lambda: time[0], limit),
-        300.0,
-        lambda: time[0],
-        sleep,
-    )
-    return follower.follow(), said, asked
+    args = {"data_nodes": [{"host": "data1"}], "limit": limit}
+    return run_action(influxdb_transfer, args, call, said, lambda: time[0], sleep), said, asked
 
 
 def test_a_transfer_is_followed_over_a_lost_connection() -> None:

@@ -12,13 +12,15 @@ from typing import Any
 import pytest
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 
-from ansible_collections.dbfleet.upgrade.plugins.action.node_swap import STEPS, Follower, playbook_alive
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
+from ansible_collections.dbfleet.upgrade.plugins.action import node_swap
+from ansible_collections.dbfleet.upgrade.plugins.action.node_swap import STEPS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_changes import Metastore, Shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import SERVING_ORDER, STOPPED_ORDER
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import SERVING_ORDER as BACK_ORDER
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _follower
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import playbook_alive
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.scripted import run_action
 
 LOST = AnsibleConnectionFailure("lost")
 RUNNING: dict[str, Any] = {"finished": False, "step": "install", "run": "r"}
@@ -56,17 +58,11 @@ class Node:
     def driven(self) -> bool:
         return self.time < self.killed_at
 
-    def follower(self, timeout: float | None = None, reconnect_timeout: float = 300.0) -> Follower:
-        return Follower(
-            self.ask,
-            self.reset,
-            self.said.append,
-            self.driven,
-            Deadline(3600.0, lambda: self.time, timeout),
-            reconnect_timeout,
-            lambda: self.time,
-            self.sleep,
-        )
+    def follow(self, **args: Any) -> dict[str, Any]:
+        def call(arguments: dict[str, Any]) -> dict[str, Any]:
+            return self.ask(arguments.get("wait") == 0)
+
+        return run_action(node_swap, args, call, self.said, lambda: self.time, self.sleep, self.reset, self.driven)
 
 
 def test_every_step_has_a_label() -> None:
@@ -78,15 +74,13 @@ def test_every_step_has_a_label() -> None:
 
 def test_a_part_of_the_downtime_is_not_shown() -> None:
     node = Node([DONE])
-    follower = node.follower()
-    follower.shows_downtime = False
-    follower.follow()
+    node.follow(serving=False)
     assert node.said == ["the new version serves"]
 
 
 def test_a_line_only_when_the_step_changes() -> None:
     node = Node([RUNNING, RUNNING, dict(RUNNING, step="ready"), DONE])
-    assert node.follower().follow() == dict(DONE, disconnected=0.0)
+    assert node.follow() == dict(DONE, disconnected=0.0)
     assert node.said == [
         "installing the package",
         "waiting until the service responds",
@@ -97,13 +91,13 @@ def test_a_line_only_when_the_step_changes() -> None:
 @pytest.mark.parametrize("answer", [REFUSED, dict(DONE, outcome="failed", failed=True), dict(DONE, outcome="restored")])
 def test_a_finished_swap_stops_polling(answer: dict[str, Any]) -> None:
     node = Node([answer])
-    assert node.follower().follow() == dict(answer, disconnected=0.0)
+    assert node.follow() == dict(answer, disconnected=0.0)
     assert len(node.at_once) == 1
 
 
 def test_reconnects_after_a_lost_connection() -> None:
     node = Node([RUNNING, LOST, LOST, LOST, RUNNING, DONE])
-    result = node.follower().follow()
+    result = node.follow()
     assert result["outcome"] == "swapped" and result["disconnected"] == 7.0
     assert node.at_once == [False, False, True, True, True, False] and node.resets == 3
     assert node.said[1].startswith("the connection is lost") and node.said[2] == "the node can be reached again"
@@ -112,7 +106,7 @@ def test_reconnects_after_a_lost_connection() -> None:
 def test_a_node_that_stays_down_is_unreachable() -> None:
     node = Node([RUNNING, LOST])
     with pytest.raises(AnsibleConnectionFailure):
-        node.follower(reconnect_timeout=60).follow()
+        node.follow(reconnect_timeout=60)
     assert 80 <= node.time <= 81
 
 
@@ -123,59 +117,58 @@ def test_a_failed_connection_reset_is_ignored() -> None:
         raise LOST
 
     node.reset = reset  # type: ignore[method-assign]
-    assert node.follower().follow()["outcome"] == "swapped"
+    assert node.follow()["outcome"] == "swapped"
 
 
 def test_timeout_includes_a_remedy() -> None:
     node = Node([RUNNING])
-    result = node.follower(timeout=100).follow()
+    result = node.follow(timeout=100)
     assert result["failed"] and "installing the package" in result["msg"] and "call again" in result["msg"]
     assert node.time == 100
 
 
 def test_the_default_timeout_counts_from_the_last_progress() -> None:
     node = Node([dict(RUNNING, progress=count) for count in range(500)])
-    assert "3600 seconds without progress" in node.follower().follow()["msg"]
+    assert "3600 seconds without progress" in node.follow()["msg"]
     assert node.time == 500 * 20 + 3600
 
 
 def test_progress_during_the_first_call_counts() -> None:
-    assert Node([dict(RUNNING, progress=9), DONE], seconds=4000).follower().follow()["outcome"] == "swapped"
+    assert Node([dict(RUNNING, progress=9), DONE], seconds=4000).follow()["outcome"] == "swapped"
 
 
 def test_an_explicit_timeout_ignores_progress() -> None:
     node = Node([dict(RUNNING, progress=count) for count in range(500)])
-    assert node.follower(timeout=100).follow()["failed"] and node.time == 100
+    assert node.follow(timeout=100)["failed"] and node.time == 100
 
 
 def test_a_long_call_shows_the_step_and_the_elapsed_time(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(_follower, "HEARTBEAT", 0.2)
     node = Node([RUNNING, DONE])
-    follower = node.follower()
 
     def ask(at_once: bool) -> dict[str, Any]:
         time.sleep(0.7 if node.said else 0)
-        return node.ask(at_once)
+        return Node.ask(node, at_once)
 
-    follower.ask = ask
-    follower.follow()
+    node.ask = ask  # type: ignore[method-assign]
+    node.follow()
     assert len(node.said) >= 4 and node.said[-1].startswith("the new version serves")
     assert all(line.endswith(" elapsed; last status: installing the package") for line in node.said[1:-1])
 
 
 def test_early_responses_cause_no_busy_loop() -> None:
     node = Node([RUNNING] * 10 + [DONE], seconds=0.0)
-    node.follower().follow()
+    node.follow()
     assert node.time == 10.0
 
 
 def test_a_module_that_was_killed_is_called_again() -> None:
-    assert Node([KILLED, KILLED, DONE]).follower().follow()["outcome"] == "swapped"
+    assert Node([KILLED, KILLED, DONE]).follow()["outcome"] == "swapped"
 
 
 def test_module_retries_are_limited() -> None:
     node = Node([KILLED])
-    assert node.follower().follow()["msg"] == "MODULE FAILURE" and len(node.at_once) == 3
+    assert node.follow()["msg"] == "MODULE FAILURE" and len(node.at_once) == 3
 
 
 @pytest.mark.parametrize(
@@ -191,7 +184,7 @@ def test_polling_stops_when_the_playbook_exits(answers: list[Any], killed_at: fl
     node = Node(answers)
     node.killed_at = killed_at
     with pytest.raises(AnsibleActionFail):
-        node.follower().follow()
+        node.follow()
     assert len(node.at_once) == asked
 
 

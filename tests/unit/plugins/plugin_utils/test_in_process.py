@@ -139,7 +139,7 @@ def test_progress_is_displayed_until_the_playbook_exits(monkeypatch: pytest.Monk
         return {}
 
     plugin: Any = _in_process.ProgressAction.__new__(_in_process.ProgressAction)
-    plugin.__dict__.update(vars(action()), what="work", words=lambda progress: f"{progress['rows']} rows")
+    plugin.__dict__.update(vars(action()), label="work", describe=lambda progress: f"{progress['rows']} rows")
     plugin.module = SimpleNamespace(SPEC=module(dict).SPEC, answer=work)
     monkeypatch.setattr(_in_process, "Display", lambda: SimpleNamespace(display=said.append))
     with pytest.raises(AnsibleActionFail, match="has exited"):

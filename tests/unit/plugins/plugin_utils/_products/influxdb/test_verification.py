@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_data_check import Resumer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import verification
 
@@ -110,21 +109,3 @@ def test_a_restore_names_the_changes_to_users_if_logins_matter(then, now, expect
     assert [one["id"] for one in found] == list(expected)
     assert all(expected[one["id"]] in one["message"] for one in found)
     assert len(verification.restore_findings(snapshots, {"settings": {"data_dir": "/", "requires_login": False}})) == 1
-
-
-def test_the_action_resumes_and_shows_rate_and_time_left():
-    calls, lines = [], []
-
-    def call(arguments):
-        calls.append(arguments)
-        progress = {
-            "shards_total": 2,
-            "shards_done": len(calls),
-            "bytes_total": 40 << 20,
-            "bytes_done": len(calls) * 20 << 20,
-        }
-        return {"progress": progress, **({"damage": []} if arguments else {"resume": "state"})}
-
-    result = Resumer(None, lines.append, lambda: True, 0, lambda: 20.0 * len(calls), None).complete(call)
-    assert (calls, result["damage"]) == ([{}, {"resume": "state"}], [])
-    assert lines[0] == "1/2 shards, 20.0 of 40.0 MiB, 1 MiB/s, about 20 s left"

@@ -1,0 +1,51 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Base classes for actions."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ansible.errors import AnsibleActionFail
+from ansible.plugins.action import ActionBase
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+
+
+class Action(ActionBase):
+    """An action whose task fails on a FleetError."""
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
+        result: Result = super().run(tmp, task_vars)
+        self.task_vars = task_vars or {}
+        try:
+            return {**result, **self._run()}
+        except FleetError as error:
+            return {**result, **self._failure(error)}
+
+    def _run(self) -> Result:
+        """Return the task's result. Ansible retries a task on the same instance, so any state must be initialized here."""
+        raise NotImplementedError
+
+    def _failure(self, error: FleetError) -> Result:
+        raise AnsibleActionFail(str(error)) from error
+
+    def _validate(self, spec: dict[str, Any], **rules: Any) -> Result:
+        """Return the task's arguments, converted and with defaults."""
+        return dict(self.validate_argument_spec(argument_spec=spec, **rules)[1])
+
+    def _call(self, module: str, arguments: Result) -> Result:
+        """Return a module's result, also if it failed."""
+        return dict(self._execute_module(module_name=module, module_args=arguments, task_vars=self.task_vars))
+
+
+class ControllerAction(Action):
+    """An action that connects to no host. Like a module, it returns the facts of a FleetError."""
+
+    _requires_connection = False
+
+    def _failure(self, error: FleetError) -> Result:
+        return {"failed": True, "msg": str(error), **error.facts}

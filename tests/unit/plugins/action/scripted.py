@@ -1,0 +1,32 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Runs a polling action against a scripted module."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+from unittest.mock import Mock, patch
+
+from ansible.playbook.task import Task
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _follower
+
+
+def run_action(plugin, args, call, lines, clock=lambda: 0.0, sleep=lambda _: None, reset=None, alive=lambda: True):
+    """Return the task's result. call receives the module's arguments, and lines the output without host and label."""
+    task = Task()
+    task.args, task.check_mode, task.async_val = args, False, 0
+    connection = Mock(transport="ssh", reset=reset or Mock())
+    action = plugin.ActionModule(task, connection, None, None, Mock(), None)
+    action.clock, action.sleep = clock, sleep
+    action._execute_module = lambda module_name, module_args, task_vars: call(module_args)
+
+    def display(line):
+        assert line.startswith(f"db1  {action.label}: ")
+        lines.append(line.partition(": ")[2])
+
+    action._display = SimpleNamespace(display=display)
+    with patch.object(_follower, "playbook_alive", alive):
+        return action.run(None, {"inventory_hostname": "db1"})
