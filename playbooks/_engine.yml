@@ -27,7 +27,7 @@
         rolespec_validate: false
 
 - name: Run preflight checks
-  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_asked_hosts | default([])) }}"
+  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_selected_hosts | default([])) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false
@@ -38,7 +38,7 @@
         name: dbfleet.upgrade.fleet
         tasks_from: detect
         rolespec_validate: false
-      when: inventory_hostname in hostvars['localhost'].fleet_asked_hosts | default([])
+      when: inventory_hostname in hostvars['localhost'].fleet_selected_hosts | default([])
 
 - name: Plan
   hosts: *everyone
@@ -54,7 +54,7 @@
         rolespec_validate: false
 
 - name: Lock and stage
-  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_asked_hosts if hostvars['localhost'].fleet_planned | default([]) else []) }}"
+  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_selected_hosts if hostvars['localhost'].fleet_planned | default([]) else []) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false
@@ -81,7 +81,7 @@
         rolespec_validate: false
 
 - name: Change the nodes, wave by wave
-  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_queue + hostvars['localhost'].fleet_asked_hosts
+  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_queue + hostvars['localhost'].fleet_selected_hosts
     if hostvars['localhost'].fleet_queue | default([]) else []) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false

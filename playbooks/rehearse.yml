@@ -31,7 +31,7 @@
 
 # With localhost in the play, the report is written even if every node becomes unreachable.
 - name: Try the new InfluxDB version on a snapshot of each node
-  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_asked_hosts | default([])) }}"
+  hosts: "{{ ['localhost'] + (hostvars['localhost'].fleet_selected_hosts | default([])) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false
@@ -40,7 +40,7 @@
     - name: Rehearse the node
       ansible.builtin.include_role:
         name: dbfleet.upgrade.influxdb_rehearse
-      when: inventory_hostname in hostvars['localhost'].fleet_asked_hosts
+      when: inventory_hostname in hostvars['localhost'].fleet_selected_hosts
 
 - name: Report the rehearsal
   hosts: *everyone

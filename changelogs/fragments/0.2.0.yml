@@ -64,6 +64,9 @@ bugfixes:
   - InfluxDB verification - data that was not served before a change no longer excuses the loss of other series, and queries no longer flood the log.
   - influxdb_legacy role - writes that 0.7 had acknowledged but not applied at its stop are no longer lost. A correct migration no longer fails in a
     cluster, or because of clients' errors.
+  - influxdb_legacy role - a failure to remove or measure the old shards no longer rolls back a verified upgrade, which discarded the writes
+    that 0.8 had acknowledged.
+  - influxdb_to_enterprise role - when ``influxdb_to_enterprise_wait`` expires, the run ends with the status ``waiting`` instead of failing.
   - influxdb_legacy, cloudant_lb roles - an edit of the configuration during a change is no longer overwritten.
   - cloudant_lb role - a virtual address that does not fail back (``nopreempt``) is noted instead of failing the upgrade. A failover or a backend that
     times out is reported with its cause.

@@ -9,6 +9,8 @@ from __future__ import annotations
 
 class ModuleDocFragment:
     DOCUMENTATION = r"""
+description:
+  - Remains for playbooks that already call it. The roles do not use it, and it gets no new functions.
 options:
   _input:
     description: The first argument of the function.

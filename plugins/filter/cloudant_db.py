@@ -2,23 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Filter for the functions of the cloudant_db role."""
+"""Deprecated: the released functions of the role cloudant_db. Add none."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Any
-
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import filter_module
 
 DOCUMENTATION = r"""
 name: cloudant_db
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Compute facts and findings for a database node of CouchDB or Cloudant Local
-description:
-  - Applies one of the pure functions of C(plugin_utils/_products/cloudant) to module results.
-  - Internal to the role P(dbfleet.upgrade.cloudant_db#role). The functions can change in any version.
+short_description: (deprecated) Apply a function of the role cloudant_db
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch
@@ -108,10 +102,4 @@ FUNCTIONS = {
     ),
 }
 
-
-class FilterModule:
-    """The filter cloudant_db."""
-
-    def filters(self) -> dict[str, Callable[..., Any]]:
-        """Return the filter by its name."""
-        return {"cloudant_db": dispatcher(FUNCTIONS)}
+FilterModule = filter_module("cloudant_db", FUNCTIONS)

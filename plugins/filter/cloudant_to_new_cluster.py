@@ -2,23 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Exposes the helper functions of the role cloudant_to_new_cluster."""
+"""Deprecated: the released functions of the role cloudant_to_new_cluster. Add none."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Any
-
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import filter_module
 
 DOCUMENTATION = r"""
 name: cloudant_to_new_cluster
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Helper functions of the CouchDB migration
-description:
-  - Applies a function of C(plugin_utils/_products/cloudant_to_new_cluster) to the input.
-  - Internal to the role P(dbfleet.upgrade.cloudant_to_new_cluster#role). The functions can change in any version.
+short_description: (deprecated) Apply a function of the role cloudant_to_new_cluster
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch
@@ -65,10 +59,4 @@ FUNCTIONS = {
     "_node.checks": ("some",),
 }
 
-
-class FilterModule:
-    """The filter cloudant_to_new_cluster."""
-
-    def filters(self) -> dict[str, Callable[..., Any]]:
-        """Return the filter by its name."""
-        return {"cloudant_to_new_cluster": dispatcher(FUNCTIONS)}
+FilterModule = filter_module("cloudant_to_new_cluster", FUNCTIONS)

@@ -2,23 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Exposes the engine's functions as a filter."""
+"""Deprecated: the released functions of the role fleet. Add none."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Any
-
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import filter_module
 
 DOCUMENTATION = r"""
 name: fleet
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Apply a function of the role fleet
-description:
-  - Applies a function, usually from C(plugin_utils/_engine), to the facts of a run.
-  - Intended for the role P(dbfleet.upgrade.fleet#role). The functions may change with any release.
+short_description: (deprecated) Apply a function of the role fleet
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch
@@ -71,10 +65,4 @@ FUNCTIONS = {
     "_outcome": ("accepted_ids", "coverage", "failure", "node_objection", "objection", "rollback_outcome", "summary"),
 }
 
-
-class FilterModule:
-    """The filter fleet."""
-
-    def filters(self) -> dict[str, Callable[..., Any]]:
-        """Return the filter by its name."""
-        return {"fleet": dispatcher(FUNCTIONS)}
+FilterModule = filter_module("fleet", FUNCTIONS)

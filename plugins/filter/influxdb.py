@@ -2,23 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Exposes the functions of the role influxdb as a filter."""
+"""Deprecated: the released functions of the role influxdb. Add none."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Any
-
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import filter_module
 
 DOCUMENTATION = r"""
 name: influxdb
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Apply a function of the role influxdb
-description:
-  - Applies a function from C(plugin_utils/_products/influxdb) to the facts of a node.
-  - Intended for the role P(dbfleet.upgrade.influxdb#role). The functions may change with any release.
+short_description: (deprecated) Apply a function of the role influxdb
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch
@@ -86,10 +80,4 @@ FUNCTIONS = {
     ),
 }
 
-
-class FilterModule:
-    """The filter influxdb."""
-
-    def filters(self) -> dict[str, Callable[..., Any]]:
-        """Return the filter by its name."""
-        return {"influxdb": dispatcher(FUNCTIONS)}
+FilterModule = filter_module("influxdb", FUNCTIONS)

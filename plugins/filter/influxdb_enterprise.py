@@ -2,23 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Exposes the functions of the role influxdb_enterprise as a filter."""
+"""Deprecated: the released functions of the role influxdb_enterprise. Add none."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Any
-
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import filter_module
 
 DOCUMENTATION = r"""
 name: influxdb_enterprise
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Call a helper function of the influxdb_enterprise role
-description:
-  - Applies one of the pure functions of C(plugin_utils/_products/influxdb_enterprise) to module results.
-  - Made for the role P(dbfleet.upgrade.influxdb_enterprise#role). The functions may change with any version.
+short_description: (deprecated) Apply a function of the role influxdb_enterprise
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch
@@ -89,10 +83,4 @@ FUNCTIONS = {
     "_node.checks": ("of_way_back=rollback_package_findings",),
 }
 
-
-class FilterModule:
-    """The filter influxdb_enterprise."""
-
-    def filters(self) -> dict[str, Callable[..., Any]]:
-        """Return the filter by its name."""
-        return {"influxdb_enterprise": dispatcher(FUNCTIONS)}
+FilterModule = filter_module("influxdb_enterprise", FUNCTIONS)

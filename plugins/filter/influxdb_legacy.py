@@ -2,23 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Exposes the functions of the role influxdb_legacy as a filter."""
+"""Deprecated: the released functions of the role influxdb_legacy. Add none."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Any
-
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import filter_module
 
 DOCUMENTATION = r"""
 name: influxdb_legacy
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Process the facts of an InfluxDB 0.7 or 0.8 node
-description:
-  - Applies one of the pure functions of C(plugin_utils/_products/influxdb_legacy) to module results.
-  - Made for the role P(dbfleet.upgrade.influxdb_legacy#role). The functions may change with any release.
+short_description: (deprecated) Apply a function of the role influxdb_legacy
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch
@@ -67,10 +61,4 @@ FUNCTIONS = {
     ),
 }
 
-
-class FilterModule:
-    """The filter influxdb_legacy."""
-
-    def filters(self) -> dict[str, Callable[..., Any]]:
-        """Return the filter by its name."""
-        return {"influxdb_legacy": dispatcher(FUNCTIONS)}
+FilterModule = filter_module("influxdb_legacy", FUNCTIONS)

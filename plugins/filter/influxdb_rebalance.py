@@ -2,23 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Exposes the functions of the role influxdb_rebalance as a filter."""
+"""Deprecated: the released functions of the role influxdb_rebalance. Add none."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Any
-
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import filter_module
 
 DOCUMENTATION = r"""
 name: influxdb_rebalance
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Call a helper function of the influxdb_rebalance role
-description:
-  - Applies one of the pure functions of C(plugin_utils/_products/influxdb_enterprise/rebalancing.py) to module results.
-  - Made for the role P(dbfleet.upgrade.influxdb_rebalance#role). The functions may change with any version.
+short_description: (deprecated) Apply a function of the role influxdb_rebalance
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch
@@ -49,10 +43,4 @@ FUNCTIONS = {
     ),
 }
 
-
-class FilterModule:
-    """The filter influxdb_rebalance."""
-
-    def filters(self) -> dict[str, Callable[..., Any]]:
-        """Return the filter by its name."""
-        return {"influxdb_rebalance": dispatcher(FUNCTIONS)}
+FilterModule = filter_module("influxdb_rebalance", FUNCTIONS)

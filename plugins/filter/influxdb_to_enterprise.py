@@ -2,23 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Exposes the functions of the role influxdb_to_enterprise."""
+"""Deprecated: the released functions of the role influxdb_to_enterprise. Add none."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Any
-
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import dispatcher
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import filter_module
 
 DOCUMENTATION = r"""
 name: influxdb_to_enterprise
 author: dbfleet contributors (@dbfleet)
 version_added: 0.1.0
-short_description: Compute the facts and findings of a migration into an InfluxDB cluster
-description:
-  - Applies a pure function to module results from the server and the cluster.
-  - Internal to the role P(dbfleet.upgrade.influxdb_to_enterprise#role). The functions may change with any version.
+short_description: (deprecated) Apply a function of the role influxdb_to_enterprise
 positional: function
 extends_documentation_fragment:
   - dbfleet.upgrade.dispatch
@@ -74,10 +68,4 @@ FUNCTIONS = {
     ),
 }
 
-
-class FilterModule:
-    """The filter influxdb_to_enterprise."""
-
-    def filters(self) -> dict[str, Callable[..., Any]]:
-        """Return the filter by its name."""
-        return {"influxdb_to_enterprise": dispatcher(FUNCTIONS)}
+FilterModule = filter_module("influxdb_to_enterprise", FUNCTIONS)

@@ -43,7 +43,7 @@ class Change(TypedDict):
 
 
 class Recovery(TypedDict, total=False):
-    """fleet_kept: what recover and rollback can undo."""
+    """fleet_recovery: what recover and rollback can undo."""
 
     unfinished: Change | None
     last: Change | None  # the finished change that led to the installed version

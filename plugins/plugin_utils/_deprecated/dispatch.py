@@ -36,3 +36,13 @@ def dispatcher(modules: Mapping[str, Sequence[str]]) -> Callable[..., Any]:
             raise AnsibleFilterError(str(error)) from error
 
     return apply
+
+
+def filter_module(name: str, modules: Mapping[str, Sequence[str]]) -> type:
+    """Return the class through which Ansible loads a filter."""
+
+    class FilterModule:
+        def filters(self) -> dict[str, Callable[..., Any]]:
+            return {name: dispatcher(modules)}
+
+    return FilterModule

@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Facts that were released under another name. Steps set both names."""
+"""Facts that were released under another name.
+
+Steps set both names. Python reads the released one, so that a playbook that sets it, or passes it to a filter, keeps its effect.
+"""
 
 from __future__ import annotations
 

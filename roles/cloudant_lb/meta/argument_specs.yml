@@ -3,7 +3,7 @@ argument_specs:
   detect:
     short_description: Detect the HAProxy version and any unfinished change
     description:
-      - Changes nothing. Sets C(fleet_node), C(fleet_kept) and C(cloudant_lb_node).
+      - Changes nothing. Sets C(fleet_node), C(fleet_recovery) and C(cloudant_lb_node).
     author: dbfleet contributors
     options: &options
       cloudant_db_flavour:

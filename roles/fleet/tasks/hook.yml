@@ -8,7 +8,7 @@
         run_id: "{{ __fleet_run.id }}"
         phase: "{{ fleet_hook }}"
         state: started
-        detail: "{{ fleet_wish.hooks[fleet_hook] }}"
+        detail: "{{ fleet_request.hooks[fleet_hook] }}"
 
     - name: Include the hook's tasks
       ansible.builtin.include_tasks: "{{ fleet_hook_files[fleet_hook] }}"
@@ -19,7 +19,7 @@
         run_id: "{{ __fleet_run.id }}"
         phase: "{{ fleet_hook }}"
         state: ok
-        detail: "{{ fleet_wish.hooks[fleet_hook] }}"
+        detail: "{{ fleet_request.hooks[fleet_hook] }}"
   rescue:
     - name: Record the failure of the hook
       dbfleet.upgrade.fleet_step: {step: fleet.record_hook_failure}

@@ -3,7 +3,7 @@ argument_specs:
   detect:
     short_description: Detect the node's kind, version and cluster membership
     description:
-      - Changes nothing. Sets C(fleet_node), C(fleet_kept) and C(influxdb_enterprise_node).
+      - Changes nothing. Sets C(fleet_node), C(fleet_recovery) and C(influxdb_enterprise_node).
     author: dbfleet contributors
     options: &options
       influxdb_enterprise_package:

@@ -3,7 +3,7 @@ argument_specs:
   detect:
     short_description: Detect the version, configuration and data of the node
     description:
-      - Changes nothing. Sets C(fleet_node), C(fleet_kept) and C(influxdb_legacy_node).
+      - Changes nothing. Sets C(fleet_node), C(fleet_recovery) and C(influxdb_legacy_node).
     author: dbfleet contributors
     options: &options
       influxdb_legacy_package:
@@ -107,7 +107,7 @@ argument_specs:
   upgrade:
     short_description: Change the version of all nodes of the cluster, create the shard spaces and migrate the data
     description:
-      - Once clients are admitted, a failure leaves the node as it is (C(fleet_standing)). Sets C(fleet_swap).
+      - Once clients are admitted, a failure leaves the node as it is (C(fleet_safe_state)). Sets C(fleet_swap).
     author: dbfleet contributors
     options: *options
   verify:

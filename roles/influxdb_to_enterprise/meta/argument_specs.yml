@@ -3,7 +3,7 @@ argument_specs:
   detect:
     short_description: Inspect a server and its target cluster
     description:
-      - Changes nothing. Sets C(fleet_node), C(fleet_kept), C(fleet_phases) and C(influxdb_to_enterprise_move).
+      - Changes nothing. Sets C(fleet_node), C(fleet_recovery), C(fleet_phases) and C(influxdb_to_enterprise_move).
       - The server is queried with the variables of P(dbfleet.upgrade.influxdb#role), the cluster with those that its nodes have for
         P(dbfleet.upgrade.influxdb_enterprise#role).
     author: dbfleet contributors

@@ -13,7 +13,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packa
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import downtime
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Result
 
-from ...cloudant.local import of_installer, one_way
+from ...cloudant import installer
+from ...cloudant.local import one_way
 from ..detection import cloudant_version, haproxy_version
 from ..preflight import of_packages, rollback_findings
 from ..records import swaps
@@ -109,23 +110,18 @@ class CloudantLocal(Flavour):
         return cloudant_version(info["files"][VERSION_FILE])
 
     def check_package(self) -> None:
-        names = ["ansible_distribution", "ansible_distribution_major_version", "ansible_os_family"]
-        self.host.call("ansible.builtin.setup", gather_subset=["distribution"], filter=names)
-        self.fleet.findings += of_installer(self.lb.candidate, self.lb.variables["fleet_package"], self.host.facts)
+        installer.check(self.fleet, self.lb.candidate)
 
     def rollback_findings(self) -> list[Finding]:
         return one_way(self.lb.node)
 
     def stage(self) -> None:
-        """Check mode finds a mismatched host name or an unhashed password while the old version still serves."""
-        packages.stage_installer(self.fleet)
-        self.fleet.staged_detail = f"{posixpath.basename(self.fleet.installer)}, no rollback"
-        self.host.dry_run.call("cloudant_install", **self._install_options())
+        installer.stage(self.fleet, "lb")
 
     def install(self) -> None:
         """The module resumes after an interruption."""
         fleet = self.fleet
-        result = self.host.attempt("cloudant_install", **self._install_options(), timeout=fleet.swap_timeout)
+        result = self.host.attempt("cloudant_install", **installer.options(fleet, "lb", fleet.installer), timeout=fleet.swap_timeout)
         if result.get("stopped", True):
             fleet.safe_state = (
                 "The balancer stays out of service. Cloudant Local has no rollback."
@@ -143,11 +139,6 @@ class CloudantLocal(Flavour):
                 raise FleetError("Cloudant Local has no rollback")
             self.fleet.installer = self.lb.node["resume"]["installer"]
             self.install()
-
-    def _install_options(self) -> Facts:
-        fleet = self.fleet
-        change = {"id": fleet.plan_node["backup_id"], "version": fleet.plan_node["to"]}
-        return {"kind": "lb", **change, "installer": fleet.installer, "state_dir": fleet.state_dir}
 
     def require_version(self, expected: str) -> None:
         if (found := cloudant_version(self.host.call("ansible.builtin.slurp", src=VERSION_FILE))) != expected:

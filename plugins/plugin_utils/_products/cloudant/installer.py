@@ -1,0 +1,34 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Steps that check and stage the installer of Cloudant Local, for database nodes and load balancers."""
+
+from __future__ import annotations
+
+import posixpath
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.packages import stage_installer
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+
+from .local import of_installer
+
+
+def check(fleet: Fleet, candidate: Facts) -> None:
+    names = ["ansible_distribution", "ansible_distribution_major_version", "ansible_os_family"]
+    system = fleet.host.call("ansible.builtin.setup", gather_subset=["distribution"], filter=names)["ansible_facts"]
+    fleet.findings += of_installer(candidate, fleet.variables["fleet_package"], system)
+
+
+def stage(fleet: Fleet, kind: str) -> None:
+    """The dry run finds a mismatched host name or an unhashed password while the old version still serves."""
+    stage_installer(fleet)
+    fleet.staged_detail = f"{posixpath.basename(fleet.installer)}, no rollback"
+    fleet.host.dry_run.call("cloudant_install", **options(fleet, kind, fleet.installer))
+
+
+def options(fleet: Fleet, kind: str, path: str) -> Facts:
+    """Return the options of cloudant_install."""
+    change = {"id": fleet.plan_node["backup_id"], "version": fleet.plan_node["to"]}
+    return {"kind": kind, **change, "installer": path, "state_dir": fleet.state_dir}
