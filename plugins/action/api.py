@@ -11,7 +11,8 @@ from typing import Any
 
 from ansible.plugins.action.normal import ActionModule as NormalAction
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import Answer, ApiAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ApiAction
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 
 NAMES = (
     "cloudant_cluster_info",
@@ -36,11 +37,11 @@ MODULES = {name: import_module(f"ansible_collections.dbfleet.upgrade.plugins.mod
 
 
 class ActionModule(ApiAction):
-    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Answer:
+    def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
         # Depending on the ansible-core version, resolved_action names either the module or this action.
         name = self._task.action.rpartition(".")[2]
         if name not in MODULES:  # Another collection redirects a name of its own to the module.
-            result: Answer = NormalAction.run(self, tmp, task_vars)
+            result: Result = NormalAction.run(self, tmp, task_vars)
             return result
         self.module = MODULES[name]
         return super().run(tmp, task_vars)

@@ -34,7 +34,9 @@ class ActionModule(FollowingAction):
         """Return the result as if a single call had waited."""
         options = self._validate(self.spec)
         total = None if self._task.args.get("limit") is None else options["limit"]
-        self._deadline = Deadline(options.get("stall_timeout", options["limit"]), self.clock, total)
+        self._deadline = Deadline(
+            options["stall_timeout" if "stall_timeout" in options else "limit"], self.clock, total
+        )
         self._start = options[self.start_option]
         self._begun = self.clock()
         self._first: Result = {}

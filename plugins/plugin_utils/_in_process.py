@@ -29,8 +29,6 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import p
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ssh_routes import Routes
 
-Answer = Result  # imported by action/api.py
-
 QUIET = 4.0
 """Minimum seconds between progress lines."""
 
@@ -71,7 +69,7 @@ class ProgressAction(ApiAction):
         name = task_vars.get("inventory_hostname", "")
         last_shown = [time.monotonic() - QUIET]
 
-        def tell(progress: Result) -> None:
+        def show(progress: Result) -> None:
             if not playbook_alive():
                 raise AnsibleActionFail("ansible-playbook has exited")
             if time.monotonic() - last_shown[0] >= QUIET:
@@ -79,7 +77,7 @@ class ProgressAction(ApiAction):
                 Display().display(f"{name}  {self.label}: {self._format_overall(progress)}")
 
         return SimpleNamespace(
-            SPEC=self.module.SPEC, execute=lambda params, check_mode: self.module.execute(params, check_mode, tell)
+            SPEC=self.module.SPEC, execute=lambda params, check_mode: self.module.execute(params, check_mode, show)
         )
 
     def _format_overall(self, progress: Result) -> str:

@@ -121,7 +121,9 @@ class CloudantLocal(Flavour):
     def install(self) -> None:
         """The module resumes after an interruption."""
         fleet = self.fleet
-        result = self.host.attempt("cloudant_install", **installer.options(fleet, "lb", fleet.installer), timeout=fleet.swap_timeout)
+        result = self.host.attempt(
+            "cloudant_install", **installer.options(fleet, "lb", fleet.installer), timeout=fleet.swap_timeout
+        )
         if result.get("stopped", True):
             fleet.safe_state = (
                 "The balancer stays out of service. Cloudant Local has no rollback."

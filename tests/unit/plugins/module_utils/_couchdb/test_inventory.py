@@ -68,10 +68,10 @@ def test_a_database_that_cannot_be_read_just_now_is_not_left_out():
 def test_a_job_between_two_states_is_none_yet():
     """apache/couchdb#1000"""
     couch = Couch("new")
-    refusal = transport.Answer(500, '{"error":"unknown_error","reason":"function_clause","ref":2281022084}')
+    refusal = transport.Response(500, '{"error":"unknown_error","reason":"function_clause","ref":2281022084}')
     couch._scheduler = lambda names: refusal
     assert couch.client().replication("job") is None
-    couch._scheduler = lambda names: transport.Answer(500, '{"error":"unknown_error","reason":"badarg"}')
+    couch._scheduler = lambda names: transport.Response(500, '{"error":"unknown_error","reason":"badarg"}')
     with pytest.raises(Exception, match="badarg"):
         couch.client().replication("job")
 
