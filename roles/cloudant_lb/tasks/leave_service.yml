@@ -1,6 +1,5 @@
 ---
-- &probe
-  name: Read each balancer's IP addresses, and check its keepalived
+- name: Read each balancer's IP addresses, and check its keepalived
   ansible.builtin.command:
     argv: "{{ item.argv }}"
   loop: "{{ cloudant_lb_probes }}"
@@ -31,7 +30,15 @@
       dbfleet.upgrade.fleet_step: {step: cloudant_lb.wait_for_failover}
 
     - name: Find the holder of the virtual address
-      <<: *probe
+      ansible.builtin.command:
+        argv: "{{ item.argv }}"
+      loop: "{{ cloudant_lb_probes }}"
+      delegate_to: "{{ item.host }}"
+      register: __cloudant_lb_probed
+      check_mode: false
+      changed_when: false
+      failed_when: false
+      ignore_unreachable: true
 
     - name: Require that exactly one peer holds the virtual address
       dbfleet.upgrade.fleet_step: {step: cloudant_lb.require_failover}

@@ -10,6 +10,7 @@ import base64
 import re
 from collections.abc import Sequence
 from itertools import pairwise
+from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
@@ -49,7 +50,7 @@ def detected(info: NodeInfo, keepalived: Facts, mark: Facts, running: str, valid
     version is that before an unfinished change, or else the running one, or else the package's.
     """
     out = read_note(mark)
-    resume = unverified(info, SWAP_ID) or cut_off(out.get("change") or {}, info["state"]["installation"]) or None
+    resume: Any = unverified(info, SWAP_ID) or cut_off(out.get("change") or {}, info["state"]["installation"]) or None
     packaged = info["package"].get("upstream") or ""
     return {
         **info,

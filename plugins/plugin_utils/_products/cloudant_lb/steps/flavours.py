@@ -141,7 +141,7 @@ class CloudantLocal(Flavour):
         if self.fleet.plan_node["one_way"]:
             if not self.lb.node["resume"]:
                 raise FleetError("Cloudant Local has no rollback")
-            self.fleet.installer = self.lb.node["resume"]["installer"]
+            self.fleet.installer = self.lb.node["mark"]["change"]["installer"]
             self.install()
 
     def _install_options(self) -> Facts:

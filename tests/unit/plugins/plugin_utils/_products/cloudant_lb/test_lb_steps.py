@@ -150,7 +150,7 @@ def test_a_failed_installer_leaves_the_balancer_out_only_if_it_stopped_it(stoppe
 
 def test_recovery_of_cloudant_local_finishes_only_a_begun_installation():
     results = {"cloudant_install": {"version": "2", "downtime": 1.0, "notes": []}}
-    node = {**NODE, "resume": {"installer": "/x.bin"}}
+    node = {**NODE, "resume": {"id": "id"}, "mark": {"change": {"installer": "/x.bin"}}}
     for one_way, installers in ((True, ["/x.bin"]), (False, [])):
         variables = {**CLOUDANT, "fleet_plan_node": {**PLAN, "one_way": one_way}}
         lb, modules = balancer(results, cloudant_lb_node=node, **variables)
