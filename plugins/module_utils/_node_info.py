@@ -49,7 +49,7 @@ UNMASKABLE = ("\0", '"""', "'''")
 PROXIES = ("http_proxy", "https_proxy", "all_proxy")
 
 
-def look(options, uid):
+def inspect_node(options, uid):
     # type: (Dict[str, Any], int) -> Dict[str, Any]
     """Wait up to options["wait"] seconds for a running swap, then return describe(). uid must be root's."""
     if uid != 0:

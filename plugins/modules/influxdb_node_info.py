@@ -103,7 +103,7 @@ ARGUMENTS = dict(
 def inspect_node(options, uid):
     # type: (Dict[str, Any], int) -> Dict[str, Any]
     """Return the result of the module."""
-    seen = node.look(dict(options, environment_prefix="INFLUXDB_", others=[]), uid)
+    seen = node.inspect_node(dict(options, environment_prefix="INFLUXDB_", others=[]), uid)
     seen["node"]["reverted"] = reverted_settings(options["state_dir"])
     return {"changed": False, "node": seen["node"], "files": seen["files"], "folders": scan_directories(options, seen["node"]["service"])}
 

@@ -164,4 +164,4 @@ ARGUMENTS = dict(
 
 
 if __name__ == "__main__":
-    run_module(lambda params, _check_mode: dict(node.look(params, os.geteuid()), changed=False), ARGUMENTS)
+    run_module(lambda params, _check_mode: dict(node.inspect_node(params, os.geteuid()), changed=False), ARGUMENTS)

@@ -60,7 +60,7 @@ class Maintenance(object):
         """Set the state. Leaving service requires every observer to be reachable; returning to service does not."""
         before = self._read()
         ways = self._ways(state, before)
-        observations = self._look(state, None, tolerant=state == "disabled" or not ways)
+        observations = self._read_state(state, None, tolerant=state == "disabled" or not ways)
         if check_mode:
             return _predicted(state, before, ways, _seen(observations))
         start = self._clock()
@@ -137,12 +137,12 @@ class Maintenance(object):
         # type: (str, Optional[str], float) -> List[Tuple[Any, Observation]]
         """Poll until all observers see the state, or until the deadline."""
         while True:
-            observations = self._look(state, section)
+            observations = self._read_state(state, section)
             if _agree(observations) or self._clock() >= deadline:
                 return observations
             self._sleep(self._interval)
 
-    def _look(self, state, section, tolerant=True):
+    def _read_state(self, state, section, tolerant=True):
         # type: (str, Optional[str], bool) -> List[Tuple[Any, Observation]]
         return [(observer, _observe(observer, state, section, tolerant)) for observer in self._observers]
 

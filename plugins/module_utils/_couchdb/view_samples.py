@@ -107,7 +107,7 @@ class ViewSampler(object):
             documents.update(self._take(requests, MAX_SAMPLE_BYTES // len(sources)))
         return list(documents.values())
 
-    def _take(self, requests, room):
+    def _take(self, requests, remaining):
         # type: (List[Tuple[List[str], str]], int) -> Dict[str, Dict[str, Any]]
         found = {}  # type: Dict[str, Dict[str, Any]]
         for path, query in requests:
@@ -116,8 +116,8 @@ class ViewSampler(object):
                 size = len(json.dumps(document))
                 if document and size <= MAX_SAMPLE_BYTES:
                     found[name] = _with_empty_attachments(document)
-                    room -= size
-                if len(found) >= SAMPLE or room <= 0:
+                    remaining -= size
+                if len(found) >= SAMPLE or remaining <= 0:
                     return found
         return found
 

@@ -45,7 +45,7 @@ def state_of(row):
 def ensure(params, check_mode, clock, sleep):
     # type: (Dict[str, Any], bool, Callable[[], float], Callable[[float], Any]) -> Dict[str, Any]
     """Return the result of haproxy_server."""
-    row, others = _look(params)
+    row, others = _observe(params)
     former = state_of(row)
     changed = former != params["state"]
     if changed:
@@ -55,7 +55,7 @@ def ensure(params, check_mode, clock, sleep):
     return {"changed": changed, "former": former, "server": shown(row), "others_up": [one["svname"] for one in others if is_up(one)]}
 
 
-def _look(params):
+def _observe(params):
     # type: (Dict[str, Any]) -> Tuple[Row, List[Row]]
     """Return the server, and the others of its backend."""
     rows = servers(read(params), params["backend"])
@@ -109,7 +109,7 @@ def _verify(params, clock, sleep):
     wanted = params["state"]
     deadline = clock() + params["wait"]
     while True:
-        row, others = _look(params)
+        row, others = _observe(params)
         if state_of(row) != wanted and (state_of(row) or wanted == "maint"):
             raise _unlike(row, wanted, "check haproxy.cfg for overriding settings, such as 'track'", "state")
         if is_up(row) if wanted == "ready" else not row["scur"]:

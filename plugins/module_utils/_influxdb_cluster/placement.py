@@ -57,7 +57,7 @@ class Placement(object):
         self.steps = []  # type: List[Found]
         self.without_room = []  # type: List[Found]
         self.held = dict.fromkeys(data_nodes, 0)  # type: Dict[str, int]
-        self._room = dict(room)
+        self._free_space = dict(room)
         self._now = now
         self._owners = {}  # type: Dict[int, List[str]]
         # Shards with the fewest replicas come first.
@@ -152,15 +152,15 @@ class Placement(object):
         # type: (str, Found) -> bool
         """Return whether a data node lacks a shard, and has disk space for it."""
         size = readable(shard)[0]["size"]
-        return node not in self._owners[shard["id"]] and size <= self._room.get(node, size)
+        return node not in self._owners[shard["id"]] and size <= self._free_space.get(node, size)
 
     def _plan(self, action, shard, copy, node):
         # type: (str, Found, Found, Optional[str]) -> None
         if node is not None:
             self._owners[shard["id"]].append(node)
             self.held[node] += copy["size"]
-            if node in self._room:
-                self._room[node] -= copy["size"]
+            if node in self._free_space:
+                self._free_space[node] -= copy["size"]
         if action != COPY:
             self._owners[shard["id"]].remove(copy["address"])
             self.held[copy["address"]] -= copy["size"]

@@ -80,7 +80,7 @@ class Rebalance(object):
         self._failed_copies = Counter()  # type: Counter[int]
         self._damaged = None  # type: Any
         self._warnings = set()  # type: Set[str]
-        self._room = dict(params["room"] or {})
+        self._free_space = dict(params["room"] or {})
 
     def run(self, check_mode):
         # type: (bool) -> Found
@@ -168,10 +168,10 @@ class Rebalance(object):
         # type: (Found) -> Placement
         """Plan the remaining steps."""
         data_nodes = _data_nodes(cluster)
-        unknown = [node for node in data_nodes if self._room and node not in self._room]
+        unknown = [node for node in data_nodes if self._free_space and node not in self._free_space]
         if unknown:
             raise FleetError("The option room lacks {0}".format(name_list(unknown)), "all data nodes, or none", "add them", reason="room")
-        placement = Placement([shard for shard in _user_shards(cluster) if readable(shard)], data_nodes, self._room, self._now())
+        placement = Placement([shard for shard in _user_shards(cluster) if readable(shard)], data_nodes, self._free_space, self._now())
         placement.restore(self._damaged)
         placement.complete()
         if self._params["remove"]:
@@ -259,8 +259,8 @@ class Rebalance(object):
             for counted, amount in ((self._shards, 1), (self._bytes, size)):
                 counted["done"] += amount
                 counted["left"] -= amount
-            if self._room:
-                self._room[step["destination"]] -= size
+            if self._free_space:
+                self._free_space[step["destination"]] -= size
 
         pool = ThreadPool(self._params["copies"])
         try:

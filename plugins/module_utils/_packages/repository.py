@@ -26,11 +26,11 @@ def has_newer_revision(wanted, packages):
     # type: (staging.Wanted, Any) -> bool
     """Return whether the repositories offer an update of the installed package within the wanted version."""
     try:
-        present, offered = packages.installed(wanted.name)["version"], staging.Repository(packages).look(wanted, "")["version"]
+        present, available = packages.installed(wanted.name)["version"], staging.Repository(packages).locate(wanted, "")["version"]
     except FleetError:
         return False
     # dnf's list has no epochs.
-    return is_newer(offered.rpartition(":")[2], present.rpartition(":")[2], "rpm" if packages.ending == ".rpm" else "dpkg")
+    return is_newer(available.rpartition(":")[2], present.rpartition(":")[2], "rpm" if packages.ending == ".rpm" else "dpkg")
 
 
 def describe_candidate(wanted, packages):

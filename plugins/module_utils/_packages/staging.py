@@ -95,7 +95,7 @@ def obtain(sources, wanted, dest, packages, check_mode=False):
     tried = collections.OrderedDict()  # type: Dict[str, str]
     for source in sources:
         try:
-            record = source.look(wanted, dest) if check_mode else take(source, wanted, dest, packages)
+            record = source.locate(wanted, dest) if check_mode else take(source, wanted, dest, packages)
         except FleetError as error:
             tried[source.name] = str(error)
         else:
@@ -161,7 +161,7 @@ def for_rollback(wanted, dest, backup_id, packages):
 def take(source, wanted, dest, packages):
     # type: (Any, Wanted, str, Any) -> Dict[str, Any]
     """Fetch a package into dest, verify it and write its record beside it."""
-    source.look(wanted, dest)
+    source.locate(wanted, dest)
     lock.private_dir(dest)
     for left in glob.glob(os.path.join(dest, TEMPORARY + "*")):  # left by a killed run
         shutil.rmtree(left)
@@ -219,7 +219,7 @@ def _write_record(path, record):
     os.chmod(path, 0o644)
 
 
-# Sources. look() is read-only and raises FleetError if the package is not available. fetch() returns the package's path, and its
+# Sources. locate() is read-only and raises FleetError if the package is not available. fetch() returns the package's path, and its
 # digest if that vouches for the content. result is the source's name in the module's result.
 
 
@@ -233,7 +233,7 @@ class File(object):
         self.path = path
         self.packages = packages
 
-    def look(self, wanted, dest):
+    def locate(self, wanted, dest):
         # type: (Wanted, str) -> Dict[str, Any]
         if not self.path or not os.path.isfile(self.path):
             raise FleetError("there is no file {0}".format(self.path or "named (path)"))
@@ -266,13 +266,13 @@ class Cache(File):
         # type: (Any) -> None
         super(Cache, self).__init__(None, packages)
 
-    def look(self, wanted, dest):
+    def locate(self, wanted, dest):
         # type: (Wanted, str) -> Dict[str, Any]
         why = FleetError("no {0} {1} in {2}".format(wanted.name, wanted.version, self.packages.cache))
         for path in self.packages.cached(wanted.name):
             self.path = path
             try:
-                return super(Cache, self).look(wanted, dest)
+                return super(Cache, self).locate(wanted, dest)
             except FleetError as error:
                 why = error
         raise why
@@ -287,21 +287,21 @@ class Repository(object):
         # type: (Any) -> None
         self.packages = packages
 
-    def look(self, wanted, dest):
+    def locate(self, wanted, dest):
         # type: (Wanted, str) -> Dict[str, Any]
-        version = self._offered(wanted)
+        version = self._available(wanted)
         record = {"name": wanted.name, "version": version, "arch": wanted.arch, "sha256": wanted.sha256, "size": None}
         return dict(record, source=self.result, path=os.path.join(dest, self.packages.file_name(record)))
 
     def fetch(self, wanted, directory):
         # type: (Wanted, str) -> Tuple[str, Optional[str]]
-        path = self.packages.download(wanted.name, self._offered(wanted), directory)
+        path = self.packages.download(wanted.name, self._available(wanted), directory)
         require_digest(path, wanted.sha256)
         return path, wanted.sha256
 
-    def _offered(self, wanted):
+    def _available(self, wanted):
         # type: (Wanted) -> str
-        versions = self.packages.offered(wanted.name)
+        versions = self.packages.available(wanted.name)
         for version in versions:
             if matches({"name": wanted.name, "version": version, "arch": wanted.arch}, wanted):
                 return version
@@ -318,7 +318,7 @@ class Installed(object):
         # type: (Any) -> None
         self.packages = packages
 
-    def look(self, wanted, dest):
+    def locate(self, wanted, dest):
         # type: (Wanted, str) -> Dict[str, Any]
         found = self.packages.installed(wanted.name)
         if not matches(found, wanted):

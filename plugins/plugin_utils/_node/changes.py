@@ -39,29 +39,31 @@ def swap_id(*paths: str) -> re.Pattern[str]:
     return re.compile(rf"^(?:{'|'.join(paths)})-(?P<source>[^-_]+)(?:_[^-]+)?-(?P<target>[^-_]+)(?:_[^-]+)?$")
 
 
-def revision(node: Facts, offer: Facts) -> list[str]:
+def revision(node: Facts, candidate: Facts) -> list[str]:
     """Return the installed and the offered package version if the run changes only the revision, or else []."""
-    installed, offered = node["package"].get("version") or "", offer.get("package_version") or ""
+    installed, available = node["package"].get("version") or "", candidate.get("package_version") or ""
     if node.get("resume"):
-        return [installed, offered] if any(revisions_of(node["resume"].get("id", ""))) else []
+        return [installed, available] if any(revisions_of(node["resume"].get("id", ""))) else []
     manager = node["package"].get("manager")
-    is_update = manager in ("dpkg", "rpm") and offer.get("manager", manager) == manager and same(installed, offered)
+    is_update = (
+        manager in ("dpkg", "rpm") and candidate.get("manager", manager) == manager and same(installed, available)
+    )
     return (
-        [installed, offered]
-        if is_update and same(node["version"], offered) and is_newer(offered, installed, manager)
+        [installed, available]
+        if is_update and same(node["version"], available) and is_newer(available, installed, manager)
         else []
     )
 
 
-def revision_facts(node: Facts, offer: Facts) -> NodeSummary:
+def revision_facts(node: Facts, candidate: Facts) -> NodeSummary:
     """Return the key revision of a node's summary, if it has one."""
-    found = revision(node, offer)
+    found = revision(node, candidate)
     return {"revision": found} if found else {}
 
 
-def is_current(node: Facts, target: str, offer: Facts) -> bool:
+def is_current(node: Facts, target: str, candidate: Facts) -> bool:
     """Return whether a node has nothing to upgrade."""
-    return same(node["version"], target) and not revision(node, offer)
+    return same(node["version"], target) and not revision(node, candidate)
 
 
 def is_at(node: Facts, change: Facts, side: Literal["source", "target"], version: str) -> bool:

@@ -2,15 +2,19 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Conditions that a step requires before it continues. Each raises FleetError."""
+"""Conditions that a step requires or waits for, before it continues."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import time
+from collections.abc import Callable, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, HostVars
+from ansible.utils.display import Display
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, HostVars, Result
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
 
 from .checks import blocker_messages
 from .fleet import Fleet
@@ -20,6 +24,19 @@ def fail_on(problem: str | None) -> None:
     """Fail with a problem's text, unless it is empty."""
     if problem:
         raise FleetError(problem)
+
+
+def poll(host: Host, query: Callable[[], Result], error_of: Callable[[Result], str], retries: int) -> Result:
+    """Repeat a query every second while its result has an error, and return the last result."""
+    result = query()
+    for attempt in range(retries):
+        if not (error := error_of(result)):
+            break
+        if attempt % 10 == 2:
+            Display().display(f"{host.name}  waiting: {problem_of(error)}")
+        time.sleep(1)
+        result = query()
+    return result
 
 
 def require_no_blockers(fleet: Fleet, findings: Sequence[Finding]) -> None:

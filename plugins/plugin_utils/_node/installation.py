@@ -43,15 +43,15 @@ _TOOLS: Mapping[str, tuple[str, str]] = {
 """Commands that install and remove packages."""
 
 
-def of_repositories(offer: Facts) -> list[Finding]:
-    """Return the finding about a package that the node's repositories do not offer; offer is the result of node_package_info."""
-    if "why" not in offer:
+def of_repositories(candidate: Facts) -> list[Finding]:
+    """Return the finding about a package that the node's repositories lack; candidate is the result of node_package_info."""
+    if "why" not in candidate:
         return []
     remedy = (
-        split_remedy(offer.get("msg", ""))[1]
+        split_remedy(candidate.get("msg", ""))[1]
         or "refresh the node's package lists, or give the package as a file or URL"
     )
-    return [finding("package-repository", "error", offer["why"], remedy)]
+    return [finding("package-repository", "error", candidate["why"], remedy)]
 
 
 def of_conffiles(unprotected: Mapping[str, Sequence[str]]) -> list[Finding]:
@@ -72,23 +72,23 @@ def of_conffiles(unprotected: Mapping[str, Sequence[str]]) -> list[Finding]:
     ]
 
 
-def of_installation(found: Facts, offer: Facts) -> list[Finding]:
-    """Return the findings; found is the result of node_install_info, offer that of fleet_package or node_package_info."""
-    package = f"{offer['name']} {offer['package_version']}"
+def of_installation(found: Facts, candidate: Facts) -> list[Finding]:
+    """Return the findings; found is the result of node_install_info, candidate that of fleet_package or node_package_info."""
+    package = f"{candidate['name']} {candidate['package_version']}"
     if "unmet" not in found:
         why = str(found.get("msg") or "no reason was given").rstrip(".")
         message = f"Could not check whether {package} can be installed: {why}"
         return [finding("package-unchecked", "error", message, "fix the cause and run again")]
-    if offer.get("manager", found["manager"]) != found["manager"]:
-        message = f"{package} is a package for {offer['manager']}, but the node uses {found['manager']}"
+    if candidate.get("manager", found["manager"]) != found["manager"]:
+        message = f"{package} is a package for {candidate['manager']}, but the node uses {found['manager']}"
         return [finding("package-manager", "error", message, "give each node a package of its kind with fleet_package")]
     return [
-        *(_check_rpm_status if found["manager"] == "rpm" else _check_status)(offer["name"], found["status"]),
+        *(_check_rpm_status if found["manager"] == "rpm" else _check_status)(candidate["name"], found["status"]),
         *(_check_relations(package, found["unmet"], _TOOLS[found["manager"]]) if found["unmet"] else ()),
-        *(_check_compression(members, offer) for members in found.get("unreadable", ())),
+        *(_check_compression(members, candidate) for members in found.get("unreadable", ())),
         *(_check_displaced(package, one) for one in found["displaced"]),
         *(_check_diverted(one) for one in found["diverted"]),
-        *_check_rules(package, found, offer),
+        *_check_rules(package, found, candidate),
         *_check_service_files(package, found),
         *(finding("link-unsafe", "blocker", *split_remedy(error)) for error in found.get("unsafe_links", ())),
         *(
@@ -98,9 +98,9 @@ def of_installation(found: Facts, offer: Facts) -> list[Finding]:
     ]
 
 
-def _check_rules(package: str, found: Facts, offer: Facts) -> Iterator[Finding]:
+def _check_rules(package: str, found: Facts, candidate: Facts) -> Iterator[Finding]:
     """A package from a repository has passed that repository's rule when it was downloaded."""
-    for trait in [one for one in offer.get("rpm_traits", ()) if one in found.get("refused", {})]:
+    for trait in [one for one in candidate.get("rpm_traits", ()) if one in found.get("refused", {})]:
         problem, remedy = _REFUSED[trait]
         yield finding("package-refused", "error", f"{package} {problem}, and {found['refused'][trait]}", remedy)
     for pin in () if found["status"].startswith("hold ") else found.get("pins", ()):
@@ -124,8 +124,8 @@ def _check_service_files(package: str, found: Facts) -> Iterator[Finding]:
         yield finding("logrotate-removed", "warning", message, "save it now, and put it back afterwards")
 
 
-def _check_compression(members: str, offer: Facts) -> Finding:
-    variable = "fleet_package" if members == offer.get("deb_members") else "fleet_rollback_package"
+def _check_compression(members: str, candidate: Facts) -> Finding:
+    variable = "fleet_package" if members == candidate.get("deb_members") else "fleet_rollback_package"
     return finding(
         "package-compression",
         "error",

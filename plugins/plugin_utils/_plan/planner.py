@@ -165,16 +165,16 @@ def _upgraded(node: Node, options: Options, path: Path) -> tuple[PlannedNode, li
 
 def _revised(node: Node, options: Options, paths: Sequence[Path]) -> tuple[PlannedNode, list[Finding]]:
     """Plan the change to another package of the same version, on the path that upgrades within that version's range."""
-    installed, offered = node.revision
+    installed, available = node.revision
     path = revision_path(node.product, node.version, paths)
     if path is None:
         return _refused(node, options, Refusal(f"No path stays on {node.version}", "Choose a later version"))
     version = number(node.version)
-    change = f"{path.id}-{version}_{revision_tag(installed)}-{version}_{revision_tag(offered)}"
-    reason = f"New package revision: {installed} to {offered}"
+    change = f"{path.id}-{version}_{revision_tag(installed)}-{version}_{revision_tag(available)}"
+    reason = f"New package revision: {installed} to {available}"
     if node.unfinished:
         change, reason = node.unfinished.id, "It finishes an interrupted change of the package revision"
-        if offered and revisions_of(change)[1] != revision_tag(offered):
+        if available and revisions_of(change)[1] != revision_tag(available):
             remedy = "Finish it with the same package, or undo it with the playbook dbfleet.upgrade.recover"
             return _refused(node, options, Refusal(f"The change {change} is unfinished", remedy))
     planned, findings = _upgraded(node, options, path)

@@ -11,24 +11,17 @@ import copy
 import json
 from collections import ChainMap
 from collections.abc import Callable, Iterator, Mapping
-from typing import Any, Protocol
+from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.facts import RELEASED_NAMES
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars, Result
 
 from .errors import ModuleError
+from .executor import Executor
 
 MODULE_FACTS = ("discovered_interpreter_python", "fleet_timeline")
 """The only facts that a module's result can set. A step's facts outrank the inventory, and a node must not choose them."""
-
-
-class Modules(Protocol):
-    """What a host needs of executor.Executor."""
-
-    def run(self, module: str, arguments: Facts, dry_run: bool, delegate: str | None) -> Result: ...
-    def shell(self, command: str) -> Result: ...
-    def define(self, facts: Facts) -> None: ...
 
 
 class Lazy(Mapping[str, Any]):
@@ -67,7 +60,7 @@ def plain(value: Any) -> Any:
 class Host:
     """The host of a step. A module's name without a dot is one of this collection, and an argument of None is omitted."""
 
-    def __init__(self, variables: Facts, render: Callable[[Any], Any], modules: Modules, check_mode: bool) -> None:
+    def __init__(self, variables: Facts, render: Callable[[Any], Any], modules: Executor, check_mode: bool) -> None:
         self.name = str(variables["inventory_hostname"])
         self.check_mode = check_mode
         self.facts: Result = {}

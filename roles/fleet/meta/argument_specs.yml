@@ -345,10 +345,14 @@ argument_specs:
 
   wish:
     author: dbfleet contributors
-    short_description: The former name of C(settings) (deprecated)
+    short_description: Collect a node's settings (deprecated)
+    description:
+      - Deprecated. Use the entry point C(settings).
     options: *options
 
   ask:
     author: dbfleet contributors
-    short_description: The former name of C(validate) (deprecated)
+    short_description: Start a run (deprecated)
+    description:
+      - Deprecated. Use the entry point C(validate).
     options: *options

@@ -76,7 +76,7 @@ class Archives(object):
         # type: (str) -> List[str]
         return []
 
-    offered = cached
+    available = cached
 
     def installed(self, _name):
         # type: (str) -> Dict[str, str]

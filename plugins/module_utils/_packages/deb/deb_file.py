@@ -30,7 +30,7 @@ def members(path):
     return found
 
 
-def _each_member(path, look):
+def _each_member(path, visit):
     # type: (str, Callable[[tarfile.TarFile, tarfile.TarInfo], None]) -> None
     """Call a function for each member, and read the package to its end."""
     # ansible-test prefers AnsibleModule.run_command, but this code also runs without a module.
@@ -41,7 +41,7 @@ def _each_member(path, look):
     try:
         with tarfile.open(fileobj=process.stdout, mode="r|") as archive:
             for member in archive:
-                look(archive, member)
+                visit(archive, member)
     except (tarfile.TarError, EOFError, KeyError) as error:
         broken = str(error)
     message = process.communicate()[1].decode("utf-8", "replace")
@@ -73,7 +73,7 @@ def contents(path, wanted):
     paths = []  # type: List[str]
     found = {}  # type: Dict[str, str]
 
-    def look(archive, member):
+    def visit(archive, member):
         # type: (tarfile.TarFile, tarfile.TarInfo) -> None
         name = _absolute(member.name)
         if not member.isdir():
@@ -82,5 +82,5 @@ def contents(path, wanted):
         if content:
             found[name] = content.read().decode("utf-8", "replace")
 
-    _each_member(path, look)
+    _each_member(path, visit)
     return paths, found

@@ -115,7 +115,7 @@ class Debs(object):
         """Return the package's files in apt's download cache."""
         return sorted(glob.glob(os.path.join(self.cache, name + "_*.deb")), reverse=True)
 
-    def offered(self, name):
+    def available(self, name):
         # type: (str) -> List[str]
         """Return the versions available in the node's repositories, newest first."""
         rows = [line.split("|") for line in self.run(["apt-cache", "madison", name]).out.splitlines()]

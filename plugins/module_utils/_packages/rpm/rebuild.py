@@ -144,7 +144,7 @@ class Rpms(object):
         found = [os.path.join(directory, one) for top in self._caches for directory, _directories, files in os.walk(top) for one in files]
         return sorted((path for path in found if fnmatch.fnmatch(os.path.basename(path), name + "-[0-9]*.rpm")), reverse=True)
 
-    def offered(self, name):
+    def available(self, name):
         # type: (str) -> List[str]
         """Return the versions in the node's repositories, newest first."""
         return newest_first([version for version, _repository in self._listed(name)], "rpm")

@@ -47,13 +47,13 @@ def node_config(file: Facts, node: InfluxNode, options: Facts) -> str:
 
 
 def _changes(text: str, node: InfluxNode, options: Facts) -> dict[tuple[str, str], Any]:
-    look = _lookup(text, node)
-    bind = Address.of(look.text(("", "bind-address"), ":8088"), "bind-address")
+    lookup = _lookup(text, node)
+    bind = Address.of(lookup.text(("", "bind-address"), ":8088"), "bind-address")
     handoff = posixpath.join(posixpath.dirname(node["settings"]["data_dir"].rstrip("/")), "hh")
     changes: dict[tuple[str, str], Any] = {
         ("", "hostname"): options["hostname"],
         ("", "bind-address"): f":{bind.port}" if _is_loopback(bind) else str(bind),
-        ("hinted-handoff", "dir"): look.text(("hinted-handoff", "dir"), handoff),
+        ("hinted-handoff", "dir"): lookup.text(("hinted-handoff", "dir"), handoff),
     }
     if not is_open_cluster(options["version"]):  # InfluxDB Enterprise has another name for this section
         changes |= {("cluster", key): value for key, value in parse(text, "").get("coordinator", {}).items()}
@@ -77,26 +77,26 @@ def config_facts(file: Facts, node: InfluxNode, options: Facts, member: Facts | 
     """
     try:
         old, new = slurp_text(file, node["config_path"]), node_config(file, node, options)
-        look, effective = _lookup(new, node), settings(new, node["environment"], node["version"])
-        _validate(look, options["version"])
+        lookup, effective = _lookup(new, node), settings(new, node["environment"], node["version"])
+        _validate(lookup, options["version"])
         if any(effective[part] != node["settings"][part] for part in DIRECTORIES):
             raise FleetError("influxdb_to_enterprise_config must not change the meta, data or WAL directory")
-        hostname = look.text(("", "hostname"), "")
+        hostname = lookup.text(("", "hostname"), "")
         before, after = (service.exposure(text, node["environment"], node["version"]) for text in (old, new))
         return {
             "hostname": hostname,
             "address": f"{hostname}:{effective['rpc']['port']}",
             "http": effective["http"],
-            "auth": look.flag(("http", "auth-enabled"), False),
+            "auth": lookup.flag(("http", "auth-enabled"), False),
             "directories": {part: effective[part] for part in DIRECTORIES}
-            | {"handoff_dir": look.text(("hinted-handoff", "dir"), "")},
+            | {"handoff_dir": lookup.text(("hinted-handoff", "dir"), "")},
             "files": list(
                 filter(
                     None,
-                    [node["config_path"], look.text(("enterprise", "license-path"), ""), *join_peering.files(look)],
+                    [node["config_path"], lookup.text(("enterprise", "license-path"), ""), *join_peering.files(lookup)],
                 )
             ),
-            "peering": _peering_findings(look, member) if member else [],
+            "peering": _peering_findings(lookup, member) if member else [],
             "diff": masked_diff(old, new, "OSS", "data node"),
             **service.host_change(before, after, (node.get("server") or {}).get("metadata")),
         }
@@ -104,13 +104,13 @@ def config_facts(file: Facts, node: InfluxNode, options: Facts, member: Facts | 
         return {"error": str(error)}
 
 
-def _peering_findings(look: Lookup, member: Facts) -> list[Finding]:
+def _peering_findings(lookup: Lookup, member: Facts) -> list[Finding]:
     if "content" not in member["file"]:
         message = f"The configuration of the data node {member['host']} cannot be read, so the new node's was not compared with it"
         return [finding("peer-unchecked", "blocker", message, "make the host reachable for Ansible, with root")]
     what = f"The configuration of {member['host']}"
     document = parse(slurp_text(member["file"], what).removeprefix(MARK), what)
-    missing = "; ".join(join_peering.differences(look, Lookup(document, member["environment"], look.release)))
+    missing = "; ".join(join_peering.differences(lookup, Lookup(document, member["environment"], lookup.release)))
     message = f"To talk to the cluster as {member['host']} does, the new data node needs {missing}"
     return [finding("join-config", "error", message, "set the variables in parentheses")] if missing else []
 
@@ -122,20 +122,20 @@ def masked_diff(old: str, new: str, old_name: str, new_name: str) -> str:
     )
 
 
-def _validate(look: Lookup, version: str) -> None:
-    licenses = sum(bool(look.text(("enterprise", key), "")) for key in ("license-key", "license-path"))
+def _validate(lookup: Lookup, version: str) -> None:
+    licenses = sum(bool(lookup.text(("enterprise", key), "")) for key in ("license-key", "license-path"))
     if licenses > 1 or not (licenses or is_open_cluster(version)):
         raise FleetError(
             "A license key and a license path are both set" if licenses else "InfluxDB Enterprise needs a license",
             remedy="set either influxdb_to_enterprise_license_key or influxdb_to_enterprise_license_path",
         )
-    hostname = look.text(("", "hostname"), "")
+    hostname = lookup.text(("", "hostname"), "")
     if not _HOSTNAME.fullmatch(hostname) or _is_loopback(Address(hostname, 1)):
         raise FleetError(
             f"Other nodes cannot reach the host name {hostname!r}", remedy="set influxdb_to_enterprise_hostname"
         )
     for section in ("", "http"):
-        bind = Address.of(look.text((section, "bind-address"), ":8086"), "bind-address")
+        bind = Address.of(lookup.text((section, "bind-address"), ":8086"), "bind-address")
         if _is_loopback(bind):
             raise FleetError(
                 f"The data node would listen on {bind}, which other hosts cannot reach",

@@ -83,14 +83,14 @@ def _requires_login(observation: Facts) -> bool:
 def exposure(text: str, environment: Mapping[str, str], version: str) -> dict[str, dict[str, str]]:
     """Return the listeners, TLS and anonymous access that a configuration specifies."""
     document = parse(text.removeprefix(MARK), "The configuration")
-    look = Lookup(document, environment, release(version))
+    effective = Lookup(document, environment, release(version))
     found = {
-        f"[http] {key}": str(look.flag(("http", key), default)).lower()
+        f"[http] {key}": str(effective.flag(("http", key), default)).lower()
         for key, default in SWITCHES.items()
-        if keys.BY_PLACE["http", key].read_by(look.release)
+        if keys.BY_PLACE["http", key].read_by(effective.release)
     }
-    found["bind-address"] = look.text(("", "bind-address"), keys.backup_address(look.release))
-    found["[http] bind-address"] = look.text(("http", "bind-address"), ":8086")
+    found["bind-address"] = effective.text(("", "bind-address"), keys.backup_address(effective.release))
+    found["[http] bind-address"] = effective.text(("http", "bind-address"), ":8086")
     for name in keys.LISTENERS:
         tables = unwrap(document.get(name, []))
         for number, table in enumerate(one for one in tables if isinstance(one, dict) and one.get("enabled")):
@@ -98,7 +98,7 @@ def exposure(text: str, environment: Mapping[str, str], version: str) -> dict[st
     port = f"TCP port {found['[http] bind-address'].rpartition(':')[2]}"
     return {
         "listeners": settings.ports(found),
-        "tls": {port: rule.ON if look.flag(("http", "https-enabled"), False) else rule.OFF},
+        "tls": {port: rule.ON if effective.flag(("http", "https-enabled"), False) else rule.OFF},
         "anonymous": settings.access(found),
     }
 

@@ -89,7 +89,7 @@ class Node:
         def call(arguments: dict[str, Any]) -> dict[str, Any]:
             return self.ask(arguments["limit"], arguments["start"])
 
-        fakes = lambda: self.time, self.sleep, self.reset, self.driven
+        fakes = (lambda: self.time, self.sleep, self.reset, self.driven)
         return run_action(influxdb_migrate_data, {"stall_timeout": 3600, **args}, call, self.said, *fakes)
 
 

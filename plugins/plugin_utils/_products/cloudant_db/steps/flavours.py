@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Protocol
 
 from ..scope import CloudantDb
@@ -16,12 +16,12 @@ from . import cloudant_local, couchdb
 class Flavour(Protocol):
     """The functions of a product's module. The checks add to the node's findings."""
 
-    def check_maintenance(self, db: CloudantDb) -> None: ...
-    def check_upgrade(self, db: CloudantDb) -> None: ...
-    def check_rollback(self, db: CloudantDb) -> None: ...
-    def stage(self, db: CloudantDb) -> None: ...
-    def install(self, db: CloudantDb) -> None: ...
-    def undo(self, db: CloudantDb) -> None: ...
+    check_maintenance: Callable[[CloudantDb], None]
+    check_upgrade: Callable[[CloudantDb], None]
+    check_rollback: Callable[[CloudantDb], None]
+    stage: Callable[[CloudantDb], None]
+    install: Callable[[CloudantDb], None]
+    undo: Callable[[CloudantDb], None]
 
 
 FLAVOURS: Mapping[str, Flavour] = {"couchdb": couchdb, "cloudant": cloudant_local}

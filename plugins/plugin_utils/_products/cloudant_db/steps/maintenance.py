@@ -7,14 +7,11 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
 from functools import partial
 
-from ansible.utils.display import Display
-
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, require_no_blockers
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, poll, require_no_blockers
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
 
@@ -114,23 +111,10 @@ def _set_debconf(db: CloudantDb, mode: str) -> Result:
     return db.host.call("ansible.builtin.debconf", name=db.package, question="couchdb/mode", value=mode, vtype="select")
 
 
-def poll(db: CloudantDb, query: Callable[[], Result], error_of: Callable[[Result], str], retries: int) -> Result:
-    """Repeat a query every second while its result has an error, and return the last result."""
-    result = query()
-    for attempt in range(retries):
-        if not (error := error_of(result)):
-            break
-        if attempt % 10 == 2:
-            Display().display(f"{db.host.name}  waiting: {problem_of(error)}")
-        time.sleep(1)
-        result = query()
-    return result
-
-
 def _await_balancers(db: CloudantDb, state: str) -> str:
     """Return the error of the first load balancer that does not show a state of maintenance mode in time, or ""."""
     error_of = partial(balancer_error, names=db.server_names, state=state)
-    pages = [poll(db, partial(db.query_balancer, one), error_of, db.maintenance_wait) for one in db.balancers]
+    pages = [poll(db.host, partial(db.query_balancer, one), error_of, db.maintenance_wait) for one in db.balancers]
     return next(filter(None, map(error_of, pages)), "")
 
 

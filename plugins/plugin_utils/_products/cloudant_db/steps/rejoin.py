@@ -13,7 +13,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, require_no_blockers
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, poll, require_no_blockers
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
 
 from ...cloudant.copies import compared
@@ -21,7 +21,7 @@ from ...cloudant.local import sync_error
 from ..health import exposes_shards, of_cluster, rejoin_errors
 from ..scope import CloudantDb
 from ..verification import difference_message, fingerprint, unaccepted
-from .maintenance import mark_unverified, poll, settle_config
+from .maintenance import mark_unverified, settle_config
 
 REJOIN_RETRIES = 30
 
@@ -33,7 +33,7 @@ def await_cluster(db: CloudantDb) -> None:
     def error_of(cluster: Facts) -> str:
         return "; ".join(rejoin_errors(cluster, db.next_version))
 
-    cluster = poll(db, lambda: db.api_client.attempt("cloudant_cluster_info", **options), error_of, REJOIN_RETRIES)
+    cluster = poll(db.host, lambda: db.api_client.attempt("cloudant_cluster_info", **options), error_of, REJOIN_RETRIES)
     fail_on(error_of(cluster))
     db.members = cluster["nodes"]
 

@@ -8,15 +8,11 @@ from __future__ import annotations
 
 import os
 import shlex
-import time
-from collections.abc import Callable
-
-from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, poll
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError, reason
 
 from .. import peers, records
 from ..detection import start_error
@@ -27,17 +23,11 @@ from .inspection import LIST_ADDRESSES, query_balancers, read_statistics
 CHECK_PEERS = "check keepalived on the others and run again"
 
 
-def _poll(
-    lb: Balancer, subject: str, retries: int, read: Callable[[], Result], is_done: Callable[[Result], bool]
-) -> Result:
-    """Repeat a read after a second until its result is the expected one, and return the last result."""
-    for retry in range(retries):
-        if is_done(result := read()):
-            return result
-        if retry % 3 == 2:
-            Display().display(f"{lb.host.name}  waiting for {subject} ({retries - retry} retries left)")
-        time.sleep(1)
-    return read()
+def _await_response(lb: Balancer, url: str, timeout: int, retries: int) -> Result:
+    def error_of(response: Result) -> str:
+        return "" if is_success(response) else reason(response)
+
+    return poll(lb.host, lambda: lb.request("http_info", url, timeout=timeout), error_of, retries)
 
 
 def start_watch(lb: Balancer) -> None:
@@ -83,9 +73,7 @@ def mark_out_of_service(lb: Balancer) -> None:
 
 def wait_for_failover(lb: Balancer) -> None:
     url = lb.virtual_url
-    response = _poll(
-        lb, "the virtual address", lb.failover_timeout, lambda: lb.request("http_info", url, timeout=2), is_success
-    )
+    response = _await_response(lb, url, 2, lb.failover_timeout)
     if not is_success(response):
         problem = f"With keepalived and HAProxy stopped here, {url} does not respond: {response['msg']}"
         raise FleetError(problem, "another balancer that takes over", CHECK_PEERS)
@@ -120,10 +108,10 @@ def verify_backends(lb: Balancer, before: Facts) -> None:
         statistics = read_statistics(lb, lb.stats_url, lb.stats_user, lb.stats_password, lb.stats_backend)
         return peers.backend_servers(statistics)
 
-    response = _poll(lb, "HAProxy", lb.ready_timeout, lambda: lb.request("http_info", lb.url, timeout=5), is_success)
+    response = _await_response(lb, lb.url, 5, lb.ready_timeout)
     if not is_success(response):
         raise ModuleError(response)
-    now = _poll(lb, "the backends", lb.ready_timeout, own_state, lambda now: not peers.server_differences(before, now))
+    now = poll(lb.host, own_state, lambda now: "; ".join(peers.server_differences(before, now)), lb.ready_timeout)
     lb.fleet.fingerprint = found = records.compared(before, now)
     if found["differences"]:
         raise FleetError(f"Through this balancer: {found['sentence']}. It gets no traffic until that is fixed")
@@ -155,12 +143,13 @@ def wait_for_failback(lb: Balancer) -> None:
     lb.is_out = False
     if lb.virtual_url:
         virtual = peers.addresses_of(lb.virtual_url)
-        _poll(
-            lb,
-            "the virtual address to fail back",
-            lb.failover_timeout,
+        poll(
+            lb.host,
             lambda: lb.host.attempt("ansible.builtin.command", argv=LIST_ADDRESSES),
-            lambda result: peers.holds(result, virtual) == lb.mark["held"],
+            lambda result: (
+                "" if peers.holds(result, virtual) == lb.mark["held"] else "The virtual address has not failed back"
+            ),
+            lb.failover_timeout,
         )
 
 

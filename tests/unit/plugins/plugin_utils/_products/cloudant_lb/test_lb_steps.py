@@ -25,7 +25,7 @@ CLOUDANT = {"cloudant_db_flavour": "cloudant", "fleet_plan_node": {**PLAN, "one_
 
 @pytest.fixture(autouse=True)
 def no_sleep(monkeypatch):
-    monkeypatch.setattr(failover.time, "sleep", lambda _seconds: None)
+    monkeypatch.setattr("time.sleep", lambda _seconds: None)
 
 
 def statistics(up=True):
