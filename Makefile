@@ -79,7 +79,7 @@ lab: ## build the packages and images for the container tests
 molecule: lab ## every Molecule scenario (SCENARIO="influxdb")
 	@$(PYTHON) tests/tools/molecule.py
 
-smoke: lab ## part of the sample: a version that does not start, and a short history per product
+smoke: lab ## part of the sample: one failure and rollback per path, and a short history per product
 	@tests/faults/run -m smoke
 
 sample-extra: lab ## the rest of the sample

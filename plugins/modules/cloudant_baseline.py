@@ -103,6 +103,7 @@ ARGUMENTS = dict(
     state_dir={"type": "path", "default": "/var/lib/dbfleet"},
     views={"type": "bool", "default": True},
 )
+SPEC = {"argument_spec": ARGUMENTS}
 
 
 def execute(params, _check_mode):

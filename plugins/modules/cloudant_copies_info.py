@@ -16,9 +16,7 @@ author:
 description:
   - Runs on a node, and records its membership, shard maps, update sequences and sync checkpoints. It replaces
     M(dbfleet.upgrade.cloudant_sync) before CouchDB 3.0, where shards are exposed only on loopback.
-  - The function V(compared) of the filter P(dbfleet.upgrade.cloudant_db#filter) takes two recordings of all members, and checks that the
-    later checkpoints have reached the earlier sequences.
-  - Without traffic, one recording can serve as both. With traffic, leave well over five seconds between them.
+  - The role P(dbfleet.upgrade.cloudant_db#role) compares two recordings of all members. The later checkpoints must have reached the earlier sequences.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.on_node
   - dbfleet.upgrade.attributes.read_only
@@ -32,8 +30,6 @@ notes:
   - Proxies and C(.netrc) named by the environment are not used.
 seealso:
   - module: dbfleet.upgrade.cloudant_sync
-  - plugin: dbfleet.upgrade.cloudant_db
-    plugin_type: filter
 """
 
 EXAMPLES = r"""
@@ -43,15 +39,6 @@ EXAMPLES = r"""
     username: admin
     password: "{{ cloudant_admin_password }}"
   register: cloudant_copies
-
-- name: Require that all replicas are in sync
-  ansible.builtin.assert:
-    that: found.in_sync | default(false)
-    fail_msg: "{{ found }}"
-  vars:
-    recorded: "{{ ansible_play_hosts_all | map('extract', hostvars, 'cloudant_copies') }}"
-    found: "{{ recorded | dbfleet.upgrade.cloudant_db('compared', recorded) }}"
-  run_once: true
 """
 
 RETURN = r"""

@@ -38,7 +38,7 @@ EXAMPLES = r"""
 
 - name: Stop unless everything was compared and nothing differs
   ansible.builtin.assert:
-    that: verified.comparison | dbfleet.upgrade.fleet('objection', []) == ''
+    that: not verified.needs_fingerprint and not verified.comparison.differences and not verified.comparison.skipped
 """
 
 RETURN = r"""

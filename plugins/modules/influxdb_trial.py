@@ -100,7 +100,7 @@ EXAMPLES = r"""
     package: /root/influxdb_1.12.4_amd64.deb
     memory_limit: 8192
   register: trial
-  failed_when: trial is failed or trial.comparison | dbfleet.upgrade.fleet('objection', []) != ''
+  failed_when: trial is failed or trial.problem | length > 0 or (trial.comparison.differences + trial.comparison.skipped) | length > 0
 """
 
 RETURN = r"""

@@ -24,7 +24,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 SWAP_STEPS = ("install", "stop", "start", "ready", "stay")
-PHASES = {"upgrade": {"stage": 12, "backup": 12, "upgrade": 50, "verify": 15}, "rollback": {"rollback": 4}}
+PHASES = {"upgrade": {"stage": 7, "backup": 5, "upgrade": 25, "verify": 6}, "rollback": {"rollback": 4}}
 """The phases that can be interrupted, and the largest number of tasks after their start."""
 
 
