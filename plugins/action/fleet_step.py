@@ -60,7 +60,7 @@ class ActionModule(ActionBase):
         finally:
             executor.close()
         if not result.get("failed"):
-            return {**result, **executor.result, **executor.publish(host.facts)}
+            return executor.publish(result, host.facts)
         facts = {} if self._task.delegate_facts else host.facts
         return {**result, **executor.result, PENDING: {**facts, "__fleet_failed_step": uuid.uuid4().hex}}
 

@@ -16,7 +16,8 @@ author:
 description:
   - Runs on a node, and records its membership, shard maps, update sequences and sync checkpoints. It replaces
     M(dbfleet.upgrade.cloudant_sync) before CouchDB 3.0, where shards are exposed only on loopback.
-  - The role P(dbfleet.upgrade.cloudant_db#role) compares two recordings of all members. The later checkpoints must have reached the earlier sequences.
+  - The role P(dbfleet.upgrade.cloudant_db#role) compares two recordings of all members.
+    The later checkpoints must have reached the earlier sequences.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.on_node
   - dbfleet.upgrade.attributes.read_only

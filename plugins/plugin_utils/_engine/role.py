@@ -42,6 +42,8 @@ FLEET = Role(
         change.record_rollback,
         change.record_rollback_failure,
         change.wait_for_cluster,
+        change.enter_hook,
+        change.record_hook,
         change.record_hook_failure,
         change.finish_hooks,
         report.report_start,

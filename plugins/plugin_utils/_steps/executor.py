@@ -76,14 +76,14 @@ class Executor:
         """Show facts to the templates and modules of this step."""
         self._variables.update(_as_data(facts))
 
-    def publish(self, facts: Facts) -> Result:
-        """Return the part of the task's result that sets facts as set_fact does: above play variables, and never cached."""
+    def publish(self, result: Facts, facts: Facts) -> Result:
+        """Return the result of a successful task, which sets facts as set_fact does: above play variables, and never cached."""
         if ANSIBLE_CORE >= (2, 21):
             self._action.register_host_variables({}, action_plugins.VariableLayer.CACHEABLE_FACT)
             self._action.register_host_variables(dict(facts), action_plugins.VariableLayer.EPHEMERAL_FACT)
         else:  # These versions decide by the action's name, which they read back from the worker unless the task has a loop.
             self._action._task.action = "ansible.builtin.set_fact"
-        return {"ansible_facts": _as_data(facts)}
+        return _as_data({**result, **self.result, "ansible_facts": facts})  # Ansible would trust a result of set_fact
 
     def close(self) -> None:
         for target in self._delegates.values():

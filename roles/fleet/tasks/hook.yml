@@ -3,23 +3,13 @@
 - name: Run a hook
   block:
     - name: Record the start of the hook
-      dbfleet.upgrade.node_journal:
-        state_dir: "{{ fleet_state_dir }}"
-        run_id: "{{ __fleet_run.id }}"
-        phase: "{{ fleet_hook }}"
-        state: started
-        detail: "{{ fleet_request.hooks[fleet_hook] }}"
+      dbfleet.upgrade.fleet_step: {step: fleet.enter_hook}
 
     - name: Include the hook's tasks
       ansible.builtin.include_tasks: "{{ fleet_hook_files[fleet_hook] }}"
 
     - name: Record the end of the hook
-      dbfleet.upgrade.node_journal:
-        state_dir: "{{ fleet_state_dir }}"
-        run_id: "{{ __fleet_run.id }}"
-        phase: "{{ fleet_hook }}"
-        state: ok
-        detail: "{{ fleet_request.hooks[fleet_hook] }}"
+      dbfleet.upgrade.fleet_step: {step: fleet.record_hook}
   rescue:
     - name: Record the failure of the hook
       dbfleet.upgrade.fleet_step: {step: fleet.record_hook_failure}

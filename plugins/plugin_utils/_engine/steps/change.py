@@ -88,6 +88,16 @@ def wait_for_cluster(fleet: Fleet) -> None:
     require_together(fleet, fleet.variables["fleet_step"])
 
 
+def enter_hook(fleet: Fleet) -> None:
+    hook = fleet.variables["fleet_hook"]
+    journal(fleet, hook, "started", fleet.request["hooks"][hook])
+
+
+def record_hook(fleet: Fleet) -> None:
+    hook = fleet.variables["fleet_hook"]
+    journal(fleet, hook, "ok", fleet.request["hooks"][hook])
+
+
 def record_hook_failure(fleet: Fleet) -> None:
     hook, task = fleet.variables["fleet_hook"], fleet.host.failed_task
     error = hook_reason(fleet.variables["ansible_failed_result"], hook, task["name"] or task["action"], task["no_log"])

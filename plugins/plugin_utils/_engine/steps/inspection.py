@@ -55,8 +55,11 @@ def connect(fleet: Fleet) -> None:
         announce(fleet, "preflight", "failed", detected(fleet.node, fleet.findings))
     else:
         announce(fleet, "preflight", "started")
-        if fleet.path == "auto":
-            _identify(fleet)
+        try:
+            if fleet.path == "auto":
+                _identify(fleet)
+        except AnsibleConnectionFailure as error:  # as a finding, it reaches the plan
+            raise FleetError(str(error)) from error
 
 
 def _test_lock(fleet: Fleet) -> Result:

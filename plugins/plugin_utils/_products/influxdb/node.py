@@ -105,7 +105,7 @@ def add_server_info(node: InfluxNode, info: Facts | None, shards: Facts | None, 
         "meta_db": files["meta"],
         "peers": files["peers"],
     }
-    node["installed_over_raft"] = {} if server else _installed_over_raft(node, old)
+    node["installed_over_raft"] = node["trap"] = {} if server else _installed_over_raft(node, old)
     if (server and not node["resume"]) or node[
         "installed_over_raft"
     ]:  # an interrupted change is planned from its source

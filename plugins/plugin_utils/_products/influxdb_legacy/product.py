@@ -59,6 +59,7 @@ PRODUCT = Product(
         verify.compare_service,
         verify.record_verified,
         verify.clean_up,
+        verify.enable_rollback,
         rollback.prepare_rollback,
         rollback.restore,
         rollback.record_restored,

@@ -10,7 +10,7 @@ from ansible.module_utils.common.text.formatters import bytes_to_human
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, require_together
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import behind, fail_on, require_together
 
 from ..scope import InfluxLegacy
 from ..verification import comparison, has_verified_migration, not_all_migrated, valid_records
@@ -49,7 +49,11 @@ def compare_service(db: InfluxLegacy) -> None:
 
 
 def record_verified(db: InfluxLegacy) -> None:
+    """Until enable_rollback, a failure must not roll back, which would discard acknowledged writes."""
     require_together(db.fleet, "service compared")
+    db.fleet.safe_state = (
+        db.fleet.safe_state or f"The node stays on {db.fleet.plan_node['to']}, and its data is verified."
+    )
     db.host.write_json(f"{db.fleet.backup_dir}/proved.json", db.fleet.fingerprint)
     db.host.remove(db.marker)
 
@@ -68,7 +72,13 @@ def clean_up(db: InfluxLegacy) -> None:
     old_shards = _remove_or_measure(db) if db.node["server"]["storage"]["old_shards"] else ""
     parts = [f"{fleet.plan_node['to']} responds", fleet.fingerprint.get("sentence"), old_shards]
     fleet.phase_detail = ", ".join(filter(None, parts))
-    fleet.safe_state = ""  # not earlier: a rollback after a failed removal would discard acknowledged writes
+    fleet.steps += ["cleaned up"]
+
+
+def enable_rollback(db: InfluxLegacy) -> None:
+    """A failed after_node hook rolls back the whole cluster, or no member."""
+    if not behind(db.members, db.host.hostvars, "cleaned up"):
+        db.fleet.safe_state = ""
 
 
 def _remove_or_measure(db: InfluxLegacy) -> str:

@@ -54,14 +54,14 @@ def test_a_failed_hook_fails_every_node_that_changed_together():
         change.record_success(fleet)
 
 
-def connected(probe, **results):
+def connected(probe, path="influxdb", **results):
     run = {"fleet_start": {"peers": {}, "hooks": {}}, "fleet_packages_read": {"results": []}}
     request = {"package": {}, "rollback_package": {}}
     fleet, modules = scripted(
         Fleet,
         {"shell": probe, "node_journal": {}, **results},
         run=run,
-        fleet_path="influxdb",
+        fleet_path=path,
         fleet_target_version="1.4.3",
         fleet_state_dir="/a b",
         fleet_request=request,
@@ -83,3 +83,8 @@ def test_the_lock_of_a_living_run_is_an_error_and_is_not_taken():
     assert [(one["id"], one["severity"]) for one in fleet.findings] == [("lock-held", "error")]
     assert [one["dry_run"] for one in modules.arguments("node_lock")] == [True]
     assert "'/a b'/lock" in modules.arguments("shell")[0]["command"]
+
+
+def test_a_connection_that_is_lost_during_the_identification_is_a_failure():
+    with pytest.raises(FleetError, match="No route"):
+        connected({"stdout": "machine=x"}, "auto", node_info=lose_connection)

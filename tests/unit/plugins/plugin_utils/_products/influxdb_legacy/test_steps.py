@@ -219,15 +219,24 @@ def test_the_free_space_is_read_despite_a_login_message():
     assert [one["id"] for one in db.fleet.findings] == ["migration-unchecked"]
 
 
+@pytest.mark.parametrize("migrated", [True, False])
 @pytest.mark.parametrize("fails", [True, False])
-def test_a_failed_removal_of_the_old_shards_does_not_roll_back(fails):
+def test_a_failed_removal_of_the_old_shards_does_not_roll_back(fails, migrated):
     results = {"find": {"files": [{"path": "x"}]}, "influxdb_migrated_shards": {"failed": fails, "msg": "Refused"}}
     results["slurp"] = {**slurped(json.dumps(SAME)), "source": f"/backup/{NOTE['id']}/proved.json"}
     node = later(state={"exists": True})
     db, _ = member(results, influxdb_legacy_node=node, influxdb_legacy_cleanup=True, fleet_steps=["shard spaces"])
-    upgrade.disable_rollback(db)
+    if migrated:
+        upgrade.disable_rollback(db)
     verify.compare_service(db)
     verify.record_verified(db)
     with pytest.raises(FleetError, match="Refused") if fails else nullcontext():
         verify.clean_up(db)
+    verify.enable_rollback(db)
     assert bool(db.fleet.safe_state) is fails
+
+
+def test_no_member_can_roll_back_alone_after_another_failed_to_remove_its_shards():
+    db, _ = member(members="ab", fleet_steps=["cleaned up"], fleet_standing="It stays.")
+    verify.enable_rollback(db)
+    assert db.fleet.safe_state == "It stays."
