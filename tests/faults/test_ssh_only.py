@@ -174,7 +174,10 @@ def test_check_of_the_enterprise_playbooks(fleet):
     options = ("--balancers", "1", "--data", "none", "--net-admin")
     cluster = fleet(*enterprise.OPTIONS, *options, kind=enterprise.Cluster, **enterprise.ROLLBACK)
     server = fleet("--version", "1.8.10", "--auth", "--prefix", "old", "--net-admin")
-    passwords = {"influxdb_to_enterprise_passwords": dict.fromkeys(("admin", "reader", "writer", "we ird"), "admin")}
+    settings = {
+        "influxdb_to_enterprise_passwords": dict.fromkeys(("admin", "reader", "writer", "we ird"), "admin"),
+        "fleet_accept": ["access-anonymous"],  # the simulator has no authentication
+    }
     with only_ssh(cluster, 8091), only_ssh(server, 8086):
         runs = [
             cluster.run("--check", "-vvv"),
@@ -182,7 +185,7 @@ def test_check_of_the_enterprise_playbooks(fleet):
         ]
         server.count = cluster.count  # the fleets share a directory
         runs.append(
-            server.run("--check", "-vvv", "-i", str(cluster.inventory), playbook="influxdb_to_enterprise", **passwords)
+            server.run("--check", "-vvv", "-i", str(cluster.inventory), playbook="influxdb_to_enterprise", **settings)
         )
     for run in runs:
         succeeded(run)
