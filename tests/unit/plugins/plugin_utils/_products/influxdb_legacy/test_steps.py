@@ -46,8 +46,9 @@ RESULTS = {
 }
 
 
-def member(results=None, members="a", peer=None, change=NOTE, **variables):
+def member(results=None, members="a", peer=None, change=None, **variables):
     """Return the node "a" of a planned change, and its modules. peer holds the facts of "b"."""
+    change = change or NOTE
     planned = {"from": change["source"], "to": change["target"], "backup_id": change["id"], "state": "upgrade"}
     planned.update(path=change["id"].partition("-")[0], cluster="one", wave=1)
     facts = {"influxdb_legacy_node": known(), "fleet_steps": ["backed up", "stopped"]}
@@ -90,7 +91,7 @@ def test_a_member_does_nothing_while_another_is_behind(step):
 )
 def test_the_wal_is_applied_only_while_every_member_has_0_7(change, may_have_served, applies):
     peer = {"influxdb_legacy_node": {**known(), "may_have_served": may_have_served}}
-    db, _ = member(members="ab", peer=peer, change=change)
+    db, _modules = member(members="ab", peer=peer, change=change)
     upgrade.begin(db)
     assert (db.procedure["applies_wal"], db.fleet.swap["outcome"]) == (applies, "begun")
 
@@ -135,7 +136,7 @@ def test_only_a_single_node_rolls_back_within_its_swap(members, change, expected
 
 def test_a_failed_swap_is_recorded_but_is_no_completed_step():
     failed = {**SWAPPED, "outcome": "failed", "error": "It does not start"}
-    db, _ = member({"node_swap": failed}, fleet_swap={**SWAPPED, "outcome": "begun", "downtime": None})
+    db, _modules = member({"node_swap": failed}, fleet_swap={**SWAPPED, "outcome": "begun", "downtime": None})
     with pytest.raises(FleetError, match="does not start"):
         upgrade.swap(db)
     assert db.fleet.swap["downtime"] == 1.0 and "changed" not in db.fleet.steps
@@ -159,7 +160,7 @@ def test_a_process_that_outlives_the_init_script_fails_the_stop():
 def test_a_difference_is_published_before_it_fails_the_first_node():
     totals = {"totals": {"values": 1, "databases": 1}, "level": "points"}
     result = {"fingerprint": totals, "differences": ["cpu"], "difference_count": 1, "additions": []}
-    db, _ = member({"slurp": slurped(json.dumps(totals)), "influxdb_legacy_fingerprint": result}, "ab")
+    db, _modules = member({"slurp": slurped(json.dumps(totals)), "influxdb_legacy_fingerprint": result}, "ab")
     verify.compare_data(db)
     with pytest.raises(FleetError, match="1 difference: cpu"):
         verify.require_same_data(db)
@@ -170,7 +171,7 @@ def test_a_difference_is_published_before_it_fails_the_first_node():
     [({}, "on b: none"), (DIFFERS, "on b: 1 difference"), ({**SAME, "skipped": ["x"]}, "only partly")],
 )
 def test_a_member_takes_the_verdict_of_the_first_node(record, error):
-    db, _ = member(members="ba", peer={"fleet_fingerprint": record})
+    db, _modules = member(members="ba", peer={"fleet_fingerprint": record})
     with pytest.raises(FleetError, match=error):
         verify.require_same_data(db)
     assert db.fleet.fingerprint == record
@@ -214,7 +215,7 @@ def test_the_free_space_is_read_despite_a_login_message():
     node = {**known(ANSWER, state={"exists": False}), "processes": []}
     results = {"shell": shell, "influxdb_legacy_info": {}, "node_package": {"source": "cache", "version": "0.7.3"}}
     facts = {"fleet_kept": {"unfinished": None}, "fleet_target_version": "0.8.3", "ansible_forks": 5}
-    db, _ = member(results, influxdb_legacy_node=node, **facts)
+    db, _modules = member(results, influxdb_legacy_node=node, **facts)
     inspection.preflight(db)
     assert [one["id"] for one in db.fleet.findings] == ["migration-unchecked"]
 
@@ -225,7 +226,9 @@ def test_a_failed_removal_of_the_old_shards_does_not_roll_back(fails, migrated):
     results = {"find": {"files": [{"path": "x"}]}, "influxdb_migrated_shards": {"failed": fails, "msg": "Refused"}}
     results["slurp"] = {**slurped(json.dumps(SAME)), "source": f"/backup/{NOTE['id']}/proved.json"}
     node = later(state={"exists": True})
-    db, _ = member(results, influxdb_legacy_node=node, influxdb_legacy_cleanup=True, fleet_steps=["shard spaces"])
+    db, _modules = member(
+        results, influxdb_legacy_node=node, influxdb_legacy_cleanup=True, fleet_steps=["shard spaces"]
+    )
     if migrated:
         upgrade.disable_rollback(db)
     verify.compare_service(db)
@@ -237,6 +240,6 @@ def test_a_failed_removal_of_the_old_shards_does_not_roll_back(fails, migrated):
 
 
 def test_no_member_can_roll_back_alone_after_another_failed_to_remove_its_shards():
-    db, _ = member(members="ab", fleet_steps=["cleaned up"], fleet_standing="It stays.")
+    db, _modules = member(members="ab", fleet_steps=["cleaned up"], fleet_standing="It stays.")
     verify.enable_rollback(db)
     assert db.fleet.safe_state == "It stays."
