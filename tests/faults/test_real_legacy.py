@@ -22,6 +22,7 @@ from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.clients.influxdb_legacy_clients import FAILED
 from dbfleet_lab.datasets.influxdb_legacy_fixture import END
 from dbfleet_lab.packaging import vendor_packages
+from dbfleet_lab.shell import wait_until
 
 pytestmark = [
     pytest.mark.vendor,
@@ -47,6 +48,7 @@ def start(fleet: Callable[..., Any], nodes: int = 1) -> Legacy:
     cluster = ("--cluster", "one") if nodes > 1 else ()
     one: Legacy = fleet("--product", "influxdb_legacy", "--nodes", str(nodes), *cluster, "--data", "none", kind=Legacy)
     fill(one.influx())
+    wait_until("every member can query the others' shards", lambda: bool(one.holdings()), 60)
     return one
 
 
