@@ -13,6 +13,7 @@ from typing import Any
 from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, HostVars, Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
 
@@ -41,6 +42,18 @@ def poll(host: Host, query: Callable[[], Result], error_of: Callable[[Result], s
 
 def require_no_blockers(fleet: Fleet, findings: Sequence[Finding]) -> None:
     fail_on("; ".join(blocker_messages(findings, fleet.accept)))
+
+
+def require_complete(fleet: Fleet, fingerprint: Facts) -> None:
+    """Require that a baseline left nothing out, unless that is accepted."""
+    if fingerprint["skipped"]:
+        fail_on(objection({"skipped": fingerprint["skipped"]}, fleet.accept))
+
+
+def require_swapped(swap: Facts) -> None:
+    """Require that the new version runs, given a result of node_swap."""
+    if swap["outcome"] not in ("swapped", "unchanged"):
+        raise FleetError(swap["error"])
 
 
 def require_together(fleet: Fleet, step: str) -> None:

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import posixpath
 from collections.abc import Sequence
 from typing import Any
 
@@ -87,7 +88,7 @@ def stage_packages(fleet: Fleet, name: str, installed: str, sha256: str = "") ->
         swap_package(host.call("node_package", **one, sources=["cache", "installed"])) for one in displaced
     ]
     source = fleet.rollback_staged.get("source", "none")
-    fleet.staged_detail = f"{fleet.new_package['path'].rpartition('/')[2]}, rollback package {source}"
+    fleet.staged_detail = f"{posixpath.basename(fleet.new_package['path'])}, rollback package {source}"
 
 
 def stage_installer(fleet: Fleet) -> None:
@@ -95,7 +96,7 @@ def stage_installer(fleet: Fleet) -> None:
     private = {"owner": "root", "group": "root", "mode": "0700"}
     source = fleet.packages["new"]["path"]
     fleet.host.call("ansible.builtin.file", path=fleet.stage_dir, state="directory", **private)
-    dest = f"{fleet.stage_dir}/{source.rpartition('/')[2]}"
+    dest = f"{fleet.stage_dir}/{posixpath.basename(source)}"
     fleet.installer = fleet.host.call("ansible.builtin.copy", src=source, dest=dest, **private)["dest"]
 
 

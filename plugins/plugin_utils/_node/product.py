@@ -37,10 +37,9 @@ def degraded_by(problem: str | None) -> Health:
 
 def api_health(node: Facts) -> Health:
     """Return the health of a node whose record has server and api."""
-    problem = (
-        node.get("config_error") or node["api"]["message"] or "The API did not respond" if not node["server"] else ""
-    )
-    return Health("unknown", str(problem)) if problem else Health("ok")
+    if node["server"]:
+        return Health("ok")
+    return Health("unknown", str(node.get("config_error") or node["api"]["message"] or "The API did not respond"))
 
 
 @dataclass(frozen=True)

@@ -129,6 +129,10 @@ class Host:
         """Return a file as the module slurp does: with content, or with msg if it cannot be read."""
         return self.attempt("ansible.builtin.slurp", src=path)
 
+    def read(self, path: str) -> Result:
+        """Return a file like slurp, but raise ModuleError if it cannot be read."""
+        return self.call("ansible.builtin.slurp", src=path)
+
     def stat(self, path: str, follow: bool = False) -> Result:
         """Return the result of the module stat, with the path as item."""
         return {**self.call("ansible.builtin.stat", path=path, follow=follow, get_checksum=False), "item": path}
@@ -136,7 +140,7 @@ class Host:
     def read_json(self, path: str) -> Any:
         """Return a JSON document from the node. Raises FleetError if it cannot be read."""
         try:
-            return json.loads(base64.b64decode(self.call("ansible.builtin.slurp", src=path)["content"]))
+            return json.loads(base64.b64decode(self.read(path)["content"]))
         except ValueError as error:
             raise FleetError(f"{path} is not valid JSON: {error}") from error
 

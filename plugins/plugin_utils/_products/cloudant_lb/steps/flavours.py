@@ -11,6 +11,7 @@ import posixpath
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import downtime
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_swapped
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Result
 
 from ...cloudant import installer
@@ -82,8 +83,7 @@ class HAProxy(Flavour):
         fleet = self.fleet
         result = packages.swap_to_new(fleet, **self._swap_options())
         fleet.phase_detail = f"{fleet.plan_node['to']} serves, down for {downtime(result)}"
-        if result["outcome"] not in ("swapped", "unchanged"):
-            raise FleetError(result["error"])
+        require_swapped(result)
 
     def roll_back(self) -> None:
         """Unlike packages.swap_to_old, this never rolls forward: the peer serves until the balancer is fixed."""
@@ -143,5 +143,5 @@ class CloudantLocal(Flavour):
             self.install()
 
     def require_version(self, expected: str) -> None:
-        if (found := cloudant_version(self.host.call("ansible.builtin.slurp", src=VERSION_FILE))) != expected:
+        if (found := cloudant_version(self.host.read(VERSION_FILE))) != expected:
             raise FleetError(f"Cloudant Local {found or 'of an unknown version'} is installed", expected)

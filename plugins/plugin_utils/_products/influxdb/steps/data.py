@@ -9,7 +9,7 @@ from __future__ import annotations
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_complete
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result, Verification
 
@@ -72,8 +72,7 @@ def save_baseline(db: InfluxServer) -> None:
     if db.uses_snapshot:
         db.host.write_json(f"{directory}/checked.json", db.data_check["baseline"])
     fingerprint = _fingerprint(db)["fingerprint"]
-    if fingerprint["skipped"]:
-        fail_on(objection({"skipped": fingerprint["skipped"]}, db.fleet.accept))
+    require_complete(db.fleet, fingerprint)
     db.host.write_json(f"{directory}/fingerprint.json", fingerprint)
 
 
@@ -116,12 +115,6 @@ def mark_verified(db: InfluxServer, backup_dir: str, comparison: Verification) -
     """Mark the change as verified on the node, unless the data or the service differs."""
     if not objection(comparison) and not db.fleet.service.get("objection"):
         db.host.write_json(f"{backup_dir}/proved.json", comparison)
-
-
-def compare_and_mark(db: InfluxServer, backup_dir: str) -> None:
-    comparison = compare(db, backup_dir)
-    mark_verified(db, backup_dir, comparison)
-    db.fleet.fingerprint = comparison
 
 
 def compare_earlier_change(db: InfluxServer) -> None:

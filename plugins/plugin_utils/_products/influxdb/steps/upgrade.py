@@ -123,7 +123,9 @@ def verify_service(db: InfluxDB) -> None:
 def verify_data(db: InfluxDB) -> None:
     fleet = db.fleet
     if fleet.plan_node["state"] == "upgrade":
-        data.compare_and_mark(db, fleet.backup_dir)
+        comparison = data.compare(db, fleet.backup_dir)
+        data.mark_verified(db, fleet.backup_dir, comparison)
+        fleet.fingerprint = comparison
     else:
         data.save_earlier_verdict(db)
         fleet.fingerprint = db.unverified.get("comparison", {})

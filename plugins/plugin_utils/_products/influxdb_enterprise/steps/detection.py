@@ -46,7 +46,7 @@ def inspect_node(db: ClusterNode) -> None:
     info = cast(EnterpriseNode, kind_of(found, db.instance, fleet.state_dir))
     path = db.config_path or config_path(info)
     if "content" not in (config := found["files"].get(path, {})):
-        config = db.host.call("ansible.builtin.slurp", src=path)
+        config = db.host.read(path)
     node = configured(info, config, path, db.address, found["files"][db.drain_marker])
     db.node = in_cluster(node, {}, [db.host.name, db.address])
     fleet.unprotected_conffiles = found["node"]["unprotected_conffiles"]

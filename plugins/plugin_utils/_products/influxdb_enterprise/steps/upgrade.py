@@ -6,10 +6,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import downtime
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_no_blockers
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_no_blockers, require_swapped
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 from ...influxdb.verification import snapshot_option
@@ -77,8 +76,7 @@ def _disable_rollback(db: ClusterNode) -> None:
 
 def require_new_version(db: ClusterNode) -> None:
     """No automatic rollback follows from here on: another restart would not help a cluster that waits for something."""
-    if db.fleet.swap["outcome"] not in ("swapped", "unchanged"):
-        raise FleetError(db.fleet.swap["error"])
+    require_swapped(db.fleet.swap)
     _disable_rollback(db)
 
 

@@ -9,9 +9,8 @@ from __future__ import annotations
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_complete
 
 from ..node import quiet_config
 from ..scope import InfluxLegacy
@@ -55,8 +54,7 @@ def store_baseline(db: InfluxLegacy) -> None:
     if db.is_first_attempt:
         if not (baseline := db.host.hostvars[db.members[0]]["influxdb_legacy_baseline"]):
             raise FleetError(f"{db.members[0]} could not take the fingerprint of the cluster's data")
-        if baseline["skipped"]:
-            fail_on(objection({"skipped": baseline["skipped"]}, fleet.accept))
+        require_complete(fleet, baseline)
         db.host.write_json(f"{fleet.backup_dir}/fingerprint.json", baseline)
         db.host.write_json(f"{fleet.backup_dir}/cluster.json", {"nodes": db.members})
     kind = "directories, copied while the service is stopped" if db.backup == "copy" else "raft and wal, without shards"

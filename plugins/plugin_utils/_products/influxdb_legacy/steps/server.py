@@ -23,7 +23,7 @@ def node_info(db: InfluxLegacy, **options: Any) -> Result:
 
 
 def read_address(db: InfluxLegacy, config: str) -> Result:
-    return address(db.host.call("ansible.builtin.slurp", src=config), db.config_path, db.api_host)
+    return address(db.host.read(config), db.config_path, db.api_host)
 
 
 def read_addresses(db: InfluxLegacy) -> None:

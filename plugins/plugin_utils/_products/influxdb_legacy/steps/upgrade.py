@@ -15,7 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import downtime
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_together
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_swapped, require_together
 
 from ..node import backup_paths, ready, swap_due, with_downtime
 from ..scope import InfluxLegacy
@@ -91,8 +91,7 @@ def _swap(db: InfluxLegacy) -> None:
         serving=not db.is_cluster and not db.migrates,
         rollback="manual" if db.is_cluster else fleet.rollback,  # a member must not roll back alone
     )
-    if fleet.swap["outcome"] not in ("swapped", "unchanged"):
-        raise FleetError(fleet.swap["error"])
+    require_swapped(fleet.swap)
 
 
 def _spaces(db: InfluxLegacy) -> dict[str, list[Space]]:

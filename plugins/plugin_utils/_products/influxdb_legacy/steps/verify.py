@@ -64,7 +64,7 @@ def read_records(db: InfluxLegacy) -> list[str]:
         return []
     backups = f"{db.fleet.state_dir}/backup"
     files = db.host.call("ansible.builtin.find", paths=backups, patterns="proved.json", recurse=True, depth=2)["files"]
-    return valid_records([db.host.call("ansible.builtin.slurp", src=one["path"]) for one in files], db.fleet.accept)
+    return valid_records([db.host.read(one["path"]) for one in files], db.fleet.accept)
 
 
 def clean_up(db: InfluxLegacy) -> None:
