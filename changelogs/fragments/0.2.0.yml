@@ -58,6 +58,7 @@ bugfixes:
   - Interrupted changes - a change that stopped between the restart and its verification is resumed and verified. Repeating a killed InfluxDB
     rollback no longer undoes the upgrade before it, and ``rollback`` accepts a node with ``swap-unfinished``.
   - Packages - no longer write to the databases of dpkg and rpm. Take a repository's newest revision, and use proxy variables for its download.
+  - Accept passwords that are encrypted inline (``!vault``) before ansible-core 2.19.
   - Work on hosts with a strict umask, a private ``TMPDIR``, or ``noexec`` on ``/tmp`` and ``/var``.
   - influxdb, influxdb_enterprise roles - replace an unedited unit with the new package's. The old one could start a script that was gone.
   - influxdb role - a rollback across 1.11 no longer leaves a shard unopened because a field has two types.

@@ -63,3 +63,10 @@ def test_no_step_is_repeated_by_its_task():
     steps = [task for task in tasks if "dbfleet.upgrade.fleet_step" in task]
     assert steps
     assert [task["name"] for task in steps if {"loop", "until"} & set(task)] == []
+
+
+def test_no_role_option_is_marked_no_log():
+    """In a role it hides nothing, and before ansible-core 2.19 it refuses a value that is encrypted inline (!vault)."""
+    specs = list(ROOT.glob("roles/*/meta/argument_specs.yml"))
+    assert specs
+    assert [file for file in specs if "no_log:" in file.read_text(encoding="utf-8")] == []

@@ -65,7 +65,6 @@ argument_specs:
         description: Password of that administrator.
         type: str
         default: ""
-        no_log: true
       cloudant_db_timeout:
         description: Timeout in seconds for one response. Increase it if a view is slow on its sample.
         type: int
@@ -90,7 +89,6 @@ argument_specs:
           stats_password:
             description: Password of the page.
             type: str
-            no_log: true
           backend:
             description: Name of the backend that has the nodes as servers.
             type: str

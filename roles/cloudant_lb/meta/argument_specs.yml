@@ -54,7 +54,6 @@ argument_specs:
         description: Password of that user.
         type: str
         default: ""
-        no_log: true
       cloudant_lb_stats_backend:
         description: Check only this backend. Defaults to all.
         type: str

@@ -72,7 +72,6 @@ argument_specs:
         description: That administrator's password.
         type: str
         default: ""
-        no_log: true
       cloudant_new_timeout:
         description: Seconds to wait for a response of the new cluster.
         type: int
@@ -109,7 +108,6 @@ argument_specs:
         description: That administrator's password.
         type: str
         default: ""
-        no_log: true
       cloudant_db_timeout:
         description: Seconds to wait for a response of the old cluster.
         type: int

@@ -65,7 +65,6 @@ argument_specs:
         description: Password of that user.
         type: str
         default: ""
-        no_log: true
       influxdb_timeout:
         description: Timeout in seconds for one HTTP response.
         type: int

@@ -54,19 +54,16 @@ argument_specs:
         description: Password of that administrator.
         type: str
         default: ""
-        no_log: true
       influxdb_enterprise_shared_secret:
         description: The C(shared-secret) in C([meta]) of the meta nodes, to log in to them with a token instead of the password. It is never sent.
         type: str
         default: ""
-        no_log: true
       influxdb_enterprise_internal_shared_secret:
         description:
           - The C(internal-shared-secret) of the meta nodes. A server that joins the cluster gets it as C(meta-internal-shared-secret).
           - If it is empty, a join uses O(influxdb_enterprise_shared_secret).
         type: str
         default: ""
-        no_log: true
       influxdb_enterprise_backup:
         description:
           - C(metadata) copies each node's configuration, unit and environment files and metadata directory.
@@ -92,7 +89,6 @@ argument_specs:
           stats_password:
             description: Password of the page.
             type: str
-            no_log: true
           backend:
             description: Name of the backend that has the data nodes as servers.
             type: str

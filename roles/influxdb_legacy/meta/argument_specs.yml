@@ -42,7 +42,6 @@ argument_specs:
         description: Password of that administrator.
         type: str
         default: ""
-        no_log: true
       influxdb_legacy_timeout:
         description: Timeout in seconds for one request, such as counting a series in one shard.
         type: int

@@ -21,7 +21,6 @@ argument_specs:
         description: For V(join), the InfluxDB Enterprise license key. Never logged.
         type: str
         default: ""
-        no_log: true
       influxdb_to_enterprise_license_path:
         description: For V(join), the path of the license file on the server, instead of a key.
         type: str
@@ -30,7 +29,6 @@ argument_specs:
         description: For V(join), further settings of the data node, as a dictionary of sections and top-level keys.
         type: dict
         default: {}
-        no_log: true
       influxdb_to_enterprise_cluster:
         description: The C(fleet_cluster) of the target, if the group C(influxdb_enterprise) has several clusters.
         type: str
@@ -48,7 +46,6 @@ argument_specs:
         description: Passwords by name, for users that the cluster lacks. Not needed for InfluxDB Cluster, which accepts their hashes.
         type: dict
         default: {}
-        no_log: true
       influxdb_to_enterprise_conflicts:
         description: Whether the cluster keeps a value that a client may have changed there, or the server's value overwrites it.
         type: str
