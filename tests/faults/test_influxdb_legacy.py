@@ -15,7 +15,7 @@ import pytest
 import yaml
 from conftest import Fleet, Run, packages, task
 from test_refusals import refused, wait_for
-from test_resume import kill_at, wait_for_workers
+from test_resume import frozen_swap, kill_at, kill_swap, wait_for_output, wait_for_workers
 
 from dbfleet_lab.clients.influxdb_legacy_clients import LegacyWriter, holdings
 from dbfleet_lab.datasets.influxdb_legacy_fixture import END, LegacyInflux
@@ -181,6 +181,19 @@ def test_a_controller_that_is_killed_in_the_swap(small: Callable[..., Legacy]) -
     run = two.start()
     two.sh("influx2", SWAPPING)
     run.kill()
+    done(two, two.run(), before)
+
+
+def test_a_run_resumes_when_only_one_member_has_finished_its_swap(small: Callable[..., Legacy]) -> None:
+    two = small(2)
+    before = two.holdings()
+    run = two.start()
+    wait_for_output(run, task("influxdb_legacy", "Write the upgrade marker"))
+    frozen = frozen_swap(two, "install", "influx2")
+    wait_for(lambda: '"outcome": "swapped"' in two.sh("influx1", f"cat {STATE}/swap.json 2>/dev/null || true"))
+    run.kill()
+    kill_swap(two, frozen, "install", "influx2")
+    wait_for_workers(two)
     done(two, two.run(), before)
 
 

@@ -8,8 +8,10 @@ from __future__ import annotations
 
 import time
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_together
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 from ..scope import InfluxLegacy
 from . import server
@@ -17,6 +19,13 @@ from .upgrade import record_downtime
 
 
 def prepare_rollback(db: InfluxLegacy) -> None:
+    for name in db.node["hosts"]:  # a member without an upgrade marker is not part of a resumed run or a recovery
+        installed = db.host.hostvars[name].get("influxdb_legacy_node", {}).get("installed", "")
+        if name not in db.members and same(installed, db.fleet.plan_node["to"]):
+            raise FleetError(
+                f"{name} has finished the upgrade, and the members of a cluster roll back only together",
+                remedy="finish the upgrade, or roll back the whole cluster with the playbook dbfleet.upgrade.rollback",
+            )
     server.read_addresses(db)
     if not db.node["resume"] and not db.fleet.failure:  # the upgrade had finished
         if db.node["server"]:
@@ -24,14 +33,14 @@ def prepare_rollback(db: InfluxLegacy) -> None:
         server.write_marker(db)
     if not db.node["resume"] and not db.stopped:
         db.stopped = time.time()
-    db.procedure = {"stops": db.is_cluster}
+    db.procedure = {"stops": db.is_cluster, "stop_mark": "stopped for the rollback"}
 
 
 def restore(db: InfluxLegacy) -> None:
     """A node whose swap never began was only stopped, or restarted with the temporary configuration."""
     fleet = db.fleet
     if db.is_cluster:
-        require_together(fleet, "stopped")
+        require_together(fleet, "stopped for the rollback")  # a member may run again since the upgrade's stop
     db.restarts = not db.host.stat(f"{fleet.backup_dir}/swap/before.json")["stat"]["exists"]
     if db.restarts:
         if db.is_closed:

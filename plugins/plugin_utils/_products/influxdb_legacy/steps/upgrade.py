@@ -36,7 +36,11 @@ def begin(db: InfluxLegacy) -> None:
         "migrates": db.migrates,
         "applies_wal": db.migrates and all(node["may_have_served"] for node in db.member_nodes),
         "stops": db.is_cluster and swap_due(db.node, fleet.plan_node),
+        "stop_mark": "stopped",
     }
+    # The others swap beside a member that runs the new version. One that is down may be part of an unfinished rollback.
+    if not swap_due(db.node, fleet.plan_node) and db.node["service"]["active"]:
+        fleet.steps += ["stopped"]
 
 
 def _start_downtime(db: InfluxLegacy) -> None:

@@ -43,6 +43,7 @@ RESULTS = {
     "stat": {"stat": FILE},
     "node_package": PACKAGE,
     "node_swap": SWAPPED,
+    "node_info": {"node": {"processes": []}},
 }
 
 
@@ -51,7 +52,7 @@ def member(results=None, members="a", peer=None, change=None, **variables):
     change = change or NOTE
     planned = {"from": change["source"], "to": change["target"], "backup_id": change["id"], "state": "upgrade"}
     planned.update(path=change["id"].partition("-")[0], cluster="one", wave=1)
-    facts = {"influxdb_legacy_node": known(), "fleet_steps": ["backed up", "stopped"]}
+    facts = {"influxdb_legacy_node": known(hosts=members), "fleet_steps": ["backed up", "stopped"]}
     own = {
         "fleet_plan_node": planned,
         "fleet_new_package": PACKAGE,
@@ -94,6 +95,50 @@ def test_the_wal_is_applied_only_while_every_member_has_0_7(change, may_have_ser
     db, _modules = member(members="ab", peer=peer, change=change)
     upgrade.begin(db)
     assert (db.procedure["applies_wal"], db.fleet.swap["outcome"]) == (applies, "begun")
+
+
+def steps_after(*steps, **variables):
+    """Return the fleet_steps of a cluster's member after these steps."""
+    db, _modules = member(members="ab", **{"fleet_steps": ["backed up"], **variables})
+    for step in steps:
+        step(db)
+    return db.fleet.steps
+
+
+@pytest.mark.parametrize(
+    ("finished", "active", "swaps"), [(True, True, True), (True, False, False), (False, True, False)]
+)
+def test_a_resumed_swap_needs_no_stop_of_a_member_that_runs_the_new_version(finished, active, swaps):
+    swap = {"id": NOTE["id"], "outcome": "swapped" if finished else "", "finished": finished}
+    node = later(note=NOTE, state={"swap": swap}, service={"active": active})
+    peer = {"influxdb_legacy_node": node, "fleet_steps": steps_after(upgrade.begin, influxdb_legacy_node=node)}
+    db, modules = member(members="ab", peer=peer)
+    with nullcontext() if swaps else pytest.raises(FleetError, match="b did not reach this step"):
+        upgrade.swap(db)
+    assert ("node_swap" in modules.names) is swaps
+
+
+@pytest.mark.parametrize("reached", [0, 1, 2], ids=["unreachable", "still-running", "stopped-again"])
+def test_the_stop_of_the_upgrade_does_not_count_for_its_rollback(reached):
+    upgrading = [upgrade.begin, server.require_stopped, upgrade.swap]
+    rolling_back = [rollback.prepare_rollback, server.require_stopped][:reached]
+    db, modules = member(members="ab", peer={"fleet_steps": steps_after(*upgrading, *rolling_back)})
+    rollback.prepare_rollback(db)
+    server.require_stopped(db)
+    with nullcontext() if reached == 2 else pytest.raises(FleetError, match="b did not reach this step"):
+        rollback.restore(db)
+    assert ("node_swap" in modules.names) is (reached == 2)
+
+
+@pytest.mark.parametrize(
+    ("members", "node", "refused"), [("a", later(), True), ("a", known(), False), ("ab", later(), False)]
+)
+def test_no_member_rolls_back_beside_one_that_stays_on_the_new_version(members, node, refused):
+    own = later(note=NOTE, hosts="ab")
+    db, modules = member(members=members, peer={"influxdb_legacy_node": node}, influxdb_legacy_node=own)
+    with pytest.raises(FleetError, match="b has finished the upgrade") if refused else nullcontext():
+        rollback.prepare_rollback(db)
+    assert (modules.calls == []) is refused
 
 
 def test_a_resumed_change_takes_the_client_port_from_the_backup():
@@ -187,7 +232,7 @@ def test_a_member_takes_the_verdict_of_the_first_node(record, error):
     ],
 )
 def test_only_the_rollback_of_a_finished_upgrade_records_the_service_again(node, failure, expected):
-    db, modules = member(influxdb_legacy_node=node, fleet_failure=failure)
+    db, modules = member(influxdb_legacy_node={**node, "hosts": ["a"]}, fleet_failure=failure)
     rollback.prepare_rollback(db)
     assert modules.names[1:] == expected and bool(db.stopped) is not bool(node["resume"])
 
