@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -72,6 +73,25 @@ def test_a_version_that_cannot_start_is_rolled_back_while_the_other_serves(pair:
     assert prober.downtime < 5, prober.outages
     assert pair.sh("lb1", f"ls {OUT} /var/lib/dbfleet/lock 2>/dev/null || true") == ""
     assert any("The virtual address was polled" in note for note in run.nodes["lb1"]["swap"]["notes"])
+
+
+def test_a_rollback_after_a_failed_hook_fails_over_first(pair: Fleet, tmp_path: Path) -> None:
+    """Each start of HAProxy logs whether the balancer is out of service, because the downtime alone is too short to show it."""
+    unit = "/etc/systemd/system/haproxy.service.d"
+    log = (
+        f"ExecStartPre=/bin/sh -c 'test -e {OUT} && ! pgrep -x keepalived && echo out >> /starts || echo in >> /starts'"
+    )
+    pair.sh("lb1", f'mkdir -p {unit}; printf "[Service]\\n{log}\\n" > {unit}/log.conf; systemctl daemon-reload')
+    (tmp_path / "hook.yml").write_text("- fail:")
+    with Prober(address(pair), 5984, "/_up", 200, interval=0.1) as prober:
+        run = upgrade(pair, fleet_hook_after_node=str(tmp_path / "hook.yml"))
+    assert run.statuses() == {"lb1": "rolled_back", "lb2": "held"}, run.text
+    assert "The after_node hook failed" in run.nodes["lb1"]["outcome"]["reason"]
+    assert set(pair.sh("lb1", "cat /starts").split()) == {"out"}
+    assert not any("continued after an error" in note for note in run.nodes["lb1"]["swap"]["notes"])
+    assert prober.downtime < 5, prober.outages
+    assert is_untouched(pair, "lb1") and is_untouched(pair, "lb2") and holds(pair, "lb1")
+    assert pair.sh("lb1", f"ls {OUT} /var/lib/dbfleet/lock 2>/dev/null || true") == ""
 
 
 def test_a_configuration_that_the_new_version_refuses_stops_all_before_anything_is_touched(pair: Fleet) -> None:

@@ -4,11 +4,15 @@
 
 - name: Roll back while a peer serves
   block:
-    - name: Take the balancer out of service
-      ansible.builtin.include_tasks: leave_service.yml
-      when:
-        - cloudant_lb_node.resume is none
-        - fleet_failure | length == 0
+    # After a failed upgrade, a balancer without a rollback package stays in service.
+    - name: Fail over, unless the change has left the balancer out of service
+      block:
+        - name: Take the balancer out of service
+          ansible.builtin.include_tasks: leave_service.yml
+          when: (fleet_old_package | length > 0 and not cloudant_lb_is_out) if fleet_failure else cloudant_lb_node.resume is none
+      rescue:
+        - name: Continue only if the rollback is automatic
+          dbfleet.upgrade.fleet_step: {step: cloudant_lb.continue_if_automatic}
 
     - name: Restore the old version, or finish a one-way change
       dbfleet.upgrade.fleet_step: {step: cloudant_lb.roll_back}

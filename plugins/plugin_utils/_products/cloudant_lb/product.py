@@ -56,6 +56,7 @@ PRODUCT = Product(
         change.fail_upgrade,
         change.verify_version,
         change.verify,
+        change.continue_if_automatic,
         change.roll_back,
         change.verify_restored_version,
         change.fail_rollback,

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.packages import locate_rollback_package
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
 
@@ -78,6 +78,14 @@ def verify(lb: Balancer) -> None:
     fleet = lb.fleet
     verify_backends(lb, lb.states[0] if fleet.plan_node["state"] == "nothing" else lb.mark)
     fleet.phase_detail = f"{fleet.plan_node['to']} serves, {fleet.fingerprint['sentence']}"
+
+
+def continue_if_automatic(lb: Balancer) -> None:
+    """A failed version must not stay because no peer takes over, or because it cannot start again."""
+    error = reason(lb.variables["ansible_failed_result"])
+    if not lb.fleet.failure:
+        raise FleetError(error)
+    lb.fleet.swap = noted(lb.fleet.swap, f"The rollback continued after an error: {problem_of(error)}.")
 
 
 def roll_back(lb: Balancer) -> None:

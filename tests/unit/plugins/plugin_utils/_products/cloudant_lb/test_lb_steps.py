@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
+import json
+
+import jinja2
 import pytest
+import yaml
 from ansible.errors import AnsibleUndefinedVariable
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
@@ -12,7 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant
     failover,
     inspection,
 )
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import ROLES, scripted
 
 NODE = {"service": {"pid": 7}, "processes": [], "version": "1", "resume": None}
 PLAN = {"from": "1", "to": "2", "backup_id": "id", "state": "upgrade", "one_way": False}
@@ -20,6 +24,7 @@ MARK = {"held": True, "servers": ["pool/db"], "up": ["pool/db"], "keepalived": T
 PACKAGE = {"path": "/stage/p.deb", "name": "haproxy", "version": "1", "sha256": "0"}
 SWAP = {"outcome": "swapped", "error": "", "downtime": 1.0, "steps": [], "notes": []}
 HOLDS, OTHER, OK = {"rc": 0, "stdout": "inet 10.0.0.10/32"}, {"rc": 0, "stdout": "inet 10.0.0.1/24"}, {"status": 200}
+FAILURE = {"status": "failed", "phase": "verify", "reason": "The after_node hook failed."}
 CLOUDANT = {"cloudant_db_flavour": "cloudant", "fleet_plan_node": {**PLAN, "one_way": True}}
 
 
@@ -78,6 +83,54 @@ def test_an_existing_record_keeps_the_baseline(mark, baselines):
     lb, modules = balancer({"node_service": {}, "node_note": {}, "node_journal": {}}, cloudant_lb_mark=mark)
     failover.mark_out_of_service(lb)
     assert (modules.names.count("node_service"), lb.mark, lb.is_out) == (baselines, MARK, True)
+
+
+@pytest.mark.parametrize(
+    ("failure", "resume", "is_out", "old_package", "leaves"),
+    [
+        pytest.param(FAILURE, None, False, PACKAGE, True, id="automatic, back in service"),
+        pytest.param(FAILURE, {"id": "id"}, False, PACKAGE, True, id="automatic, back in service after a resume"),
+        pytest.param(FAILURE, None, True, PACKAGE, False, id="automatic, still out of service"),
+        pytest.param(FAILURE, None, False, {}, False, id="automatic, nothing to restore"),
+        pytest.param({}, None, False, PACKAGE, True, id="requested"),
+        pytest.param({}, None, True, PACKAGE, True, id="requested, after an interrupted failover"),
+        pytest.param({}, {"id": "id"}, True, {}, False, id="recover"),
+    ],
+)
+def test_a_rollback_takes_a_serving_balancer_out_of_service(failure, resume, is_out, old_package, leaves):
+    tasks = yaml.safe_load((ROLES / "cloudant_lb/tasks/rollback.yml").read_bytes())
+    condition = jinja2.Environment().compile_expression(tasks[1]["block"][0]["block"][0]["when"])
+    facts = {"fleet_failure": failure, "fleet_old_package": old_package, "cloudant_lb_is_out": is_out}
+    assert condition(cloudant_lb_node={"resume": resume}, **facts) is leaves
+
+
+@pytest.mark.parametrize(
+    ("variables", "fails_over"),
+    [
+        pytest.param({}, True, id="peer serves"),
+        pytest.param({"probed": (HOLDS, OTHER, {"rc": 0}, {"rc": 1})}, False, id="peer lost keepalived"),
+        pytest.param({"probed": (HOLDS, {"rc": 1}), "others": {}, "cloudant_lb_alone": True}, False, id="no peer"),
+    ],
+)
+def test_an_automatic_rollback_records_the_state_from_before_the_upgrade(variables, fails_over):
+    results = {"haproxy_info": lambda call: statistics(up=call["url"] != "http://a/"), "node_note": {}}
+    lb, modules = balancer({**results, "node_journal": {}}, fleet_failure=FAILURE, **variables)
+    failover.mark_out_of_service(lb)
+    assert json.loads(modules.arguments("node_note")[0]["content"]) == lb.mark == {**MARK, "keepalived": fails_over}
+    assert lb.is_out == fails_over
+
+
+def test_an_automatic_rollback_continues_after_a_failed_failover():
+    failed = {"msg": "No response. Expected: a peer. What to do: run again."}
+    lb, _modules = balancer(fleet_failure=FAILURE, fleet_swap=SWAP, ansible_failed_result=failed)
+    change.continue_if_automatic(lb)
+    assert lb.fleet.swap["notes"] == ["The rollback continued after an error: No response."]
+
+
+def test_a_requested_rollback_stops_after_a_failed_failover():
+    lb, _modules = balancer(direction="rollback", ansible_failed_result={"msg": "No. What to do: run again."})
+    with pytest.raises(FleetError, match=r"^No\. What to do: run again\.$"):
+        change.continue_if_automatic(lb)
 
 
 @pytest.mark.parametrize("addresses", [(HOLDS, OTHER), (HOLDS, HOLDS), (OTHER, OTHER)])
