@@ -2,6 +2,11 @@
 - name: Record the service, and mark the change as unfinished
   dbfleet.upgrade.fleet_step: {step: influxdb_legacy.prepare_rollback}
 
+- name: Require all members to roll back, before any of them stops
+  dbfleet.upgrade.fleet_step: {step: fleet.wait_for_cluster}
+  vars:
+    fleet_step: rollback begun
+
 - name: Stop every node of the cluster
   ansible.builtin.include_tasks: stop.yml
   when: influxdb_legacy_procedure.stops

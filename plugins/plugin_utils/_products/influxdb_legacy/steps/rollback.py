@@ -34,6 +34,7 @@ def prepare_rollback(db: InfluxLegacy) -> None:
     if not db.node["resume"] and not db.stopped:
         db.stopped = time.time()
     db.procedure = {"stops": db.is_cluster, "stop_mark": "stopped for the rollback"}
+    db.fleet.steps += ["rollback begun"]
 
 
 def restore(db: InfluxLegacy) -> None:

@@ -38,6 +38,10 @@ def begin(db: InfluxLegacy) -> None:
         "stops": db.is_cluster and swap_due(db.node, fleet.plan_node),
         "stop_mark": "stopped",
     }
+    if db.migrates and not db.procedure["applies_wal"] and db.node["may_have_served"] and db.node["service"]["active"]:
+        raise FleetError(
+            "0.7 was started again after another member's swap, and 0.8 would not apply the writes in its WAL"
+        )
     # The others swap beside a member that runs the new version. One that is down may be part of an unfinished rollback.
     if not swap_due(db.node, fleet.plan_node) and db.node["service"]["active"]:
         fleet.steps += ["stopped"]

@@ -92,7 +92,8 @@ def test_a_member_does_nothing_while_another_is_behind(step):
 )
 def test_the_wal_is_applied_only_while_every_member_has_0_7(change, may_have_served, applies):
     peer = {"influxdb_legacy_node": {**known(), "may_have_served": may_have_served}}
-    db, _modules = member(members="ab", peer=peer, change=change)
+    own = known(hosts="ab", service={"active": may_have_served})
+    db, _modules = member(members="ab", peer=peer, change=change, influxdb_legacy_node=own)
     upgrade.begin(db)
     assert (db.procedure["applies_wal"], db.fleet.swap["outcome"]) == (applies, "begun")
 
@@ -116,6 +117,19 @@ def test_a_resumed_swap_needs_no_stop_of_a_member_that_runs_the_new_version(fini
     with nullcontext() if swaps else pytest.raises(FleetError, match="b did not reach this step"):
         upgrade.swap(db)
     assert ("node_swap" in modules.names) is swaps
+
+
+@pytest.mark.parametrize("active", [True, False])
+def test_0_7_that_runs_again_beside_a_swapped_member_is_rolled_back_with_its_wal(active):
+    own = known(note=NOTE, hosts="ab", service={"active": active})
+    db, _modules = member(members="ab", peer={"influxdb_legacy_node": later(note=NOTE)}, influxdb_legacy_node=own)
+    with pytest.raises(FleetError, match="writes in its WAL") if active else nullcontext():
+        upgrade.begin(db)
+    assert db.fleet.swap["outcome"] == "begun"
+
+
+def test_a_member_announces_its_rollback_before_it_stops():
+    assert steps_after(rollback.prepare_rollback) == ["backed up", "rollback begun"]
 
 
 @pytest.mark.parametrize("reached", [0, 1, 2], ids=["unreachable", "still-running", "stopped-again"])
