@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import nullcontext, suppress
 
 from ansible.utils.display import Display
 
@@ -54,14 +55,21 @@ def _set_state(db: ClusterNode, state: str) -> None:
 
 
 def _drains(db: ClusterNode) -> bool:
-    """A failed or interrupted node is already drained. If all nodes change at once, none can take over the requests."""
-    return bool(db.own_balancers) and not (db.changes_at_once or db.fleet.failure or db.fleet.direction == "recover")
+    """If all nodes change at once, none can take over the requests."""
+    is_drained = db.fleet.direction == "recover" or (db.fleet.failure and db.node["out"])
+    return bool(db.own_balancers) and not (db.changes_at_once or is_drained)
 
 
 def drain(db: ClusterNode) -> None:
     """A server that an operator disabled is left alone. The marker is written first, so the next run can undo an interrupted drain."""
-    if not _drains(db):
-        return
+    if _drains(db):
+        with (
+            suppress(FleetError) if db.fleet.failure else nullcontext()
+        ):  # a balancer must not keep a failed version in place
+            _drain(db)
+
+
+def _drain(db: ClusterNode) -> None:
     results = query_balancers(db)
     require_no_blockers(db.fleet, balancer_findings(results))
     db.node = with_drain_list(db.node, results)

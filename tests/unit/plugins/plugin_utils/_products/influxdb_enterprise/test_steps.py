@@ -112,12 +112,25 @@ def test_the_marker_precedes_the_drain():
 
 @pytest.mark.parametrize(
     "case",
-    [{"together": True}, {"direction": "recover"}, {"fleet_failure": {"status": "failed"}}, {"own": record("meta")}],
+    [
+        {"together": True},
+        {"direction": "recover"},
+        {"fleet_failure": {"status": "failed"}, "own": record(out=BALANCERS)},
+        {"own": record("meta")},
+    ],
 )
 def test_no_drain(case):
     db, modules = node(influxdb_enterprise_balancers=BALANCERS, **case)
     traffic.drain(db)
     assert modules.calls == []
+
+
+@pytest.mark.parametrize(("response", "out"), [(ENABLED, 1), (FAILED, 0)])
+def test_an_automatic_rollback_drains_a_node_that_has_rejoined_if_it_can(response, out):
+    variables = {"influxdb_enterprise_balancers": BALANCERS[:1], "fleet_failure": {"status": "failed"}}
+    db, modules = node({"haproxy_server": response, "node_note": {}}, **variables)
+    traffic.drain(db)
+    assert (len(db.node["out"]), modules.names.count("haproxy_server")) == (out, 1 + out)
 
 
 def test_a_balancer_that_fails_leaves_the_marker_and_does_not_affect_the_others():
