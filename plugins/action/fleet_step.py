@@ -57,6 +57,10 @@ class ActionModule(ActionBase):
             host.set(**pending)
         try:
             result = _run_step(name, host)
+        except AnsibleConnectionFailure as error:
+            if self._task.delegate_to or not self._task.ignore_unreachable:
+                raise
+            result = {"msg": str(error), "failed": True}  # otherwise the next step would run without this one's facts
         finally:
             executor.close()
         if not result.get("failed"):

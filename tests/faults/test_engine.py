@@ -224,6 +224,11 @@ STEP_PLAY = """
       delegate_facts: true
     - import_role: {name: dbfleet.upgrade.fleet, tasks_from: stage}
     - assert: {that: [fleet_plan_node.to == '1.4.3', "'ttl' in fleet_outcome.reason"]}
+    - import_role: {name: dbfleet.upgrade.fleet, tasks_from: stage}
+      ignore_unreachable: true
+      module_defaults: {dbfleet.upgrade.node_lock: {ttl: 60}}
+      vars: {ansible_connection: ssh, ansible_ssh_common_args: -o ProxyCommand=false}
+    - assert: {that: "'Connection closed' in fleet_outcome.reason"}
 """
 
 
@@ -231,10 +236,13 @@ STEP_PLAY = """
 @pytest.mark.smoke
 @pytest.mark.parametrize("core", ["2.16", "2.19", "2.22"])
 def test_a_step_sets_facts_as_set_fact_does_and_a_rescue_gets_those_of_a_failed_one(tmp_path, core):
-    """How it does so differs between these versions. The lock fails on its module_defaults, after the step has set a fact."""
+    """How it does so differs between these versions.
+
+    The lock fails after the step has set a fact: first on its module_defaults, then on a lost connection that is ignored.
+    """
     there, output = simulated.install(core, f"steps-{WORKER}"), tmp_path / "output.txt"
     (tmp_path / "play.yml").write_text(STEP_PLAY)
     command = there.command(str(tmp_path / "play.yml"), simulated.inventory(tmp_path, {"a1": {}}), {})
     run = Run(there.start(command, output), output, tmp_path).wait()
     assert run.code == 0, run.text
-    assert "rescued=1" in run.text and "fleet_plan_node" not in run.text
+    assert "rescued=2" in run.text and "fleet_plan_node" not in run.text
