@@ -67,10 +67,14 @@ bugfixes:
     cluster, or because of clients' errors.
   - influxdb_legacy role - a failure to remove or measure the old shards no longer rolls back a verified upgrade, which discarded the writes
     that 0.8 had acknowledged.
+  - influxdb_legacy role - a cluster's upgrade resumes if only some members had finished their swap. A rollback or recovery no longer starts the
+    old version while another member runs the new one.
   - influxdb_to_enterprise role - when ``influxdb_to_enterprise_wait`` expires, the run ends with the status ``waiting`` instead of failing.
   - influxdb_legacy, cloudant_lb roles - an edit of the configuration during a change is no longer overwritten.
   - cloudant_lb role - a virtual address that does not fail back (``nopreempt``) is noted instead of failing the upgrade. A failover or a backend that
     times out is reported with its cause.
+  - cloudant_lb, influxdb_enterprise roles - an automatic rollback after a failed verification or ``after_node`` hook first moves the clients to
+    another node. A balancer returns to service if no peer takes over in a requested rollback.
   - InfluxDB cluster modules - refuse to remove the last meta node, to lose the meta majority, or to rely on a replica whose files are deleted.
   - InfluxDB modules - wait for a free query slot instead of failing at ``max-concurrent-queries``.
   - The lock of a killed rehearsal no longer keeps ``status``, ``recover``, ``rollback`` and ``fleet`` from recognizing the node's product.

@@ -15,6 +15,7 @@ from conftest import Fleet, Run, packages, task
 from test_resume import kill_at
 
 from dbfleet_lab.clients.influxdb_load import Prober
+from dbfleet_lab.shell import wait_until
 
 OUT = "/var/lib/dbfleet/cloudant_lb_out.json"
 
@@ -171,3 +172,9 @@ def test_a_failed_failover_is_undone_and_a_missing_failback_is_noted(pair: Fleet
     assert run.statuses() == {"lb1": "done"}, run.text
     assert holds(pair, "lb2") and running(pair, "lb1") == ["active", "active"]
     assert any("is now at lb2" in note for note in run.nodes["lb1"]["swap"]["notes"])
+
+    pair.sh("lb2", f"sed -i 's/-x haproxy/-x absent/' {config}; systemctl restart keepalived")
+    wait_until("lb1 holds the address", lambda: holds(pair, "lb1"))
+    back = pair.run(playbook="rollback", **options)
+    assert "Expected: another balancer that takes over" in back.nodes["lb1"]["outcome"]["reason"], back.text
+    assert holds(pair, "lb1") and running(pair, "lb1") == ["active", "active"] and version(pair, "lb1") == "2.6.13"

@@ -11,6 +11,10 @@
           ansible.builtin.include_tasks: leave_service.yml
           when: (fleet_old_package | length > 0 and not cloudant_lb_is_out) if fleet_failure else cloudant_lb_node.resume is none
       rescue:
+        - name: Return the unchanged balancer to service
+          ansible.builtin.include_tasks: return_to_service.yml
+          when: not fleet_failure and cloudant_lb_mark | length > 0
+
         - name: Continue only if the rollback is automatic
           dbfleet.upgrade.fleet_step: {step: cloudant_lb.continue_if_automatic}
 
