@@ -33,12 +33,15 @@
   gather_facts: false
   become: true
   tasks:
+    - name: Skip the controller
+      ansible.builtin.meta: end_host
+      when: inventory_hostname not in hostvars['localhost'].fleet_selected_hosts | default([])
+
     - name: Inspect the node
-      ansible.builtin.include_role:
+      ansible.builtin.import_role:
         name: dbfleet.upgrade.fleet
         tasks_from: detect
         rolespec_validate: false
-      when: inventory_hostname in hostvars['localhost'].fleet_selected_hosts | default([])
 
 - name: Plan
   hosts: *everyone

@@ -66,6 +66,7 @@ def _template() -> jinja2.Template:
         trim_blocks=True,
         lstrip_blocks=True,
         undefined=jinja2.StrictUndefined,
+        optimized=False,  # a process renders the page once
     )
     environment.filters.update(_FILTERS)
     return environment.get_template("report.html.j2")
