@@ -124,6 +124,13 @@ def test_a_wave_that_would_start_after_the_deadline_is_left_for_later(tmp_path):
     assert not list(tmp_path.glob("*/lock"))
 
 
+def test_a_cluster_continues_after_a_member_that_an_earlier_run_upgraded(tmp_path):
+    fleet = Simulation(tmp_path, a1=A, a2=A)
+    assert statuses(fleet.run(fleet_pause_after=1)) == {"a1": "done", "a2": "later"}
+    run = fleet.run()
+    assert (run.code, statuses(run), fleet.events) == (0, {"a1": "nothing", "a2": "done"}, ["upgrade a2"]), run.text
+
+
 def test_no_entry_after_the_first_task_changes_a_node(tmp_path):
     fleet = Simulation(tmp_path, a1={})
     tasks = list(dict.fromkeys(re.findall(r"^      (\S.*)\tTAGS", fleet.run("--list-tasks").text, re.MULTILINE)))

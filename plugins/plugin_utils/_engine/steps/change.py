@@ -28,7 +28,8 @@ def enter(fleet: Fleet) -> None:
     """Hold the node back unless the nodes before it succeeded."""
     fleet.entered = True
     fleet.fingerprint, fleet.service = {}, {}  # a comparison from before the change says nothing about it
-    fleet.outcome = waves.held(fleet.plan_node, fleet.host.hostvars, fleet.run.wave_timing["late"])
+    after = [name for name in fleet.plan_node["after"] if name in fleet.run.planned]  # detection verified the others
+    fleet.outcome = waves.held({"after": after}, fleet.host.hostvars, fleet.run.wave_timing["late"])
     if fleet.direction != "upgrade" and not fleet.outcome:
         fleet.phase_entered = "rollback"
 
