@@ -58,6 +58,8 @@ bugfixes:
   - Interrupted changes - a change that stopped between the restart and its verification is resumed and verified. Repeating a killed InfluxDB
     rollback no longer undoes the upgrade before it, and ``rollback`` accepts a node with ``swap-unfinished``.
   - Packages - no longer write to the databases of dpkg and rpm. Take a repository's newest revision, and use proxy variables for its download.
+  - A node is no longer held back behind a member of its ``fleet_cluster`` that an earlier run upgraded.
+  - API requests use Ansible's Python also if the inventory lists ``localhost`` without an interpreter.
   - Accept passwords that are encrypted inline (``!vault``) before ansible-core 2.19.
   - Work on hosts with a strict umask, a private ``TMPDIR``, or ``noexec`` on ``/tmp`` and ``/var``.
   - influxdb, influxdb_enterprise roles - replace an unedited unit with the new package's. The old one could start a script that was gone.

@@ -43,6 +43,14 @@ def test_authentication_and_https_with_a_private_ca(fleet: Callable[..., Fleet])
     assert "lab-admin-pw" not in run.text
 
 
+def test_an_inventory_that_lists_localhost_without_an_interpreter(fleet: Callable[..., Fleet]) -> None:
+    one = fleet("--nodes", "1")
+    (one.folder / "local.ini").write_text("localhost ansible_connection=local\n")
+    run = one.run("--check", "-vvv", "-i", str(one.folder / "local.ini"))
+    assert run.code == 0, run.report["verdict"]
+    assert "AnsiballZ_influxdb_info" not in run.text
+
+
 def test_custom_paths_and_port(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1")
     one.sh(

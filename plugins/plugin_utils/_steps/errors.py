@@ -14,6 +14,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Fa
 
 _WRAPPED = re.compile(r"^.*(?:Task failed: (?:Action failed: )?|The filter plugin '[^']*' failed: )", re.DOTALL)
 """The prefixes that ansible-core 2.19 and later add to an error."""
+CRASHED = ("MODULE FAILURE", "Module result deserialization failed")
+"""The messages of a module that returned no result, before and from ansible-core 2.19."""
 
 
 def reason(result: Facts) -> str:
@@ -22,7 +24,7 @@ def reason(result: Facts) -> str:
         if item.get("failed"):
             return reason(item)
     message = _WRAPPED.sub("", str(result.get("msg") or "").strip())
-    if message.startswith(("MODULE FAILURE", "non-zero return code")) or not message:
+    if message.startswith((*CRASHED, "non-zero return code")) or not message:
         streams = ("module_stderr", "stderr", "exception", "stdout")
         errors = next((text for name in streams if (text := str(result.get(name) or "").strip())), "")
         message = errors.splitlines()[-1] if errors else message or "no reason was given"

@@ -9,7 +9,9 @@ from __future__ import annotations
 import copy
 import multiprocessing
 import os
+import sys
 from collections.abc import Mapping
+from importlib.util import find_spec
 from typing import Any, NamedTuple
 
 from ansible import constants as C
@@ -143,6 +145,10 @@ class Executor:
         templar = templar.copy_with_new_env(available_variables=own)
         context.connection = templar.template(own.get("ansible_connection") or task.get_play().connection)
         connection = connection_loader.get(context.connection, context, ansible_playbook_pid=str(os.getppid()))
+        if connection.transport == "local" and find_spec(
+            "influxdb"
+        ):  # discovery may find a Python without the libraries
+            own.setdefault("ansible_python_interpreter", sys.executable)
         keywords = {key: getattr(context, key) for key in ("remote_user", "port", "timeout", "password")}
         for kind, plugin in (("connection", connection), ("shell", connection._shell)):
             names = C.config.get_plugin_vars(kind, plugin._load_name)

@@ -17,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.facts import RELEASED_NAMES
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars, Result
 
-from .errors import ModuleError
+from .errors import CRASHED, ModuleError, reason
 from .executor import Executor
 
 MODULE_FACTS = ("discovered_interpreter_python", "fleet_timeline")
@@ -109,6 +109,8 @@ class Host:
         given = {name: value for name, value in arguments.items() if value is not None}
         name = module if "." in module else f"dbfleet.upgrade.{module}"
         result = self._modules.run(name, plain(given), self._dry_run, self._delegate)
+        if str(result.get("msg")).startswith(CRASHED):
+            result["msg"] = reason(result)
         returned = result.get("ansible_facts", {})
         if facts := {key: returned.pop(key) for key in MODULE_FACTS if key in returned}:
             self.set(**facts)

@@ -86,3 +86,12 @@ def test_a_module_cannot_set_arbitrary_facts():
     fleet, _modules = scripted(Fleet, {"m": {"ansible_facts": {"ansible_connection": "local", "fleet_timeline": []}}})
     assert fleet.host.call("m") == {"ansible_facts": {"ansible_connection": "local"}}
     assert fleet.host.facts == {"fleet_timeline": []}
+
+
+@pytest.mark.parametrize(
+    "message", ["MODULE FAILURE\nSee stdout/stderr", "Module result deserialization failed: No start"]
+)
+def test_a_crashed_module_is_explained_by_its_last_error(message):
+    crash = {"failed": True, "msg": message, "module_stderr": "Traceback\nMemoryError\n"}
+    fleet, _modules = scripted(Fleet, {"stat": crash})
+    assert fleet.host.attempt("ansible.builtin.stat")["msg"] == "MemoryError."
