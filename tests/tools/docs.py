@@ -130,7 +130,14 @@ def role_page(name, entry_points):
         (f"`{key}`", text([f"{spec['short_description']}.", *as_list(spec.get("description"))]))
         for key, spec in entry_points.items()
     ]
-    sections = {"Variables": options_table(variables), "Entry points": table(("`tasks_from`", "Description"), rows)}
+    called = (
+        "The collection's playbooks call these. Each needs the facts that the role `fleet` and the earlier ones set."
+    )
+    listed = table(("`tasks_from`", "Description"), rows)
+    sections = {
+        "Variables": options_table(variables),
+        "Entry points": f"{called}\n\n{listed}" if "detect" in options else listed,
+    }
     for key, own in options.items():
         sections[f"Arguments of `{key}`"] = options_table(
             {option: own[option] for option in own if option not in variables}

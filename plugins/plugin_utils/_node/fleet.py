@@ -136,7 +136,8 @@ class Fleet(Scope):
     @property
     def direction(self) -> str:
         """upgrade, rollback, recover or status."""
-        return str(self.run.info["direction"])
+        started = self.run.variables.get("fleet_run")  # a user's playbook may call a role's detect without it
+        return str(started["direction"] if started else "upgrade")
 
     @property
     def binary(self) -> str | None:

@@ -14,6 +14,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Fa
 
 _WRAPPED = re.compile(r"^.*(?:Task failed: (?:Action failed: )?|The filter plugin '[^']*' failed: )", re.DOTALL)
 """The prefixes that ansible-core 2.19 and later add to an error."""
+_BAD_TEMPLATE = re.compile(r"(?:template error while templating string|Syntax error in template): .*", re.DOTALL)
+"""This error quotes the value, which may be a secret."""
 CRASHED = ("MODULE FAILURE", "Module result deserialization failed")
 """The messages of a module that returned no result, before and from ansible-core 2.19."""
 
@@ -24,6 +26,7 @@ def reason(result: Facts) -> str:
         if item.get("failed"):
             return reason(item)
     message = _WRAPPED.sub("", str(result.get("msg") or "").strip())
+    message = _BAD_TEMPLATE.sub("a value is not a valid template. Mark a password with braces as !unsafe", message)
     if message.startswith((*CRASHED, "non-zero return code")) or not message:
         streams = ("module_stderr", "stderr", "exception", "stdout")
         errors = next((text for name in streams if (text := str(result.get(name) or "").strip())), "")

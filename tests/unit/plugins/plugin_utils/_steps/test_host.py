@@ -95,3 +95,14 @@ def test_a_crashed_module_is_explained_by_its_last_error(message):
     crash = {"failed": True, "msg": message, "module_stderr": "Traceback\nMemoryError\n"}
     fleet, _modules = scripted(Fleet, {"stat": crash})
     assert fleet.host.attempt("ansible.builtin.stat")["msg"] == "MemoryError."
+
+
+@pytest.mark.parametrize("error", ["template error while templating string", "Syntax error in template"])
+def test_a_value_that_is_not_a_valid_template_stays_out_of_the_error(error):
+    shown = str(ModuleError({"msg": f"{error}: got 's3cr3t'. String: a{{{{2s3cr3t"}))
+    assert "!unsafe" in shown and "s3cr3t" not in shown
+
+
+def test_detection_outside_a_run_prepares_an_upgrade():
+    fleet, _modules = scripted(Fleet, others={"localhost": {}})
+    assert fleet.direction == "upgrade"
