@@ -131,6 +131,12 @@ def test_a_cluster_continues_after_a_member_that_an_earlier_run_upgraded(tmp_pat
     assert (run.code, statuses(run), fleet.events) == (0, {"a1": "nothing", "a2": "done"}, ["upgrade a2"]), run.text
 
 
+def test_task_timeout_does_not_interrupt_a_change(tmp_path, monkeypatch):
+    monkeypatch.setenv("ANSIBLE_TASK_TIMEOUT", "15")
+    run = Simulation(tmp_path, a1={"delay": 17}).run()
+    assert (run.code, statuses(run)) == (0, {"a1": "done"}), run.text
+
+
 def test_no_entry_after_the_first_task_changes_a_node(tmp_path):
     fleet = Simulation(tmp_path, a1={})
     tasks = list(dict.fromkeys(re.findall(r"^      (\S.*)\tTAGS", fleet.run("--list-tasks").text, re.MULTILINE)))

@@ -4,6 +4,7 @@
   dbfleet.upgrade.node_note:
     path: "{{ fleet_state_dir }}/hooks-pending"
     content: "{{ __fleet_run.id }}"
+  diff: false
 
 - name: Run the before_node hook
   ansible.builtin.include_tasks: hook.yml

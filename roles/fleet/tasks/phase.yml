@@ -2,6 +2,7 @@
 # Once a phase waits for the user (fleet_waiting), the remaining phases are left to the next run.
 - name: Run one phase
   when: fleet_waiting | length == 0
+  timeout: 0  # task_timeout would leave a running swap without its verification or rollback
   block:
     - name: Record the end of the previous phase and the start of this one
       dbfleet.upgrade.fleet_step: {step: fleet.enter_phase}

@@ -1,6 +1,7 @@
 ---
 # Runs after a failed upgrade (fleet_failure), and in the rollback and recover playbooks.
 - name: Restore the old version
+  timeout: 0
   block:
     - name: Record the start of the rollback
       dbfleet.upgrade.fleet_step: {step: fleet.enter_rollback}

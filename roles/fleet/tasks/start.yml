@@ -7,4 +7,4 @@
   delegate_to: localhost
   delegate_facts: true
   vars:
-    __fleet_matched: "{{ query('ansible.builtin.inventory_hostnames', fleet_hosts | default(fleet_group)) }}"
+    __fleet_matched: "{{ query('ansible.builtin.inventory_hostnames', fleet_hosts | default(fleet_group | default('all'))) }}"

@@ -6,5 +6,7 @@
     ansible_ssh_common_args: -o ProxyCommand=false
 
 - name: Write the new version
-  ansible.builtin.raw: cd {{ fleet_state_dir }}; echo {{ fleet_plan_node.to }} > version; echo upgrade {{ inventory_hostname }} >> ../events
+  ansible.builtin.raw: >-
+    sleep {{ delay | default(0) }}; cd {{ fleet_state_dir }};
+    echo {{ fleet_plan_node.to }} > version; echo upgrade {{ inventory_hostname }} >> ../events
   changed_when: true
