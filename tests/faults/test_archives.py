@@ -163,7 +163,7 @@ class Cluster(Fleet):
             config = DATA.format(auth='meta-auth-enabled = true\nmeta-internal-shared-secret = "lab"')
             start(self, host, "influxdb-custom", "influxd", f'hostname = "{host}"\n{config}{HANDOFF}')
             meta.add_data(f"{host}:8088")
-        wait_until("all members report a version", meta.is_whole, 120)
+        wait_until("all members report a version", meta.has_all_versions, 120)
         self.model = production.load(Replicated(self.address("influx1-data"), ADMIN))
         for host in HOSTS:  # meta nodes can require authentication only once an administrator exists
             self.sh(host, "sed -i s/^#// /opt/influxd-meta.conf; sleep 2; systemctl restart influxdb-meta")
