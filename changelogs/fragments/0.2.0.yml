@@ -84,5 +84,6 @@ bugfixes:
   - influxdb_transfer, influxdb_compare - wait for hinted handoff instead of reporting its values as missing.
   - cloudant_db role - users who got a password under CouchDB 3.4 or 3.5 can log in after a rollback to 3.3. Package scripts no longer change
     ``vm.args`` or bind epmd to loopback, and a rollback keeps ``local.d``.
+  - cloudant_db role - a failed start is explained from CouchDB's log file, which Apache's packages use instead of the journal.
   - cloudant_db role - a Cloudant Local node that a load balancer keeps using is returned to service, instead of staying in maintenance mode.
   - cloudant_to_new_cluster role - databases named ``*/_replicator`` are no longer copied, which ran their jobs in both clusters.

@@ -339,6 +339,10 @@ options:
         rollback that has restored earlier data is not reversed.
     type: bool
     default: false
+  log_file:
+    description: The service's log, if it is not the service's output. A failed start quotes its first new error.
+    type: path
+    version_added: 0.2.0
   stop_first:
     description:
       - Stop the service before the installation, and keep it down until all files are in place, for packages whose own scripts start it
@@ -612,6 +616,7 @@ ARGUMENTS = {
     "rollback": {"type": "str", "choices": ["auto", "manual"], "default": "auto"},
     "roll_forward": {"type": "bool", "default": False},
     "put_back": {"type": "str", "choices": ["if_needed", "always"], "default": "if_needed"},
+    "log_file": {"type": "path"},
     "stop_first": {"type": "bool", "default": False},
     "serving": {"type": "bool", "default": True},
     "wait": {"type": "float", "default": 20},

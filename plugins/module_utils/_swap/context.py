@@ -13,6 +13,7 @@ import os
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.activity import StartProgress
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import move_matches_aside, os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import failure
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
@@ -255,7 +256,7 @@ class Starting(object):
         self._since = node.now()
         self._begun = node.clock()
         self._took = 0.0
-        self._position = node.log.position()
+        self._position, self._service_position = node.log.position(), node.service_log.position()
         self._next = node.clock() + WATCH_PAUSE
         self._states = []  # type: List[State]
         self._exited = False
@@ -323,4 +324,5 @@ class Starting(object):
 
     def _last_lines(self):
         # type: () -> List[str]
-        return native(self._node.service.last_lines(self._since)) or self._node.log.tail(self._position)
+        logged = error_line(self._node.service_log.tail(self._service_position, 1000))
+        return [logged] if logged else native(self._node.service.last_lines(self._since)) or self._node.log.tail(self._position)

@@ -16,7 +16,7 @@ import time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, service_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import finish, launch, monotonic
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Log, finish, launch, monotonic
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import manager
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive.manager import ArchiveManager
@@ -31,8 +31,6 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request impo
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Log  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -86,7 +84,8 @@ def node_from(parameters, log):
     packages = _archive_manager(parameters) if binary else package_manager(parameters)(installer(log, start), time.sleep)
     # The tools of an archive install are beside the server.
     run = functools.partial(run_command, environ={"PATH": PATH + ":" + os.path.dirname(os.path.realpath(binary))} if binary else None)
-    return Node(service, packages, procfs, probe, old_probe, log, run, finish, time.time, monotonic, time.sleep)
+    service_log = Log(parameters.get("log_file") or "")
+    return Node(service, packages, procfs, probe, old_probe, log, service_log, run, finish, time.time, monotonic, time.sleep)
 
 
 def _archive_manager(parameters):

@@ -48,7 +48,8 @@ Request = collections.namedtuple(
     ],
 )
 Node = collections.namedtuple(
-    "Node", ["service", "packages", "processes", "probe", "old_probe", "log", "run_command", "finish", "now", "clock", "sleep"]
+    "Node",
+    ["service", "packages", "processes", "probe", "old_probe", "log", "service_log", "run_command", "finish", "now", "clock", "sleep"],
 )
 """A swap's access to the node. probe and old_probe test the new and the old version; finish waits for a launched process."""
 

@@ -15,7 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Setting, flag, text
 
 from .balancers import without_login
-from .configuration import listens_at, ready_probe
+from .configuration import listens_at, ready_probe, setting
 from .detection import DbNode
 
 PROGRAM = "beam.smp"
@@ -52,6 +52,7 @@ class CloudantDb(ProductScope):
     # Set by detect and preflight:
     endpoint = Fact[Result]({})  # host and port of the API, as the delegate reaches it
     local_address = Fact[Result]({})  # the same as the node itself reaches it
+    log_file = Fact("")
     cluster_hosts = Fact[list[str]]([])  # this node first
     unnamed_hosts = Fact[list[str]]([])  # those whose Erlang name must be read from vm.args
     configured_name = Fact("")  # this node's, if it was read
@@ -180,6 +181,7 @@ class CloudantDb(ProductScope):
             "cloudant_config_info", etc_dir=self.etc_dir, version=self.node["running"], **checks
         )
         self.local_address = listens_at(self.config["files"])
+        self.log_file = setting(self.config["files"], "log", "file") or ""
 
     def configure(self, state: str, version: str, **options: Any) -> Result:
         """Add or remove the settings that CouchDB needs during a change."""

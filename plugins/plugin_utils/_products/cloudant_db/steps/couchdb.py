@@ -17,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Re
 
 from .. import compatibility, formats
 from ..balancers import drain_findings, health_check_findings
-from ..configuration import configuration_findings, edited_default_findings, ready_probe, setting
+from ..configuration import configuration_findings, edited_default_findings, ready_probe
 from ..scope import CloudantDb
 from .maintenance import DOWN, IN_MAINTENANCE, predict_service, prepare_config
 
@@ -41,7 +41,7 @@ def check_maintenance(db: CloudantDb) -> None:
         )
         fleet.findings += drain_findings(drained)
     if len(node["nodes"]) > 1:
-        tail = ["tail", "-c", "100000", setting(files, "log", "file") or ""]
+        tail = ["tail", "-c", "100000", db.log_file]
         fleet.findings += health_check_findings(db.host.attempt("ansible.builtin.command", argv=tail))
     if "copies" in shards and db.checked_version != node["running"]:
         last = fleet.recovery["last"]
@@ -112,6 +112,7 @@ def _swap_options(db: CloudantDb) -> Result:
         # From 3.2.2, the Debian package adds an environment file that binds epmd to loopback.
         "preserve": [*db.preserved, f"/etc/default/{db.package}"],
         "stop_first": True,
+        "log_file": db.log_file or None,
         "ready": ready_probe(db.local_address, db.fleet.plan_node["to"], db.ready_timeout),
         "rollback_ready": ready_probe(db.local_address, db.fleet.plan_node["from"], db.ready_timeout),
     }

@@ -366,9 +366,9 @@ class CountedStore(Store):
 def call_for(host, request, data=(), hooks=None):
     probes = FakeProbe(host, NEW), FakeProbe(host, OLD)
     store = CountedStore(host, request.id)
-    log = Log(host.path("swap.log"))
+    log, service_log = Log(host.path("swap.log")), Log(host.path("service.log"))
     times = (time.time, host.clock, host.sleep)
-    node = Node(host, host, host, probes[0], probes[1], log, host.run_command, lambda job, limit: 0, *times)
+    node = Node(host, host, host, probes[0], probes[1], log, service_log, host.run_command, lambda job, limit: 0, *times)
     return Call(request, node, store, lambda action, log: action(), data, hooks=hooks)
 
 
@@ -638,6 +638,19 @@ class TestFailure(object):
         assert result["error"].endswith("from its log: run: create server: permission denied.")
         assert result["log_tail"] == ["run: create server: permission denied"]
         assert_old(host)
+
+    def test_a_failed_start_quotes_the_first_new_error_of_the_log_file(self, host):
+        def write(text):
+            with open(host.path("service.log"), "a") as log:
+                log.write(text)
+
+        def sleep(seconds, sleep=host.sleep):
+            write("[notice] starting\n[error] unknown_uuid_algorithm\n[error] a consequence\n")
+            sleep(seconds)
+
+        write("[error] yesterday\n")
+        host.behaviour[NEW], host.sleep = CRASHES, sleep
+        assert swap(host)["error"].endswith("from its log: [error] unknown_uuid_algorithm.")
 
     @pytest.mark.parametrize("rollback", ["auto", "manual"])
     def test_the_log_may_contain_non_ascii_text(self, host, rollback):
