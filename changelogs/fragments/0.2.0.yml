@@ -61,6 +61,7 @@ bugfixes:
   - A node is no longer held back behind a member of its ``fleet_cluster`` that an earlier run upgraded.
   - API requests use Ansible's Python also if the inventory lists ``localhost`` without an interpreter.
   - Ansible's ``task_timeout`` no longer interrupts a node's change or rollback.
+  - cleanup role - with ``--limit``, two members that check the same peer no longer block each other.
   - Accept passwords that are encrypted inline (``!vault``) before ansible-core 2.19.
   - Work on hosts with a strict umask, a private ``TMPDIR``, or ``noexec`` on ``/tmp`` and ``/var``.
   - influxdb, influxdb_enterprise roles - replace an unedited unit with the new package's. The old one could start a script that was gone.

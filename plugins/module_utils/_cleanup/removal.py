@@ -9,6 +9,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import contextlib
+import fcntl
 import os
 import stat
 from collections import Counter
@@ -42,7 +43,7 @@ def clean(params, check_mode):
     if not os.path.isdir(state_dir):
         return _result([], [], [])
     try:
-        with _exclusive(state_dir):
+        with _locked(state_dir, fcntl.LOCK_SH if check_mode else fcntl.LOCK_EX):  # several members may check one peer
             return _clean(state_dir, params, check_mode)
     except EnvironmentError as error:
         raise FleetError("Cleanup failed: {0}".format(error), remedy="fix the cause and run cleanup again", reason="io")
@@ -56,12 +57,12 @@ def usage(state_dir):
 
 
 @contextlib.contextmanager
-def _exclusive(state_dir):
-    # type: (str) -> Iterator[None]
+def _locked(state_dir, mode):
+    # type: (str, int) -> Iterator[None]
     """Hold the flock that a run needs to take the node's lock. Unlike that lock, it ends with this process."""
     descriptor = os.open(state_dir, os.O_RDONLY)
     try:
-        if not try_flock(descriptor):
+        if not try_flock(descriptor, mode):
             raise FleetError("Another run is using {0}".format(path_text(state_dir)), remedy="wait for it to end", reason="blocked")
         yield
     finally:

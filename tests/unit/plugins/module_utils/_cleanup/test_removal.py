@@ -6,6 +6,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import fcntl
 import json
 import os
 
@@ -229,8 +230,15 @@ def test_the_summary_needs_no_lock_and_counts_shared_blocks_apart(tmpdir):
     node.write("state/stage/old.deb.json", {"name": "influxdb", "version": "1.8.10-1"})
     node.write("state/stage/deleted.deb.json", {"name": "influxdb", "version": "1.3.9-1"})
     os.link(node.path(LIVE), node.path(BACKUP + "/1.tsm"))
-    with removal._exclusive(node.path("state")):
+    with removal._locked(node.path("state"), fcntl.LOCK_EX):
         found = summarize(node.path("state"), [])
     assert (found["lock_target"], len(found["unfinished"])) == ("1.13.0", 1)
     assert found["staged"] == [{"name": "influxdb", "version": "1.8.10-1"}]
     assert found["space"]["exclusive_bytes"] < 50000 < found["space"]["bytes"]
+
+
+def test_a_dry_run_blocks_a_cleanup_but_not_another_dry_run(node):
+    with removal._locked(node.path("state"), fcntl.LOCK_SH):
+        assert node.clean(check_mode=True)["removed"]
+        with pytest.raises(FleetError, match="Another run is using"):
+            node.clean()
