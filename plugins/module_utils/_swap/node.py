@@ -84,7 +84,8 @@ def node_from(parameters, log):
     packages = _archive_manager(parameters) if binary else package_manager(parameters)(installer(log, start), time.sleep)
     # The tools of an archive install are beside the server.
     run = functools.partial(run_command, environ={"PATH": PATH + ":" + os.path.dirname(os.path.realpath(binary))} if binary else None)
-    service_log = Log(parameters.get("log_file") or "")
+    log_file = parameters.get("log_file") or ""
+    service_log = Log(log_file if os.path.isfile(log_file) else "")  # reading a pipe could block
     return Node(service, packages, procfs, probe, old_probe, log, service_log, run, finish, time.time, monotonic, time.sleep)
 
 

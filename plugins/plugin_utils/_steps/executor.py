@@ -145,9 +145,8 @@ class Executor:
         templar = templar.copy_with_new_env(available_variables=own)
         context.connection = templar.template(own.get("ansible_connection") or task.get_play().connection)
         connection = connection_loader.get(context.connection, context, ansible_playbook_pid=str(os.getppid()))
-        if connection.transport == "local" and find_spec(
-            "influxdb"
-        ):  # discovery may find a Python without the libraries
+        # On the controller, discovery may find a Python without the libraries.
+        if connection.transport == "local" and find_spec("influxdb"):
             own.setdefault("ansible_python_interpreter", sys.executable)
         keywords = {key: getattr(context, key) for key in ("remote_user", "port", "timeout", "password")}
         for kind, plugin in (("connection", connection), ("shell", connection._shell)):

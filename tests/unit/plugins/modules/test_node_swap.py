@@ -83,6 +83,13 @@ def test_installer_output_is_logged(tmp_path):
     assert log.tail(0) == ["earlier", "unpacking"]
 
 
+def test_only_a_regular_file_is_read_as_the_services_log(tmp_path):
+    file, pipe = str(tmp_path / "file"), str(tmp_path / "pipe")
+    open(file, "w").close()
+    os.mkfifo(pipe)
+    assert [node_from(parameters(log_file=path), Log(file)).service_log.path for path in (file, pipe, None)] == [file, "", ""]
+
+
 def test_each_call_without_a_run_is_a_run_of_its_own(tmp_path, monkeypatch):
     runs = []
 
