@@ -1,0 +1,140 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from contextlib import nullcontext
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps import change, controller, inspection, stage
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
+
+ENTRY = {"name": "a", "state": "upgrade", "from": "1", "to": "2", "one_way": False, "wave": 1, "reason": "It runs 2"}
+PLAN = {"nodes": [ENTRY], "waves": [["a"]]}
+BLOCKER = {"id": "trial-loss", "severity": "blocker", "message": "Loss", "remedy": "save it"}
+
+
+def node(results=None, **variables):
+    return scripted(Fleet, {"node_journal": {}, "node_lock": {}, "file": {}, **(results or {})}, **variables)
+
+
+@pytest.mark.parametrize("direction", ["upgrade", "rollback"])
+@pytest.mark.parametrize(
+    ("planned", "earlier", "late", "status"),
+    [("ab", "done", False, None), ("ab", "failed", False, "held"), ("a", "", False, None), ("a", "", True, "later")],
+)
+def test_a_node_waits_only_for_planned_nodes_and_not_past_the_deadline(direction, planned, earlier, late, status):
+    run = {"fleet_planned": list(planned), "fleet_wave_timing": {"late": late}}
+    others = {"b": {"fleet_outcome": {"status": earlier}, "fleet_untouched": True}}
+    fleet, _modules = node(direction=direction, run=run, others=others, fleet_plan_node={"after": ["b"]})
+    change.enter(fleet)
+    assert fleet.outcome.get("status") == status
+    assert fleet.phase_entered == ("rollback" if (direction, status) == ("rollback", None) else "")
+
+
+@pytest.mark.parametrize(("one_way", "serving"), [(False, "1"), (True, "2")])
+def test_a_rollback_expects_the_old_version_unless_the_change_is_one_way(one_way, serving):
+    fleet, _modules = node(fleet_plan_node={**ENTRY, "one_way": one_way}, fleet_fingerprint={"sentence": "s"})
+    change.enter_rollback(fleet)
+    assert (fleet.serving, fleet.fingerprint, fleet.upgrade_fingerprint) == (serving, {}, {"sentence": "s"})
+
+
+@pytest.mark.parametrize(
+    ("status", "failed", "pending"),
+    [("done", [], False), ("rolled_back", [], False), ("done", ["always"], True), ("failed", [], True)],
+)
+def test_hooks_stay_pending_for_the_next_run_after_a_failure(status, failed, pending):
+    fleet, modules = node(fleet_outcome={"status": status}, fleet_hooks_failed=failed)
+    change.finish_hooks(fleet)
+    removed = [one["path"] for one in modules.arguments("file")]
+    assert removed == ([] if pending else ["/var/lib/dbfleet/hooks-pending"])
+
+
+@pytest.mark.parametrize(
+    ("verdict", "plan_only", "check_mode", "planned"),
+    [("ok", "no", False, ["a"]), ("ok", "yes", False, []), ("ok", "no", True, []), ("refused", "no", False, [])],
+)
+def test_a_preview_or_a_refused_plan_changes_no_node(verdict, plan_only, check_mode, planned):
+    settings = {**dict.fromkeys(controller.RUN_SETTINGS, ""), "plan_only": plan_only}
+    run = {"fleet_settings": settings, "fleet_asked_hosts": []}
+    results = {"fleet_plan": {"verdict": verdict, "plan": PLAN}}
+    fleet, _modules = node(results, run=run, check_mode=check_mode, fleet_path="auto")
+    controller.plan(fleet)
+    assert fleet.run.planned == planned
+
+
+@pytest.mark.parametrize(
+    ("direction", "ready", "queue"), [("upgrade", True, ["a"]), ("upgrade", False, []), ("rollback", False, ["a"])]
+)
+def test_a_node_that_is_not_ready_stops_an_upgrade_but_not_a_rollback(direction, ready, queue):
+    run = {"fleet_planned": ["a", "b"], "fleet_planning": {"plan": PLAN}}
+    others = {"b": {"fleet_ready": ready, "fleet_lock": {"lock": {}}}}
+    fleet, _modules = node(direction=direction, run=run, others=others, fleet_ready=True)
+    controller.queue(fleet)
+    assert (fleet.run.queue, fleet.run.locked) == (queue, ["b"])
+
+
+@pytest.mark.parametrize(("deadline", "output"), [(0, "Wave 1 of 1: a\n"), (1, "")])
+def test_a_wave_after_the_deadline_is_not_announced(deadline, output, capsys):
+    run = {"fleet_settings": {"deadline": deadline}, "fleet_planning": {"plan": PLAN}}
+    fleet, _modules = node(run=run, fleet_plan_node=ENTRY)
+    controller.start_wave(fleet)
+    assert (capsys.readouterr().out, fleet.run.wave_timing["late"]) == (output, not output)
+
+
+@pytest.mark.parametrize(
+    ("direction", "state", "facts", "targets", "old"),
+    [
+        ("upgrade", "upgrade", {}, ["2"], "1"),
+        ("rollback", "upgrade", {}, [None], "2"),
+        ("upgrade", "nothing", {}, [], "1"),
+        ("upgrade", "nothing", {"fleet_kept": {"locked": True}}, ["2"], "1"),
+        ("upgrade", "nothing", {"fleet_hooks_pending": True}, ["2"], "1"),
+    ],
+)
+def test_a_node_is_locked_for_a_change_or_for_the_leftovers_of_one(direction, state, facts, targets, old):
+    run = {"fleet_planning": {"plan": {"nodes": [{**ENTRY, "state": state}]}}}
+    fleet, modules = node(direction=direction, run=run, **facts)
+    stage.lock(fleet)
+    assert ([one.get("target") for one in modules.arguments("node_lock")], fleet.plan_node["from"]) == (targets, old)
+    assert ("node_journal" in modules.names) is (state == "upgrade")
+
+
+@pytest.mark.parametrize(
+    ("state", "accept", "ready", "status"),
+    [("upgrade", [], False, None), ("upgrade", ["trial-loss"], True, None), ("nothing", [], True, "nothing")],
+)
+def test_a_blocker_from_staging_stops_a_change_unless_accepted(state, accept, ready, status):
+    fleet, _modules = node(fleet_plan_node={**ENTRY, "state": state}, fleet_findings=[BLOCKER], fleet_accept=accept)
+    with nullcontext() if ready else pytest.raises(FleetError, match="trial-loss: Loss"):
+        stage.finish_stage(fleet)
+    assert (fleet.ready, fleet.outcome.get("status")) == (ready, status)
+
+
+@pytest.mark.parametrize(
+    ("direction", "version", "entered", "peers"),
+    [
+        ("upgrade", "1", False, ["b"]),
+        ("upgrade", "2", False, []),
+        ("rollback", "2", False, ["b"]),
+        ("upgrade", "2", True, ["b"]),
+    ],
+)
+def test_peers_are_checked_except_in_the_preflight_of_a_node_at_its_target(direction, version, entered, peers):
+    facts = {"fleet_node": {"version": version}, "fleet_target_version": "2", "fleet_peers": [{"name": "b"}]}
+    run = {"fleet_wave_timing": {"soak": 0}}
+    fleet, _modules = node(direction=direction, run=run, fleet_entered=entered, **facts)
+    inspection.select_peers(fleet)
+    assert [one["name"] for one in fleet.checked_peers] == peers
+
+
+@pytest.mark.parametrize(
+    ("direction", "findings", "failure"), [("upgrade", ["error"], None), ("status", [], "Broken.")]
+)
+def test_a_failed_inspection_is_an_error_finding_except_in_a_status(direction, findings, failure):
+    failed = {"ansible_failed_result": {"msg": "Broken"}, "ansible_failed_task": {"name": "Detect"}}
+    fleet, _modules = node(direction=direction, **failed)
+    inspection.record_inspection_failure(fleet)
+    assert ([one["severity"] for one in fleet.findings], fleet.failure.get("reason")) == (findings, failure)

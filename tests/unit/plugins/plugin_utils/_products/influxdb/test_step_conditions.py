@@ -1,0 +1,189 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from contextlib import nullcontext
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps import (
+    data,
+    detection,
+    preflight,
+    rehearse,
+    rollback,
+    service,
+    trial,
+    upgrade,
+)
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._products.influxdb.test_node import (
+    ANSWER,
+    CONFIG,
+    DIED,
+    LOOK,
+    SHARDS,
+    known,
+    slurped,
+    state,
+)
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._products.influxdb.test_steps import (
+    PACKAGE,
+    PLAN,
+    server,
+)
+
+NODE = known()
+RESUMED = known(state=state(swap=DIED))
+CHANGE = {"id": "id", "source": "1.3.9", "target": "1.4.3"}
+FINISHED = {"fleet_node": {"stages_rollback": True}, "fleet_kept": {"unfinished": None, "last": CHANGE}}
+UNFINISHED = {**FINISHED, "fleet_kept": {"unfinished": CHANGE, "last": CHANGE}}
+SNAPSHOT = {"fits": True, "mode": "link", "bytes": 1}
+CHECK = {"snapshot": SNAPSHOT, "damage": [], "unserved": [], "not_compared": [], "baseline": {"damaged": ["db/rp/1"]}}
+RESULTS = {
+    **{name: {} for name in ("node_package_info", "influxdb_rehearsal")},
+    "influxdb_info": ANSWER,
+    "influxdb_config": {"sha256": "0", "announced": [], "findings": []},
+    "influxdb_data_check": CHECK,
+    "influxdb_fingerprint": {"fingerprint": {"skipped": []}},
+    "influxdb_snapshot_info": {"in_use": True, "next": SNAPSHOT},
+    "influxdb_trial": {"memory_limit_bytes": 1},
+    "node_copies": {"bytes": 1, "files": []},
+    "node_package": {**PACKAGE, "source": "cache"},
+    "node_service": {"findings": [], "announced": []},
+}
+
+
+def node(results=None, **variables):
+    facts = {"influxdb_node": NODE, "fleet_target_version": "1.4.3", "influxdb_data_checked": CHECK}
+    return server({**RESULTS, **(results or {})}, **{**facts, **variables})
+
+
+@pytest.mark.parametrize(
+    ("swap", "target", "only_newer"), [(None, "1.4.3", [False]), (None, "1.3.9", [True]), (DIED, "1.4.3", [])]
+)
+def test_a_resumed_upgrade_does_not_need_the_repository(swap, target, only_newer):
+    info = {**LOOK, "state": state(swap=swap), "unprotected_conffiles": {}}
+    results = {"influxdb_node_info": {"node": info, "files": {}, "folders": {}}, "influxdb_shard_info": SHARDS}
+    packages = {"new": {"source": "repository", "name": "influxdb"}, "old": {}}
+    db, modules = node({**results, "slurp": slurped(CONFIG)}, fleet_packages=packages, fleet_target_version=target)
+    detection.detect(db)
+    assert [one["only_newer"] for one in modules.arguments("node_package_info")] == only_newer
+
+
+@pytest.mark.parametrize(("record", "checks"), [(NODE, True), (RESUMED, False), ({**NODE, "server": None}, False)])
+def test_only_a_new_upgrade_of_a_responding_server_checks_the_data(record, checks):
+    db, modules = node(influxdb_node=record, influxdb_offer={"version": "1.4.3", "arch": "amd64"})
+    preflight.preflight(db)
+    assert ("influxdb_data_check" in modules.names, db.tries) == (checks, checks)
+    assert ("influxdb_rehearsal" in modules.names) is (record is not RESUMED)
+
+
+@pytest.mark.parametrize(
+    ("facts", "calls", "findings"),
+    [
+        (FINISHED, ["influxdb_data_check", "influxdb_trial", "influxdb_config"], []),
+        ({**FINISHED, "influxdb_node": {**NODE, "server": None}}, ["influxdb_config"], ["trial-skipped"]),
+        (UNFINISHED, [], []),
+    ],
+)
+def test_only_the_rollback_of_a_finished_upgrade_checks_data_and_configuration(facts, calls, findings):
+    db, modules = node(direction="rollback", **facts)
+    preflight.preflight(db)
+    assert modules.names == calls
+    assert [one["id"] for one in db.fleet.findings if one["id"].startswith("trial")] == findings
+
+
+@pytest.mark.parametrize(("direction", "package"), [("upgrade", "/new.deb"), ("rollback", "/p.deb")])
+def test_the_trial_runs_the_version_that_is_to_serve_and_is_removed(direction, package):
+    served = {"differences": ["cpu"], "sentence": "lost", "skipped": [], "lost_shards": ["db/rp/2"]}
+    version = PLAN["to" if direction == "upgrade" else "from"]
+    result = {"comparison": {}, "problem": "", "version": version, "seconds": 1, "served": served}
+    db, modules = node({"influxdb_trial": result}, direction=direction, fleet_new_package={"path": "/new.deb"})
+    trial.try_restart(db)
+    tried, removed = modules.arguments("influxdb_trial")
+    assert (tried["package"], "storage" in tried, removed["state"]) == (package, direction == "rollback", "absent")
+    assert [one["id"] for one in db.fleet.findings] == ["trial-loss"]
+    assert db.data_check["baseline"]["damaged"] == ["db/rp/1", "db/rp/2"]
+
+
+@pytest.mark.parametrize(
+    ("direction", "started", "refused"),
+    [
+        ("upgrade", {}, False),
+        ("upgrade", {"deprecated": "Old key"}, True),
+        ("rollback", {"deprecated": "Old key"}, False),
+        ("rollback", {"starts": False, "problem": "Old key"}, True),
+    ],
+)
+def test_a_failed_test_start_refuses_any_change_and_a_deprecation_only_an_upgrade(direction, started, refused):
+    db, modules = node({"influxdb_rehearsal": started}, direction=direction, influxdb_merge={"announced": []})
+    with pytest.raises(FleetError, match=r"does not start.*Old key") if refused else nullcontext():
+        service.test_start(db)
+    assert [one["state"] for one in modules.arguments("node_service")] == ([] if refused else ["predicted"])
+
+
+@pytest.mark.parametrize(
+    ("record", "old", "kind", "due"),
+    [
+        (NODE, "1.3.9", "metadata", (False, True)),
+        (NODE, "1.3.9", "none-acknowledged", (False, False)),
+        (NODE, "0.11.1", "metadata", (True, False)),
+        (RESUMED, "0.11.1", "full", (False, False)),
+    ],
+)
+def test_a_resumed_upgrade_does_not_replace_its_backups(record, old, kind, due):
+    db, modules = node(influxdb_node=record, influxdb_backup=kind, fleet_plan_node={**PLAN, "from": old})
+    upgrade.back_up_files(db)
+    assert (db.backup_plan["metastore"], db.backup_plan["data"]) == due
+    assert ("attempt" in modules.arguments("node_copies")[0]) is (record is NODE)
+
+
+@pytest.mark.parametrize(("record", "notes"), [(NODE, ["checked.json", "fingerprint.json"]), (RESUMED, [])])
+def test_a_resumed_upgrade_does_not_replace_its_baseline(record, notes):
+    facts = {"influxdb_backup_plan": {"copied": {"bytes": 1, "files": 1}}, "__influxdb_backup": {}}
+    db, modules = node(influxdb_node=record, influxdb_uses_snapshot=record is NODE, **facts)
+    upgrade.record_baseline(db)
+    assert (written(modules), db.fleet.backup["snapshot"]) == (notes, SNAPSHOT)
+
+
+def written(modules):
+    return [one["path"].rpartition("/")[2] for one in modules.arguments("node_note")]
+
+
+@pytest.mark.parametrize(("unverified", "notes"), [([], ["checked-rollback.json"]), (["id"], [])])
+def test_a_rollback_does_not_excuse_what_an_unverified_upgrade_lost(unverified, notes):
+    db, modules = node(influxdb_node=known(state=state(unproved=unverified)))
+    rollback.save_known_problems(db)
+    assert written(modules) == notes
+
+
+@pytest.mark.parametrize(
+    ("facts", "records"),
+    [(FINISHED, True), (UNFINISHED, False), ({**FINISHED, "influxdb_rollback_data": "snapshot"}, False)],
+)
+def test_a_rollback_records_the_service_again_only_if_it_preserves_the_current_metadata(facts, records):
+    db, modules = node(direction="rollback", **facts)
+    rollback.prepare_rollback(db)
+    assert [one["state"] for one in modules.arguments("node_service")] == ["recorded"] * records
+
+
+@pytest.mark.parametrize(("differences", "note"), [([], "proved.json"), (["cpu"], "accepted.json")])
+def test_accepted_differences_of_an_earlier_change_are_not_recorded_as_verified(differences, note):
+    change = {"id": "id", "comparison": {"differences": differences}}
+    db, modules = node(fleet_plan_node={**PLAN, "state": "nothing"}, influxdb_unproved=change)
+    upgrade.verify_data(db)
+    assert (written(modules), db.fleet.fingerprint) == ([note], change["comparison"])
+
+
+def test_a_missing_fingerprint_fails_the_comparison():
+    db, _modules = node({"influxdb_data_verify": {"needs_fingerprint": True}, "slurp": {"msg": "not found"}})
+    with pytest.raises(FleetError, match="the fingerprint from before the change, is missing"):
+        data.compare(db, "/b")
+
+
+def test_a_rehearsal_without_resources_stages_no_package():
+    db, modules = node({"influxdb_trial": [{}, {"failed": True, "msg": "Too little memory"}]})
+    with pytest.raises(FleetError, match="Too little memory"):
+        rehearse.stage(db)
+    assert "node_package" not in modules.names
