@@ -7,12 +7,15 @@
 import base64
 import json
 import time
+from contextlib import nullcontext
+from unittest.mock import Mock
 
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.scope import CloudantDb
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.steps import (
+    couchdb,
     maintenance,
     preflight,
     rejoin,
@@ -28,6 +31,8 @@ CHANGE = {"from": "3.2.2", "to": "3.3.1", "backup_id": "c1", "one_way": False}
 PACKAGE = {"path": "/p.deb", "name": "couchdb", "version": "3.2.2", "sha256": "0"}
 BALANCER = {"stats_url": "http://lb/stats", "backend": "couchdbs"}
 NO_RESPONSE = {"failed": True, "msg": "refused"}
+RESUME = {"id": "c1"}
+HEALTHY = {"problems": [], "names": ["couchdb@a"], "databases": []}
 
 
 @pytest.fixture(autouse=True)
@@ -44,6 +49,7 @@ def node(results, **variables):
         "cloudant_db_endpoint": NODES[0],
         "cloudant_db_local_address": {"host": "127.0.0.1", "port": 5984, "ssl": False},
         "fleet_plan_node": CHANGE,
+        "fleet_target_version": "3.3.1",
     }
     return scripted(
         CloudantDb, {"file": {}, "node_note": {}, "cloudant_config": {}, **results}, **{**usual, **variables}
@@ -56,6 +62,10 @@ def server(status, version="3.2.2"):
 
 def document(content):
     return {"content": base64.b64encode(json.dumps(content).encode())}
+
+
+def written(modules):
+    return [json.loads(one["content"]) for one in modules.arguments("node_note")]
 
 
 def test_recovery_is_not_blocked_by_the_state_of_other_nodes():
@@ -203,3 +213,182 @@ def test_a_node_without_ssh_catches_up_before_it_returns(accept, syncs):
     assert [one["node"] for one in modules.arguments("cloudant_sync")] == ["couchdb@a"] * syncs
     assert {arguments["delegate"] for _name, arguments in modules.calls} == {"localhost"}
     assert db.fleet.unreachable == "No route. It was returned to service through b"
+
+
+@pytest.mark.parametrize(
+    ("direction", "state", "checks"),
+    [
+        ("upgrade", {}, ["check_maintenance", "check_upgrade"]),
+        ("upgrade", {"server": None}, ["check_upgrade"]),
+        ("upgrade", {"resume": RESUME}, []),
+        ("upgrade", {"running": "3.3.1"}, []),
+        ("rollback", {"running": "3.3.1"}, ["check_maintenance", "check_rollback"]),
+    ],
+)
+def test_preflight_skips_the_checks_of_a_resumed_or_upgraded_node(monkeypatch, direction, state, checks):
+    flavour = Mock()
+    monkeypatch.setitem(preflight.FLAVOURS, "couchdb", flavour)
+    monkeypatch.setattr(preflight.checks, "preflight", Mock(return_value=[]))
+    config = {"files": [], "findings": [{"id": "ini"}]}
+    results = {"cloudant_cluster_info": {}, "cloudant_config_info": config, "command": {}}
+    variables = {"cloudant_db_weatherreport": "/weatherreport", "fleet_kept": {"unfinished": None, "last": None}}
+    db, _modules = node(results, direction=direction, **variables)
+    db.node = {**NODE, "hosts": [], "server": server("ok"), **state}
+    preflight.preflight(db)
+    assert ([call[0] for call in flavour.mock_calls], db.fleet.findings) == (checks, config["findings"])
+
+
+@pytest.mark.parametrize(("last", "refusals"), [(None, 0), ({"id": "c1", "source": "3.2.2", "target": "3.2.3"}, 1)])
+def test_a_rollback_is_refused_without_recorded_disk_formats(last, refusals):
+    db, _modules = node({"slurp": document({}), "cloudant_copies_info": {"copies": {}}}, fleet_kept={"last": last})
+    db.config = {"files": []}
+    couchdb.check_rollback(db)
+    assert [one["id"] for one in db.fleet.findings] == ["data-format"] * refusals
+
+
+@pytest.mark.parametrize(("resume", "dry_runs"), [({}, [True]), (RESUME, [])])
+def test_staging_tries_the_swap_unless_it_was_interrupted(resume, dry_runs):
+    db, modules = node({"node_package": {**PACKAGE, "source": "cache"}, "node_swap": {}})
+    db.node = {**NODE, "version": "3.2.2", "resume": resume}
+    upgrade.stage(db)
+    assert [one["dry_run"] for one in modules.arguments("node_swap")] == dry_runs
+
+
+@pytest.mark.parametrize(("resume", "attempt", "records"), [({}, "r1", [["couchdb@a"]]), (RESUME, None, [])])
+def test_a_resumed_backup_preserves_the_files_and_the_cluster_record(resume, attempt, records):
+    results = {"cloudant_cluster_info": HEALTHY, "node_copies": {"bytes": 1, "files": ["local.ini"]}}
+    db, modules = node(results, cloudant_db_node={**NODE, "resume": resume, "service": {"unit_files": []}})
+    upgrade.back_up_files(db)
+    upgrade.record_cluster(db)
+    assert modules.arguments("node_copies")[0].get("attempt") == attempt
+    assert [one["names"] for one in written(modules)] == records
+
+
+def test_cloudant_refuses_the_backup_if_traffic_began_after_preflight():
+    before, now = ({"backends": [{"servers": [{"requests": count}]}]} for count in (1, 3))
+    db, _modules = node({"cloudant_cluster_info": HEALTHY, "haproxy_info": now}, cloudant_db_flavour="cloudant")
+    db.host.set(cloudant_db_balancers=[BALANCER], cloudant_db_balancer_pages=[before])
+    with pytest.raises(FleetError, match="shows 2 requests from clients"):
+        upgrade.back_up_files(db)
+
+
+@pytest.mark.parametrize(("ini", "log_file"), [("[log]\nfile = /log/couch.log\n", "/log/couch.log"), ("", None)])
+def test_the_swap_gets_the_configured_log_file(ini, log_file):
+    results = {"slurp": document({}), "cloudant_config_info": {"files": [{"content": ini}]}}
+    results |= {"stat": {"stat": {"exists": False}}, "node_swap": {"outcome": "swapped"}}
+    db, modules = node(results, fleet_new_package=PACKAGE)
+    upgrade.prepare_upgrade(db)
+    assert db.fleet.swap == {"outcome": "begun"}
+    upgrade.install(db)
+    assert modules.arguments("node_swap")[0].get("log_file") == log_file
+
+
+@pytest.mark.parametrize(
+    ("resume", "unverified", "disputed"), [({}, False, [["shop"]]), (RESUME, False, []), ({}, True, [])]
+)
+def test_only_a_new_change_writes_the_maintenance_record(resume, unverified, disputed):
+    results = {"cloudant_node_info": server("ok"), "cloudant_security_sync": {"differences": [{"database": "shop"}]}}
+    db, modules = node(results, cloudant_db_node={**NODE, "resume": resume}, cloudant_db_unverified=unverified)
+    maintenance.write_record(db)
+    assert [one["disputed"] for one in written(modules)] == disputed
+
+
+@pytest.mark.parametrize(
+    ("response", "unverified", "service", "data"),
+    [
+        (server("ok"), False, ["predicted", "recorded"], 1),
+        (server("maintenance_mode"), False, [], 1),
+        (server("ok", "3.3.1"), True, [], 0),
+        (NO_RESPONSE, False, [], 0),
+    ],
+)
+def test_a_changed_or_stopped_node_retains_its_baselines(response, unverified, service, data):
+    db, modules = node({"node_service": {}, "cloudant_baseline": {}}, cloudant_db_next_version="3.3.1")
+    db.response, db.unverified = response, unverified
+    maintenance.prepare_restart(db)
+    assert [one["state"] for one in modules.arguments("node_service")] == service
+    assert (modules.names.count("cloudant_baseline"), modules.names[-1]) == (data, "cloudant_config")
+
+
+@pytest.mark.parametrize(
+    ("manager", "previous", "values"),
+    [("deb", {"couchdb/mode": "clustered"}, ["none", "clustered"]), ("deb", None, ["none"]), ("rpm", None, [])],
+)
+def test_debconf_is_disabled_and_gets_its_previous_mode_back(manager, previous, values):
+    db, modules = node({"debconf": {"previous": previous}}, fleet_node={"package_manager": manager})
+    maintenance.disable_debconf(db)
+    maintenance.restore_debconf(db)
+    assert [one["value"] for one in modules.arguments("debconf")] == values
+
+
+@pytest.mark.parametrize(
+    ("flavour", "mode", "complete", "state"),
+    [
+        ("couchdb", "auto", False, ""),
+        ("couchdb", "manual", True, maintenance.IN_MAINTENANCE),
+        ("cloudant", "auto", True, maintenance.NO_ROLLBACK),
+    ],
+)
+def test_a_drained_node_completes_its_baseline_and_states_where_a_failure_leaves_it(flavour, mode, complete, state):
+    db, modules = node({"cloudant_baseline": {}}, cloudant_db_flavour=flavour, fleet_rollback=mode)
+    db.upgrading, db.response, db.baseline = True, server("ok"), {"complete": complete}
+    maintenance.complete_baseline(db)
+    assert (db.fleet.safe_state, bool(modules.calls)) == (state, not complete)
+
+
+@pytest.mark.parametrize(("one_way", "installers"), [(True, ["/x.bin"]), (False, [])])
+def test_recovery_of_cloudant_finishes_only_a_begun_installation(one_way, installers):
+    results = {"slurp": document({}), "cloudant_node_info": server("ok")}
+    results["cloudant_install"] = {"downtime": 1.0, "notes": []}
+    db, modules = node(results, cloudant_db_flavour="cloudant", fleet_plan_node={**CHANGE, "one_way": one_way})
+    db.node, db.fleet.serving = {**NODE, "resume": {"installer": "/x.bin"}}, "3.2.2"
+    rollback.prepare_rollback(db)
+    rollback.undo(db)
+    assert [one["installer"] for one in modules.arguments("cloudant_install")] == installers
+    assert db.fleet.untouched is not one_way
+
+
+@pytest.mark.parametrize(
+    ("replicated", "version", "polls", "calls"),
+    [
+        (True, "3.3.1", False, ["cloudant_sync", "cloudant_security_sync"]),
+        (True, "2.3.1", True, []),
+        (False, "3.3.1", False, []),
+    ],
+)
+def test_replicas_catch_up_over_http_from_version_3(replicated, version, polls, calls):
+    db, modules = node({name: {} for name in calls}, cloudant_db_baseline={"replicated": replicated})
+    db.members = [{"name": "couchdb@a", "reached": True, "api_version": version}]
+    rejoin.catch_up(db)
+    rejoin.apply_missed_security(db)
+    assert (db.polls, modules.names) == (polls, calls)
+
+
+@pytest.mark.parametrize(("skipped", "unverified"), [([], False), (["the views of shop"], True)])
+def test_a_partial_comparison_stays_open_for_the_next_run(skipped, unverified):
+    results = {"cloudant_cluster_info": HEALTHY, "node_service": {"objection": ""}, "slurp": document({"id": "c1"})}
+    db, modules = node(results, cloudant_db_record=HEALTHY, fleet_standing=maintenance.IN_MAINTENANCE)
+    db.baseline = {"replicated": False, "before": {}, "after": {"views": 0}, "not_compared": skipped, "notes": []}
+    rejoin.verify_cluster(db)
+    assert (db.unverified, bool(written(modules))) == (unverified, unverified)
+    assert db.fleet.safe_state.startswith("The node is back in service")
+    assert [one["state"] for one in modules.arguments("cloudant_config")] == ["settled"]
+
+
+@pytest.mark.parametrize(
+    ("state", "polls", "error"),
+    [
+        ({"in_sync": True, "stalled": 60}, False, ""),
+        ({"in_sync": False, "stalled": 59}, True, ""),
+        ({"in_sync": False, "stalled": 60}, False, "After 60 s without progress, 1 of 2 replica pairs"),
+        ({"msg": "b does not respond"}, False, "b does not respond"),
+    ],
+)
+def test_checkpoints_are_polled_until_they_arrive_or_stall(monkeypatch, state, polls, error):
+    sync = {"pairs": {"done": 1, "total": 2}, "behind": [], "differing_maps": [], "jobs": 0, **state}
+    monkeypatch.setattr(rejoin, "compared", Mock(return_value=sync))
+    db, _modules = node({}, cloudant_db_sync_limit=60, __cloudant_db_checkpoints={"results": []})
+    db.members, db.polling_since = [NODE], time.time()
+    with pytest.raises(FleetError, match=error) if error else nullcontext():
+        rejoin.compare_checkpoints(db)
+    assert db.polls is polls

@@ -131,3 +131,57 @@ def test_a_failed_comparison_is_recorded_and_prevents_the_finish():
         with pytest.raises(FleetError):
             step(db)
     assert db.fleet.fingerprint["skipped"] and not db.fleet.waiting and "node_note" not in called.names
+
+
+@pytest.mark.parametrize(("exempted", "removed"), [([], []), (["x"], []), (["x", "z"], [(["z"], "absent")])])
+def test_a_batch_ends_only_the_interrupted_replications_that_it_does_not_resume(exempted, removed):
+    db, called = detected(new=info(exempted=exempted))
+    replication.begin_batch(db)
+    assert [(one["databases"], one["state"]) for one in called.arguments("couchdb_replication")] == removed
+
+
+@pytest.mark.parametrize(("moved", "clusters"), [(False, 2), (True, 0)])
+def test_preflight_measures_no_disks_without_pending_databases(moved, clusters):
+    db, called = detected({"cloudant_cluster_info": HEALTHY})
+    db.batch = {**db.batch, "moved": moved, "pending": []}
+    inspection.preflight(db)
+    assert (called.names, db.data_dirs) == (["cloudant_cluster_info"] * clusters, {})
+
+
+def test_after_the_move_only_the_new_cluster_must_respond():
+    db, _called = detected(old=DOWN, new=info(version="3.4.2"))
+    db.batch = {**db.batch, "moved": True}
+    inspection.verify(db)
+    assert db.fleet.phase_detail == "3.4.2 responds"
+
+
+def test_rejected_documents_that_are_still_missing_stop_the_copy(monkeypatch):
+    monkeypatch.setattr(results, "losses", lambda _comparison: ["x: 1 document is missing"])
+    db, _called = detected({"couchdb_compare": {"databases": {"x": {}}}})
+    db.host.set(**{replication.JOBS: {"databases": {"x": {"doc_write_failures": 1}}}})
+    with pytest.raises(FleetError, match=r"rejected documents\. x: 1 document is missing.*max_document_size is 1"):
+        replication.require_no_rejections(db)
+
+
+@pytest.mark.parametrize(
+    ("pending", "stopped", "waits", "calls"),
+    [
+        (["x"], False, True, []),
+        (["x"], True, False, ["wait_for", "couchdb_replication"]),
+        ([], False, False, []),
+        ([], True, False, []),
+    ],
+)
+def test_the_run_waits_for_writes_to_stop_only_while_databases_are_pending(pending, stopped, waits, calls):
+    db, called = detected({"couchdb_replication": {"databases": {"x": {"changed": False}}}}, writes_are_off=stopped)
+    db.batch = {**db.batch, "pending": pending}
+    replication.require_no_writes(db)
+    assert (db.fleet.waiting.startswith("Stop writes"), called.names) == (waits, calls)
+
+
+@pytest.mark.parametrize("finish", [False, True])
+def test_a_verified_batch_waits_for_the_applications_unless_it_is_to_finish(finish):
+    db, _called = detected(old=info(), finish=finish)
+    db.batch = results.assess(db.batch, {"databases": {}}, [])
+    verification.require_verified(db)
+    assert ("Point the applications to it" in db.fleet.waiting) is not finish

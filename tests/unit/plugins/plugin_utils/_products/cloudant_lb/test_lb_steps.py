@@ -2,7 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
+import base64
 import json
+from unittest.mock import Mock
 
 import jinja2
 import pytest
@@ -14,6 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_lb.steps import (
     change,
     failover,
+    flavours,
     inspection,
 )
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import ROLES, scripted
@@ -48,6 +51,7 @@ def balancer(results=None, probed=(HOLDS, OTHER, {"rc": 0}, {"rc": 0}), **variab
         "cloudant_lb_node": NODE,
         "cloudant_lb_mark": MARK,
         "fleet_plan_node": PLAN,
+        "fleet_target_version": "2",
         "__cloudant_lb_probed": {"results": list(probed)},
     }
     lb, modules = scripted(Balancer, {"haproxy_info": statistics(), **(results or {})}, **{**known, **variables})
@@ -241,3 +245,96 @@ def test_an_address_that_does_not_fail_back_is_only_noted():
     for step in (failover.wait_for_failback, failover.mark_in_service, change.note_moved_address):
         step(lb)
     assert lb.fleet.swap["notes"][0].startswith("The virtual address is now at b:")
+
+
+@pytest.mark.parametrize(
+    ("state", "mark", "starts"), [("nothing", MARK, ["started"]), ("nothing", {}, []), ("upgrade", MARK, [])]
+)
+def test_verification_starts_haproxy_only_if_an_interrupted_run_left_it_out(state, mark, starts):
+    results = {"service": {}, "node_info": {"node": NODE}, "shell": {"stdout": "HAProxy version 2.8.5"}}
+    lb, modules = balancer(results, cloudant_lb_mark=mark, fleet_plan_node={**PLAN, "to": "2.8.5", "state": state})
+    change.verify_version(lb)
+    assert [one["state"] for one in modules.arguments("service")] == starts
+
+
+@pytest.mark.parametrize(
+    ("flavour", "pid", "error"),
+    [
+        ("couchdb", 7, "HAProxy 2.8.5 runs"),
+        ("couchdb", 0, "HAProxy of an unknown version runs"),
+        ("cloudant", 7, "Cloudant Local 1.1.0 is installed"),
+    ],
+)
+def test_a_rollback_fails_unless_the_old_version_is_back(flavour, pid, error):
+    results = {"node_info": {"node": {"service": {"pid": pid}}}, "shell": {"stdout": "HAProxy version 2.8.5"}}
+    results["slurp"] = {"content": base64.b64encode(b"1.1.0\n")}
+    lb, _modules = balancer(results, cloudant_db_flavour=flavour, fleet_serving="1.0.0")
+    with pytest.raises(FleetError, match=f"{error}. Expected: 1.0.0"):
+        change.verify_restored_version(lb)
+
+
+@pytest.mark.parametrize(
+    ("resume", "mark", "attempt"), [(None, {}, "r1"), (None, MARK, None), ({"id": "id"}, {}, None)]
+)
+def test_a_resumed_backup_preserves_the_first_copies(resume, mark, attempt):
+    unit = {"pid": 7, "environment_files": [], "unit_files": [], "scripts": []}
+    lb, modules = balancer({"node_copies": {"bytes": 1, "files": []}}, cloudant_lb_mark=mark)
+    lb.node = {**NODE, "service": unit, "resume": resume}
+    change.back_up(lb)
+    assert modules.arguments("node_copies")[0].get("attempt") == attempt
+
+
+@pytest.mark.parametrize(("resume", "validations"), [(None, 1), ({"id": "id"}, 0)])
+def test_staging_validates_the_configuration_unless_the_swap_was_interrupted(resume, validations):
+    results = {"node_package": {**PACKAGE, "source": "cache"}, "haproxy_config_info": {"valid": True}, "file": {}}
+    lb, modules = balancer(results, cloudant_lb_node={**NODE, "resume": resume})
+    change.stage(lb)
+    assert modules.names.count("haproxy_config_info") == validations
+
+
+@pytest.mark.parametrize(("resume", "version", "checks"), [(None, "1", 1), ({"id": "id"}, "1", 0), (None, "2", 0)])
+def test_preflight_skips_the_packages_of_a_resumed_or_upgraded_balancer(monkeypatch, resume, version, checks):
+    monkeypatch.setattr(inspection, "upgrade_findings", Mock(return_value=[{"id": "last-balancer"}]))
+    monkeypatch.setattr(flavours.HAProxy, "check_package", check_package := Mock())
+    lb, _modules = balancer({"http_info": OK}, cloudant_lb_stats_url="http://a/")
+    lb.node = {**NODE, "resume": resume, "version": version}
+    inspection.preflight(lb)
+    assert (check_package.call_count, lb.alone, [one["name"] for one in lb.states]) == (checks, True, ["a", "b"])
+
+
+@pytest.mark.parametrize(("direction", "unfinished"), [("rollback", {"id": "id"}), ("recover", None)])
+def test_preflight_does_not_block_the_return_of_a_balancer_that_may_be_down(direction, unfinished):
+    lb, _modules = balancer(direction=direction, fleet_kept={"unfinished": unfinished})
+    inspection.preflight(lb)
+    assert lb.fleet.findings == []
+
+
+def test_an_unchanged_balancer_is_compared_with_its_state_in_preflight():
+    results = {"http_info": OK, "haproxy_info": statistics(up=False)}
+    lb, _modules = balancer(results, fleet_plan_node={**PLAN, "state": "nothing"})
+    inspection.query_balancers(lb)
+    change.verify(lb)
+    assert lb.fleet.phase_detail == "2 serves, 0 servers up through this balancer"
+
+
+@pytest.mark.parametrize(
+    ("url", "swap", "notes"),
+    [
+        ("http://10.0.0.10/", SWAP, ["The virtual address was not measured: ended"]),
+        ("http://10.0.0.10/", {}, None),
+        ("", SWAP, []),
+    ],
+)
+def test_a_failed_measurement_is_only_noted_in_an_existing_swap(url, swap, notes):
+    results = {"http_watch": {"failed": True, "msg": "ended"}}
+    run = {"fleet_settings": {"cache_dir": "/cache"}}
+    lb, _modules = balancer(results, run=run, cloudant_lb_virtual_url=url, fleet_swap=swap)
+    failover.stop_watch(lb)
+    assert lb.fleet.swap.get("notes") == notes
+
+
+def test_a_balancer_without_a_virtual_address_returns_to_service_at_once():
+    lb, modules = balancer({"file": {}}, cloudant_lb_virtual_url="", cloudant_lb_is_out=True)
+    failover.wait_for_failback(lb)
+    failover.mark_in_service(lb)
+    assert ([one["path"] for one in modules.arguments("file")], lb.is_out) == ([lb.mark_file], False)
