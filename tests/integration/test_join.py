@@ -113,7 +113,14 @@ class Host:
         clocks = {"now": time.time, "clock": time.time, "sleep": nothing, "run_command": self.run}
         processes = SimpleNamespace(serving=nothing)
         return SimpleNamespace(
-            service=self, packages=self, processes=processes, probe=new, old_probe=old, log=log, **clocks
+            service=self,
+            packages=self,
+            processes=processes,
+            probe=new,
+            old_probe=old,
+            log=log,
+            service_log=log,
+            **clocks,
         )
 
     def product(self):

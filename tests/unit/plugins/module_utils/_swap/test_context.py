@@ -10,6 +10,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import activity
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Log
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import ProbeResult
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Starting
@@ -32,6 +33,7 @@ class Slow(object):
         self.up, self.ended, self.code = up, ended, code
         self.time = 0.0
         self.service = self.log = self
+        self.service_log = Log("")
 
     def now(self):
         return self.time
