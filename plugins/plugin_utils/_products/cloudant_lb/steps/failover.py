@@ -50,7 +50,8 @@ def _watch(lb: Balancer, state: str) -> Result:
 def mark_out_of_service(lb: Balancer) -> None:
     fleet, entry = lb.fleet, lb.fleet.plan_node
     query_balancers(lb)
-    if not lb.alone and not fleet.failure and not peers.serving(lb.states[1:]):
+    peer_serves = peers.serving(lb.states[1:])
+    if not lb.alone and not fleet.failure and not peer_serves:
         raise FleetError(
             f"No other balancer serves any more: {last_balancer(lb.states)[0]['message']}",
             remedy="bring another one up and run again. This one serves as before",
@@ -64,7 +65,7 @@ def mark_out_of_service(lb: Balancer) -> None:
             "installer": fleet.installer,
         }
         lb.mark = records.mark(lb.states[0], lb.alone, change)
-    if fleet.failure and not peers.serving(lb.states[1:]):  # An automatic rollback then runs without a failover.
+    if fleet.failure and not peer_serves:  # An automatic rollback then runs without a failover.
         lb.mark = {**lb.mark, "keepalived": False}
     lb.host.write_json(lb.mark_file, lb.mark)
     hint = ", keepalived is stopped: the same command or recover starts it again" if lb.mark["keepalived"] else ""

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from contextlib import nullcontext, suppress
 
 from ansible.utils.display import Display
 
@@ -62,11 +61,13 @@ def _drains(db: ClusterNode) -> bool:
 
 def drain(db: ClusterNode) -> None:
     """A server that an operator disabled is left alone. The marker is written first, so the next run can undo an interrupted drain."""
-    if _drains(db):
-        with (
-            suppress(FleetError) if db.fleet.failure else nullcontext()
-        ):  # a balancer must not keep a failed version in place
-            _drain(db)
+    if not _drains(db):
+        return
+    try:
+        _drain(db)
+    except FleetError:
+        if not db.fleet.failure:  # a balancer must not keep a failed version in place
+            raise
 
 
 def _drain(db: ClusterNode) -> None:

@@ -33,7 +33,7 @@ def prepare_rollback(db: InfluxLegacy) -> None:
         server.write_marker(db)
     if not db.node["resume"] and not db.stopped:
         db.stopped = time.time()
-    db.procedure = {"stops": db.is_cluster, "stop_mark": "stopped for the rollback"}
+    db.procedure = {"stops": db.is_cluster}
     db.fleet.steps += ["rollback begun"]
 
 

@@ -102,4 +102,4 @@ def require_stopped(db: InfluxLegacy) -> None:
             f"The service {db.service} was stopped, and process {processes[0]['pid']} is still running",
             remedy="stop that process and run again",
         )
-    db.fleet.steps += [db.procedure["stop_mark"]]
+    db.fleet.steps += ["stopped for the rollback" if "rollback begun" in db.fleet.steps else "stopped"]

@@ -36,7 +36,6 @@ def begin(db: InfluxLegacy) -> None:
         "migrates": db.migrates,
         "applies_wal": db.migrates and all(node["may_have_served"] for node in db.member_nodes),
         "stops": db.is_cluster and swap_due(db.node, fleet.plan_node),
-        "stop_mark": "stopped",
     }
     if db.migrates and not db.procedure["applies_wal"] and db.node["may_have_served"] and db.node["service"]["active"]:
         raise FleetError(
