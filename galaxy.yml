@@ -3,7 +3,7 @@
 ---
 namespace: dbfleet
 name: upgrade
-version: 0.2.0
+version: 0.3.0
 readme: README.md
 authors:
   - dbfleet contributors

@@ -3,8 +3,120 @@ ancestor: null
 releases:
   0.1.0:
     changes:
-      release_summary: >-
-        The first release. It upgrades fleets of InfluxDB OSS, InfluxDB Enterprise, Apache CouchDB and Cloudant Local, migrates them into
-        clusters, verifies their data, and rolls back a failed node where the product allows it. InfluxDB Enterprise and Cloudant Local were
-        not tested on the vendors' software. Released as ``e54b351``.
+      release_summary: The first release. It upgrades fleets of InfluxDB OSS, InfluxDB Enterprise, Apache CouchDB and Cloudant
+        Local, migrates them into clusters, verifies their data, and rolls back a failed node where the product allows it.
+        InfluxDB Enterprise and Cloudant Local were not tested on the vendors' software. Released as ``e54b351``.
     release_date: '2026-12-25'
+  0.2.0:
+    changes:
+      breaking_changes:
+        - A rollback keeps the settings made since the upgrade. Those that the old version cannot read stop the plan.
+        - Wider access needs its ``access-*`` finding in ``fleet_accept``. This includes a rollback to a version that opens
+          more ports, and a join that opens port 8088.
+        - Preflight stops runs that 0.1.0 allowed, for example with ``snapshot-space``, ``jobs-stopped``, ``handoff-disabled``,
+          ``shard-copy-lost``, ``license-expired``, ``series-names``, ``open-files`` or ``future-points``. InfluxDB 1.7.3
+          and 1.7.5 are refused as targets.
+        - The roles' timeouts, and the modules' default timeouts, count from the last sign of progress. A module's ``limit``
+          or ``timeout``, if set, still limits the total time.
+        - influxdb role - an upgrade edits only the lines of the configuration that must change. ``influxdb_config_method=merge``
+          merges it into the package's file, as before.
+        - InfluxDB cluster modules and roles - ``shared_secret`` and ``influxdb_enterprise_shared_secret`` are the meta nodes'
+          ``shared-secret``, not their ``internal-shared-secret``.
+        - influxdb_migrate_data, influxdb_shard_space - series that 0.8 would skip need ``skip_unmigratable``, and a space
+          that hides all data of another needs ``force``.
+      bugfixes:
+        - Interrupted changes - a change that stopped between the restart and its verification is resumed and verified. Repeating
+          a killed InfluxDB rollback no longer undoes the upgrade before it, and ``rollback`` accepts a node with ``swap-unfinished``.
+        - Packages - no longer write to the databases of dpkg and rpm. Take a repository's newest revision, and use proxy
+          variables for its download.
+        - influxdb_metastore_backup - no longer refuses the backup of a recently started server that created ``_internal``
+          after preflight.
+        - A node is no longer held back behind a member of its ``fleet_cluster`` that an earlier run upgraded.
+        - API requests use Ansible's Python also if the inventory lists ``localhost`` without an interpreter.
+        - Ansible's ``task_timeout`` no longer interrupts a node's change or rollback.
+        - cleanup role - with ``--limit``, two members that check the same peer no longer block each other.
+        - Accept passwords that are encrypted inline (``!vault``) before ansible-core 2.19.
+        - Work on hosts with a strict umask, a private ``TMPDIR``, or ``noexec`` on ``/tmp`` and ``/var``.
+        - influxdb, influxdb_enterprise roles - replace an unedited unit with the new package's. The old one could start a
+          script that was gone.
+        - influxdb role - a rollback across 1.11 no longer leaves a shard unopened because a field has two types.
+        - InfluxDB verification - data that was not served before a change no longer excuses the loss of other series, and
+          queries no longer flood the log.
+        - influxdb_legacy role - writes that 0.7 had acknowledged but not applied at its stop are no longer lost. A correct
+          migration no longer fails in a cluster, or because of clients' errors.
+        - influxdb_legacy role - a failure to remove or measure the old shards no longer rolls back a verified upgrade, which
+          discarded the writes that 0.8 had acknowledged.
+        - influxdb_legacy role - a cluster's upgrade resumes if only some members had finished their swap. A rollback or recovery
+          no longer starts the old version while another member runs the new one.
+        - influxdb_to_enterprise role - when ``influxdb_to_enterprise_wait`` expires, the run ends with the status ``waiting``
+          instead of failing.
+        - influxdb_legacy, cloudant_lb roles - an edit of the configuration during a change is no longer overwritten.
+        - cloudant_lb role - a virtual address that does not fail back (``nopreempt``) is noted instead of failing the upgrade.
+          A failover or a backend that times out is reported with its cause.
+        - cloudant_lb, influxdb_enterprise roles - an automatic rollback after a failed verification or ``after_node`` hook
+          first moves the clients to another node. A balancer returns to service if no peer takes over in a requested rollback.
+        - InfluxDB cluster modules - refuse to remove the last meta node, to lose the meta majority, or to rely on a replica
+          whose files are deleted.
+        - InfluxDB modules - wait for a free query slot instead of failing at ``max-concurrent-queries``.
+        - The lock of a killed rehearsal no longer keeps ``status``, ``recover``, ``rollback`` and ``fleet`` from recognizing
+          the node's product.
+        - influxdb_transfer, influxdb_compare - wait for hinted handoff instead of reporting its values as missing.
+        - cloudant_db role - users who got a password under CouchDB 3.4 or 3.5 can log in after a rollback to 3.3. Package
+          scripts no longer change ``vm.args`` or bind epmd to loopback, and a rollback keeps ``local.d``.
+        - cloudant_db role - a failed start is explained from CouchDB's log file, which Apache's packages use instead of the
+          journal.
+        - cloudant_db role - a Cloudant Local node that a load balancer keeps using is returned to service, instead of staying
+          in maintenance mode.
+        - cloudant_to_new_cluster role - databases named ``*/_replicator`` are no longer copied, which ran their jobs in both
+          clusters.
+      deprecated_features:
+        - The filters, the entry points ``wish`` and ``ask``, and six facts are deprecated, and keep working. ``docs/usage.md``
+          lists the replacements.
+      major_changes:
+        - InfluxDB 2 - the playbook ``influxdb`` upgrades 2.x to a later 2.x, and converts 1.7 or later to 2.x, with verification
+          and rollback. See ``docs/influxdb2.md``.
+        - Every path compares settings, listening addresses, TLS, anonymous access, administrators, logins and background
+          work before and after a change. A difference that no finding announced fails the node. See ``docs/service.md``.
+        - influxdb role - an upgrade or requested rollback first starts the version on a clone of the data, and refuses the
+          node on a loss (``trial-loss``). ``influxdb_trial`` forces or skips this.
+        - Packages - roll out and roll back a new revision of the running version.
+      minor_changes:
+        - Support InfluxDB 1.13 and ansible-core 2.22.
+        - The roles run fewer tasks, under new names, and need less time on the controller.
+        - Packages - verify a file or URL with ``signing_key`` and ``signature``. Preflight reports pins and version locks
+          (``package-pinned``).
+        - The plan lists what the collection changes on each node (``footprint``), and estimates InfluxDB's duration and downtime
+          (``estimate``).
+        - InfluxDB verification - its cost follows files and series instead of values, and it resumes after an interruption.
+          ``fleet_workers`` and ``fleet_bandwidth`` limit its load.
+        - influxdb_to_enterprise role - cold shards go to InfluxDB Cluster as files, through the data nodes' cluster port.
+          To work by value, set ``influxdb_to_enterprise_transfer`` and ``influxdb_to_enterprise_compare`` to ``values``.
+        - influxdb_to_enterprise role - restore databases into InfluxDB Enterprise with ``influxdb_to_enterprise_influxd_ctl``
+          (not tested on Enterprise), and join a secured cluster with ``influxdb_enterprise_internal_shared_secret``.
+        - influxdb_enterprise, influxdb_rebalance roles - compare the replicas after a rolling change, and restore the shards
+          that a data node has lost.
+        - influxdb, influxdb_enterprise, cloudant_db roles - if the old version does not start in a requested rollback, the
+          node returns to the newer one.
+        - influxdb, influxdb_enterprise roles - disable the series file compaction only on nodes with tsi1 (``influxdb_compaction_guard``,
+          ``influxdb_enterprise_compaction_guard``).
+        - couchdb_compare - compare validation, filter and update functions (``functions``). This uses a temporary database
+          on each server.
+        - Modules - the metastore and shard space modules, ``influxdb_migrate_data`` and ``influxdb_cluster_member`` need
+          fewer options or pass check mode before the upgrade. The reference marks new options, and lists the roles' internal
+          modules separately.
+      release_summary: 'Upgrades and rollbacks now compare the service as well as the data, and a rollback keeps the current
+        settings. Saved plans, reports and state directories of 0.1.0 remain usable. After updating, run with ``--check``:
+        preflight has new blockers, and names the nodes that the security fixes below concern. Released as ``5ba2f5bd``.'
+      security_fixes:
+        - A rollback undid every edit of the configuration, unit and environment files since the upgrade, which could turn
+          authentication off. ``config-reverted`` names the affected InfluxDB nodes.
+        - cloudant_db role - settings made through CouchDB's API could be deleted or turned into server administrators. ``administrator-stray``,
+          ``settings-lost`` and ``settings-misplaced`` name the affected nodes.
+        - influxdb role - a rollback that restores a snapshot, or the metadata of 0.10 or 0.11, silently restored revoked
+          privileges, and could leave no administrator. Its plan now stops.
+        - influxdb_to_enterprise role - a user of the cluster no longer gains the grants of its namesake on the server unnoticed
+          (``user-exists``). The rollback of a join keeps authentication that was enabled since.
+        - Packages - apply ``gpgcheck``, ``localpkg_gpgcheck`` and rpm's signature rules. Only a package rebuilt on the node
+          is exempt.
+        - Root no longer follows a symbolic link of the service's user to another user's files (``link-unsafe``).
+    release_date: '2026-12-28'
