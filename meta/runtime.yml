@@ -104,6 +104,7 @@ action_groups:
     - node_note
     - node_package
     - node_package_info
+    - node_record
     - node_service
     - node_state_info
     - node_swap

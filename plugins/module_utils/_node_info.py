@@ -15,7 +15,7 @@ import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import containers, procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.run_state import (
     disk,
@@ -96,6 +96,7 @@ def _product(names, options, init, run, root):
         "package": packaged,
         "service": found,
         "processes": processes,
+        "containers": containers.names(names["program"], run, root + "/proc") if packaged["installed"] else [],
         "environment": procfs.environment(main, prefix, root + "/proc") if main and prefix else {},
         "has_proxy": bool(main) and any(name.lower() in PROXIES for name in procfs.environment(main, "", root + "/proc") or ()),
     }

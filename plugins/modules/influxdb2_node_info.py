@@ -75,6 +75,7 @@ v2:
     - Otherwise C(settings), C(config_path), C(has_config), C(shards) as M(dbfleet.upgrade.influxdb_shard_info) returns them, and
       C(server) with the C(version) or with C(msg) and C(reason).
     - C(other_bolt) is true if the running server has another bolt file open than its next start would take.
+    - C(wrote) is the version that last wrote the data and its directory, if the server is empty or down and the files show it.
   type: dict
   returned: always
 """

@@ -118,6 +118,10 @@ node:
           are left out.
       type: list
       elements: dict
+    containers:
+      description: The names of the containers in which the program runs too. Empty unless the package is installed.
+      type: list
+      elements: str
     environment:
       description: The variables with the prefix in the running service's environment, secrets masked. Empty if it does not run.
       type: dict
@@ -130,6 +134,7 @@ node:
           C(installation) (C(id) and C(finished), for Cloudant Local) and C(journal) (C(entries) and C(last)), each null if absent.
           C(backups) lists the complete backups, and C(unproved) the changes whose data was never verified.
           C(service_unverified) is true until the service comparison of the last swap has passed.
+        - C(changes) and C(open) are the record of the node's changes.
       type: dict
     disk:
       description: C(state_dir) with C(free) and C(total) bytes of the file system that holds the state directory or will hold it.

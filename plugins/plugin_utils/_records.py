@@ -50,6 +50,20 @@ class Recovery(TypedDict, total=False):
     locked: bool
 
 
+class NodeState(TypedDict, total=False):
+    """fleet_state: the State of module_utils/_node_state.py, with the versions that led to it."""
+
+    name: str
+    message: str
+    remedy: str
+    is_sound: bool
+    undo: Change | None
+    installed: str
+    running: str
+    latest: str  # the id of the product's last entry in the record
+    is_resolved: bool  # by this run
+
+
 class NodeInfo(TypedDict):
     """The result "node" of the module node_info, which documents each part."""
 

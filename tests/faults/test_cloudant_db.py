@@ -79,7 +79,7 @@ class Cluster(Fleet):
     def left_behind(self) -> str:
         """Return the locks and markers of unfinished runs."""
         return "".join(
-            self.sh(node, "cd /var/lib/dbfleet && ls -d lock maintenance.json 2>/dev/null || true")
+            self.sh(node, "cd /var/lib/dbfleet && ls -d lock 2>/dev/null; grep -so cloudant_db change.json || true")
             for node in self.hosts
         )
 

@@ -17,7 +17,7 @@ from test_resume import kill_at
 from dbfleet_lab.clients.influxdb_load import Prober
 from dbfleet_lab.shell import wait_until
 
-OUT = "/var/lib/dbfleet/cloudant_lb_out.json"
+OUT = "grep -so cloudant_lb /var/lib/dbfleet/change.json"
 
 
 def package(version: str, folder: str = ".") -> dict[str, str]:
@@ -72,16 +72,14 @@ def test_a_version_that_cannot_start_is_rolled_back_while_the_other_serves(pair:
     assert is_untouched(pair, "lb1") and is_untouched(pair, "lb2")
     assert holds(pair, "lb1")
     assert prober.downtime < 5, prober.outages
-    assert pair.sh("lb1", f"ls {OUT} /var/lib/dbfleet/lock 2>/dev/null || true") == ""
+    assert pair.sh("lb1", f"{OUT}; ls /var/lib/dbfleet/lock 2>/dev/null || true") == ""
     assert any("The virtual address was polled" in note for note in run.nodes["lb1"]["swap"]["notes"])
 
 
 def test_a_rollback_after_a_failed_hook_fails_over_first(pair: Fleet, tmp_path: Path) -> None:
     """Each start of HAProxy logs whether the balancer is out of service, because the downtime alone is too short to show it."""
     unit = "/etc/systemd/system/haproxy.service.d"
-    log = (
-        f"ExecStartPre=/bin/sh -c 'test -e {OUT} && ! pgrep -x keepalived && echo out >> /starts || echo in >> /starts'"
-    )
+    log = f"ExecStartPre=/bin/sh -c '{OUT} && ! pgrep -x keepalived && echo out >> /starts || echo in >> /starts'"
     pair.sh("lb1", f'mkdir -p {unit}; printf "[Service]\\n{log}\\n" > {unit}/log.conf; systemctl daemon-reload')
     (tmp_path / "hook.yml").write_text("- fail:")
     with Prober(address(pair), 5984, "/_up", 200, interval=0.1) as prober:
@@ -92,7 +90,7 @@ def test_a_rollback_after_a_failed_hook_fails_over_first(pair: Fleet, tmp_path: 
     assert not any("continued after an error" in note for note in run.nodes["lb1"]["swap"]["notes"])
     assert prober.downtime < 5, prober.outages
     assert is_untouched(pair, "lb1") and is_untouched(pair, "lb2") and holds(pair, "lb1")
-    assert pair.sh("lb1", f"ls {OUT} /var/lib/dbfleet/lock 2>/dev/null || true") == ""
+    assert pair.sh("lb1", f"{OUT}; ls /var/lib/dbfleet/lock 2>/dev/null || true") == ""
 
 
 def test_a_configuration_that_the_new_version_refuses_stops_all_before_anything_is_touched(pair: Fleet) -> None:
@@ -129,7 +127,7 @@ def test_a_killed_controller(pair: Fleet, words: str) -> None:
     for node in ("lb1", "lb2"):
         assert version(pair, node) == "2.6.13"
         assert running(pair, node) == ["active", "active"]
-        assert pair.sh(node, f"ls {OUT} /var/lib/dbfleet/lock 2>/dev/null || true") == ""
+        assert pair.sh(node, f"{OUT}; ls /var/lib/dbfleet/lock 2>/dev/null || true") == ""
     assert holds(pair, "lb1")
 
 

@@ -61,7 +61,7 @@ class Local(Fleet):
 
     def left_behind(self) -> str:
         return "".join(
-            self.sh(node, "cd /var/lib/dbfleet && ls -d lock maintenance.json cloudant_lb_out.json 2>/dev/null || true")
+            self.sh(node, "cd /var/lib/dbfleet && ls -d lock 2>/dev/null; grep -so cloudant_.b change.json || true")
             for node in self.inventoried()
         )
 

@@ -59,7 +59,8 @@ class Legacy(Fleet):
     def left_behind(self) -> str:
         """Return what should be there in the middle of a run only."""
         return "".join(
-            self.sh(node, f"cd {STATE} && ls lock influxdb_legacy.json 2>/dev/null || true") for node in self.hosts
+            self.sh(node, f"cd {STATE} && ls lock 2>/dev/null; grep -so influxdb_legacy.: change.json || true")
+            for node in self.hosts
         )
 
     def shards(self, node: str = "influx1") -> list[str]:
@@ -168,7 +169,7 @@ def test_a_controller_that_is_killed_when_one_node_of_two_has_its_note(small: Ca
     wait_for_workers(two)
     note = json.dumps({"id": f"influxdb_legacy-{OLD}-{NEW}", "source": OLD, "target": NEW})
     two.sh("influx1", f"echo '{note}' > {STATE}/influxdb_legacy.json")
-    two.sh("influx2", f"rm -f {STATE}/influxdb_legacy.json")
+    two.sh("influx2", f"rm -f {STATE}/change.json")
     done(two, two.run(), before)
 
 

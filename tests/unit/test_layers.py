@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
-BASE = {"_errors", "_limits", "_records", "_release", "_text", "_verdict", "_versions"}
+BASE = {"_errors", "_limits", "_node_state", "_records", "_release", "_text", "_verdict", "_versions"}
 IMPORT = re.compile(r"plugins\.(module_utils|plugin_utils)(?:\.(\w+))?[\w.]* import \(?\s*(\w+)")
 
 

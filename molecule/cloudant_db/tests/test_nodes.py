@@ -81,7 +81,7 @@ def test_default_settings_are_those_of_the_version(host: Host) -> None:
 
 def test_upgrade_has_no_leftovers(host: Host) -> None:
     assert not host.file(f"{STATE}/lock").exists
-    assert not host.file(f"{STATE}/maintenance.json").exists
+    assert host.file(f"{STATE}/change.json").contains('"open": {}')
 
 
 def test_state_directory_is_root_only(host: Host) -> None:

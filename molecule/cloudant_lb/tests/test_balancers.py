@@ -55,7 +55,7 @@ def test_configuration_was_carried_over(host: Host) -> None:
 
 def test_upgrade_has_no_leftovers(host: Host) -> None:
     assert not host.file("/var/lib/dbfleet/lock").exists
-    assert not host.file("/var/lib/dbfleet/cloudant_lb_out.json").exists
+    assert host.file("/var/lib/dbfleet/change.json").contains('"open": {}')
 
 
 def test_client_lost_nothing() -> None:

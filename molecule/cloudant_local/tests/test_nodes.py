@@ -87,8 +87,8 @@ def test_one_balancer_has_the_virtual_address(balancer: Host, name: str) -> None
 
 def test_upgrade_has_no_leftovers(host: Host) -> None:
     assert host.file(STATE).mode == 0o700
-    left = ("lock", "maintenance.json", "cloudant_lb_out.json")
-    assert [file for file in left if host.file(f"{STATE}/{file}").exists] == []
+    assert not host.file(f"{STATE}/lock").exists
+    assert host.file(f"{STATE}/change.json").contains('"open": {}')
 
 
 def test_second_run_changed_nothing(effects: list[str], effects_before: list[str]) -> None:

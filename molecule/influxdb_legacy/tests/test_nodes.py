@@ -86,7 +86,8 @@ def test_temporary_verification_port_is_closed(influx: LegacyInflux) -> None:
 
 def test_upgrade_has_no_leftovers(host: Host) -> None:
     assert (host.file(STATE).user, host.file(STATE).mode) == ("root", 0o700)
-    assert [file for file in ("lock", "influxdb_legacy.json") if host.file(f"{STATE}/{file}").exists] == []
+    assert not host.file(f"{STATE}/lock").exists
+    assert host.file(f"{STATE}/change.json").contains('"open": {}')
 
 
 @pytest.mark.parametrize(

@@ -20,32 +20,31 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-IN_PROGRESS = {
-    "influxdb_legacy.json": "an upgrade of InfluxDB 0.7 or 0.8 is unfinished",
-    "influxdb_enterprise_out.json": "the data node is still drained from its load balancers",
-    "maintenance.json": "a change of the database node is unfinished or unverified",
-    "cloudant_lb_out.json": "the load balancer is still out of service",
+OPEN = {
+    "influxdb_legacy": "an upgrade of InfluxDB 0.7 or 0.8 is unfinished",
+    "influxdb_enterprise": "the data node is still drained from its load balancers",
+    "cloudant_db": "a change of the database node is unfinished or unverified",
+    "cloudant_lb": "the load balancer is still out of service",
 }
-"""Files that a role keeps in the state directory until its change is complete."""
+"""What each role's open entry in the record of changes means."""
 
 
 def find(state_dir, accept):
     # type: (str, List[str]) -> List[str]
     """Return one sentence for each lock, unfinished change and unverified change."""
     state = run_state.state(state_dir)
-    return list(_unfinished(state_dir, state)) + list(_unverified(state_dir, state, accept))
+    return list(_unfinished(state)) + list(_unverified(state_dir, state, accept))
 
 
-def _unfinished(state_dir, state):
-    # type: (str, Dict[str, Any]) -> Iterator[str]
+def _unfinished(state):
+    # type: (Dict[str, Any]) -> Iterator[str]
     if state["lock"]:
         yield "the node is locked by {0}".format(lock.holder(state["lock"]))
     for change in (state["swap"], state["installation"], state["join"]):
         if change and (change.get("running") or not change["finished"] or change.get("outcome") == "failed"):
             yield "the change {0} is unfinished".format(change["id"] or "(unreadable record)")
-    for name, sentence in sorted(IN_PROGRESS.items()):
-        if os.path.exists(os.path.join(state_dir, name)):
-            yield "{0} ({1})".format(sentence, name)
+    for role in sorted(state["open"]):
+        yield OPEN[role]
 
 
 def _unverified(state_dir, state, accept):

@@ -14,6 +14,10 @@ import os
 import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.change_record import (
+    has_new_copy,
+    old_copy_was_written,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
@@ -92,7 +96,8 @@ def converted_items(state_dir):
     items = []
     for record in [read_json(os.path.join(backup, conversion.RECORD)) for backup in backups(state_dir) if "~" not in backup]:
         if record.get("phase") == conversion.CONVERTED:
-            kept = "1.x has written to it since the upgrade to 2.x" if conversion.has_run_since(record) else ""
+            kept = "1.x has written to it since the upgrade to 2.x" if old_copy_was_written(record) else ""
+            kept = kept or ("" if has_new_copy(record) else "the files of 2.x are no longer where the conversion put them")
             for part, path in sorted((part, os.path.realpath(os_path(path))) for part, path in record["old"].items()):
                 own = [one for one in children(path) if os.path.basename(one) == "meta.db" or (part != "meta" and _is_database(one))]
                 items += [Item("backup", one, kept=kept) for one in own] if path in procfs.mounts() else [Item("backup", path, own, kept)]

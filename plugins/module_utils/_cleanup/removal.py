@@ -14,9 +14,10 @@ import os
 import stat
 from collections import Counter
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import blockers, in_use, leftovers
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import blockers, drift, in_use, leftovers
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import change_record, journal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import try_flock
@@ -86,8 +87,11 @@ def _clean(state_dir, params, check_mode):
     changes = [path_text(os.path.basename(backup)) for backup in intact if "~" not in os.path.basename(backup)]
     result = _result(removable, [item for item in items if item.kept], changes)
     reasons = blockers.find(state_dir, params["accept"])
+    remedy = "finish and verify the change with its playbook or dbfleet.upgrade.recover, then run cleanup again"
+    drifted = [] if reasons else [one for one in drift.find(state_dir, run_command) if one[0] not in params["accept"]]
+    if drifted:
+        reasons, remedy = [drifted[0][1]], "{2}. To remove the backups anyway, add {0} to fleet_accept".format(*drifted[0])
     if reasons:
-        remedy = "finish and verify the change with its playbook or dbfleet.upgrade.recover, then run cleanup again"
         result.update(changed=False, reason="blocked", blockers=reasons)
         raise FleetError("Nothing was removed: " + "; ".join(reasons), None, remedy, **result)
     if removable and not check_mode:
@@ -152,6 +156,7 @@ def _measure(item, links):
 def _record(state_dir, changes, directories, backups):
     # type: (str, List[str], List[str], List[str]) -> None
     """Withdraw the backups before the first file goes, so that no rollback starts on half of one."""
+    change_record.save(state_dir)
     path = os.path.join(state_dir, RECORD)
     known = read_json(path).get("changes", [])
     write_json(path, {"changes": sorted(set(known + changes)), "directories": [path_text(one) for one in directories]}, durable=True)

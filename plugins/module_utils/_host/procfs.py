@@ -250,14 +250,14 @@ def environment(pid, prefix, proc="/proc"):
     return found and {name: MASK if SECRET_VARIABLE.search(name) else found[name] for name in found if name.startswith(prefix)}
 
 
-def find(name, proc="/proc"):
-    # type: (str, str) -> List[Dict[str, Any]]
+def find(name, proc="/proc", contained=False):
+    # type: (str, str, bool) -> List[Dict[str, Any]]
     """Return the processes whose binary, or interpreted script, has this base name, oldest first.
 
-    Processes in containers are skipped.
+    contained selects those in containers instead of the others.
     """
     found = [_describe(pid, name, proc) for pid in pids(proc)]
-    own = [one for one in found if one and not _is_contained(one["pid"], proc)]
+    own = [one for one in found if one and _is_contained(one["pid"], proc) == contained]
     return sorted(own, key=lambda one: (one["started"] or 0, one["pid"]))  # None if it has just exited
 
 

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import change_record, journal, lock
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, wait_until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space
@@ -26,7 +26,10 @@ def state(state_dir):
     # type: (str) -> Dict[str, Any]
     """Summarize the state directory."""
     lines = journal.read_journal(os.path.join(state_dir, journal.NAME))
+    record = change_record.read(state_dir)
     return {
+        "changes": change_record.history(record),
+        "open": record["open"],
         "exists": os.path.isdir(state_dir),
         "lock": lock.read(state_dir),
         "swap": swap(state_dir),

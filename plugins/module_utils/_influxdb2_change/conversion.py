@@ -4,7 +4,7 @@
 
 """Gives InfluxDB 2 the data of a stopped 1.x during a swap, and returns it in a rollback.
 
-The directories of 1.x are only read. TSM files are linked, or copied while 1.x still serves. BACKUP_DIR/conversion.json records:
+The files of 1.x are only read. TSM files are linked, or copied while 1.x still serves. BACKUP_DIR/conversion.json records:
 
     phase     begun; converted, once the bolt file is no placeholder; returning; carried; moved; returned
     old, new  the parts of each version
@@ -25,6 +25,7 @@ import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links, procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.change_record import old_copy_was_written
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
     free_space,
     list_dir,
@@ -36,7 +37,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import reindex
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import metastore, store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import shards
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import guard, shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import placement, restore, snapshot
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import RESERVE, Mirror
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange
@@ -80,14 +81,6 @@ def obstacle(old, new):
         return "{0} belongs to another installation of InfluxDB 2".format(path_text(new["bolt"]))
     occupied = [new[part] for part in ("data", "wal") if matches(new[part], os.path.join("*", "*", "*", "*"))]
     return "{0} already holds shards".format(path_text(occupied[0])) if occupied else ""
-
-
-def has_run_since(record):
-    # type: (Dict[str, Any]) -> bool
-    """Return whether 1.x has written to its directories since they were converted."""
-    old = {part: os_path(path) for part, path in record["old"].items()}
-    paths = [os.path.join(top, name) for part in ("data", "wal") for top, _directories, names in os.walk(old[part]) for name in names]
-    return any(os.path.isfile(path) and os.path.getmtime(path) > record["time"] for path in paths + [os.path.join(old["meta"], "meta.db")])
 
 
 def disk_space(old, new):
@@ -182,7 +175,7 @@ class Conversion(DataChange):
 
     def _refuse_two_histories(self):
         # type: () -> None
-        if self.record["phase"] == CONVERTED and has_run_since(self.record):
+        if self.record["phase"] == CONVERTED and old_copy_was_written(self.record):
             raise FleetError(
                 "1.x has written to {0} since the conversion, so the two versions differ".format(path_text(self.old["data"])),
                 remedy="roll back with influxdb_rollback_data=snapshot, which keeps the data of 1.x and moves that of 2.x aside",
@@ -266,6 +259,7 @@ class Conversion(DataChange):
                         reindex.empty_index(target, self.new["data"])
         files.remove_entry(self._work)
         files.sync_tree(os.path.realpath(os.path.dirname(self._work)))
+        guard.place(self.old["meta"])
         converted.write(self.new["bolt"], (owner["uid"], owner["gid"], 0o600))
         self._mirrors, self._prepared = {}, None
         return True
@@ -312,6 +306,7 @@ class Conversion(DataChange):
         for path in (self.new["data"], self.new["wal"], os.path.join(engine, "replicationq"), engine):
             if os.path.isdir(path) and not (list_dir(path) or os.path.islink(path) or os.path.realpath(path) in procfs.mounts()):
                 files.remove_entry(path)
+        guard.remove(self.old["meta"])
         self._save(RETURNED)
 
     def _carry_back(self, note):

@@ -23,6 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import metastore, settings, store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2.downgrade import Downgrade
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import conversion
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change.last_writer import last_writer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import snapshot
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api2 import Api2
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.catalog import Catalog
@@ -70,7 +71,8 @@ def describe_server(params, service):
         result["shards"] = survey(dict(directories, user=service["user"], group=None, process=service["pid"]))
     except FleetError as error:
         result["shards"] = {"msg": str(error)}
-    return dict(result, server=_query(params, found))
+    server = _query(params, found)
+    return dict(result, server=server, wrote=last_writer(server, found["bolt_path"]))
 
 
 def _other_bolt(pid, path):

@@ -13,6 +13,7 @@ import os
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list, problem_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import change_record
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text, status
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import is_compacted
@@ -282,12 +283,13 @@ class Verification(job.Job):
 
     def _was_stopped(self):
         # type: () -> bool
-        """A swap copies the metadata of 1.x after the stop. That of 2.x is copied ahead, so the server's start time decides."""
-        if os.path.isdir(os.path.join(self.backup_dir, "metadata")):
-            baseline = status(os.path.join(self.backup_dir, snapshot.CHECKED), True)
-            return not baseline or parse_time(self.api.started()[0]) > baseline.st_mtime * BILLION
-        was_converted = "time" in read_json(os.path.join(self.backup_dir, "conversion.json"))
-        return was_converted or os.path.isdir(os.path.join(self.backup_dir, "swap", "keep"))
+        """Once the swap has begun, a restart from outside can migrate the metadata of 2.x too."""
+        if change_record.was_stopped(self.backup_dir):
+            return True
+        if "bolt" not in self.dirs or not os.path.isdir(os.path.join(self.backup_dir, "swap")):
+            return False
+        baseline = status(os.path.join(self.backup_dir, snapshot.CHECKED), True)
+        return not baseline or parse_time(self.api.started()[0]) > baseline.st_mtime * BILLION
 
     def _add_caveats(self, record):
         # type: (Dict[str, Any]) -> None

@@ -11,6 +11,7 @@ __metaclass__ = type
 import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import change_record
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.activity import io_mebibytes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import wait_until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
@@ -104,6 +105,7 @@ class Call(object):
         journal.step("verify", lambda: check.validate(self.context, observations[0], underway, staged=True))
         self._take_over(record, former, observations[0], underway)
         journal = Journal(record, self.node.now, self.node.clock, self.store.write)
+        journal.attempt(lambda: change_record.save(self.store.directory))  # the former swap
         journal.save()
         self.spawn(self._worker(journal, observations[0]), self.store.log.path)
         return result_of(record)

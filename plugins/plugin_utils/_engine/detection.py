@@ -10,6 +10,7 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._node_state import APPLIED
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number as release_number
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import target_version
@@ -109,7 +110,8 @@ def role_of(seen: Facts, products: Sequence[Facts], direction: str = "", groups:
     ]
     joining = _role_of_join(state.get("join") or {}, direction, groups)
     locker = lock.get("path") if lock.get("path") in BY_ROLE else ""  # a rehearsal locks the node too
-    roles = [locker, _role_of_change(state), joining, _role_of_unverified(state, installed), *installed]
+    roles = [locker, _role_of_change(state), joining, _role_of_unverified(state, installed)]
+    roles += [_role_of_record(state, installed), *installed]
     return next((str(role) for role in roles if role and not (direction == "status" and moves(role))), "")
 
 
@@ -124,6 +126,13 @@ def _role_of_unverified(state: Facts, installed: Sequence[str]) -> str:
     """Return the role of an unverified change that has returned the node to the product of another role."""
     unverified = {str(one["id"]).partition("-")[0] for one in state.get("unproved", ())}
     return next((path.role for path in PATHS if path.id in unverified and path.playbook in installed), "")
+
+
+def _role_of_record(state: Facts, installed: Sequence[str]) -> str:
+    """Return the role of the last upgrade if its package was since removed, or replaced by that of the earlier major version."""
+    applied = [one for one in state.get("changes", ()) if one["phase"] == APPLIED][-1:]
+    names = {one["id"].partition("-")[0] for one in applied if not one.get("adopted")}
+    return next((path.role for path in PATHS if path.id in names and (not installed or path.playbook in installed)), "")
 
 
 def _is_installed(product: Facts, package: Facts) -> bool:

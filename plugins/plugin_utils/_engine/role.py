@@ -51,6 +51,7 @@ FLEET = Role(
         report.render_report,
         report.record_status,
         report.report_status,
+        report.require_healthy,
         stage_installer,
     ),
 )

@@ -34,6 +34,11 @@ def read_note(result: Facts) -> dict[str, Any]:
     return found
 
 
+def open_entry(node: NodeInfo, role: str, slurped: Facts | None = None) -> dict[str, Any]:
+    """Return what Fleet.record_open has stored for a role, or {}. The released filters pass it as a slurp result."""
+    return read_note(slurped or {}) or dict(node["state"].get("open", {}).get(role, {}))
+
+
 def swap_id(*paths: str) -> re.Pattern[str]:
     """Return the pattern of these paths' swap ids: PATH-FROM-TO, where both versions can have a revision (VERSION_REVISION)."""
     return re.compile(rf"^(?:{'|'.join(paths)})-(?P<source>[^-_]+)(?:_[^-]+)?-(?P<target>[^-_]+)(?:_[^-]+)?$")

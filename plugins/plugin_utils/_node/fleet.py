@@ -13,6 +13,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ac
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
     Facts,
     Finding,
+    NodeState,
     NodeSummary,
     Outcome,
     Recovery,
@@ -62,6 +63,7 @@ class Fleet(Scope):
     path = Setting(text)
     target_version = Setting(text)
     rollback_package = Setting(raw)
+    status_strict = Setting(flag)
     cluster = Setting(text)
     rank = Setting(int)
     accept = Setting(accepted_ids)
@@ -101,6 +103,7 @@ class Fleet(Scope):
 
     # Set by detect and preflight:
     node = Fact[NodeSummary]({})
+    state = Fact[NodeState]({})
     recovery = Fact[Recovery]({})
     unprotected_conffiles = Fact[Facts]({})
     phases = Fact(["backup", "upgrade", "verify"])  # the entry points of a change
@@ -155,6 +158,10 @@ class Fleet(Scope):
 
     def backup_dir_of(self, change: str) -> str:
         return f"{self.state_dir}/backup/{change}"
+
+    def record_open(self, role: str, details: Facts) -> None:
+        """Record on the node what a role needs to return it to service, before the step that takes it out. {} ends that."""
+        self.host.call("node_record", state_dir=self.state_dir, open={role: details})
 
     @property
     def has_errors(self) -> bool:

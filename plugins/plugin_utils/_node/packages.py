@@ -33,9 +33,16 @@ def _options(fleet: Fleet, name: str, version: str) -> Result:
 
 def find_rollback_package(fleet: Fleet, name: str, version: str) -> Facts:
     """Return the package that a rollback would use, with its source; or the error, with msg. Changes nothing."""
-    if fleet.rollback_package:
+    if fleet.rollback_package and fleet.packages["old"].get("source") != "repository":
         return fleet.packages["old"]
-    return fleet.host.dry_run.attempt("node_package", **_options(fleet, name, version), sources=["cache", "installed"])
+    return fleet.host.dry_run.attempt("node_package", **_options(fleet, name, version), sources=_old_sources(fleet))
+
+
+def _old_sources(fleet: Fleet) -> list[str]:
+    """A package that was replaced under its running server cannot be rebuilt."""
+    if fleet.packages["old"].get("source") == "repository":
+        return ["repository"]
+    return ["cache", "repository" if fleet.state.get("name") == "replaced" and not fleet.binary else "installed"]
 
 
 def check_installation(
@@ -88,7 +95,7 @@ def stage_packages(fleet: Fleet, name: str, installed: str, sha256: str = "", ol
             "node_package",
             **_options(fleet, old_name or name, installed),
             src=old.get("path"),
-            sources=["cache", "installed"],
+            sources=_old_sources(fleet),
             sha256=old.get("sha256"),
             backup_id=fleet.plan_node.get("backup_id"),
         )

@@ -8,12 +8,23 @@ from __future__ import annotations
 
 from typing import Any, TypedDict
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import dead_end, route
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import BY_ROLE
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeInfo, NodeSummary, Recovery
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
+    Facts,
+    NodeInfo,
+    NodeState,
+    NodeSummary,
+    Recovery,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
+
+from .drift import drift
+
+CONVERSION = "An influxdb2 package as fleet_package converts 1.7 or later to InfluxDB 2. The route leaves that out"
 
 
 class Status(TypedDict):
@@ -33,6 +44,13 @@ class Status(TypedDict):
     footprint: list[dict[str, str]]
     route: list[dict[str, str]]
     route_detail: str
+    route_note: str
+    state: str
+    installed_version: str
+    running_version: str
+    survives_restart: bool | None
+    drift: list[dict[str, Any]]
+    buckets: list[str]
 
 
 def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
@@ -44,8 +62,12 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
         summary, failure = {}, {"msg": error}
     product, version = summary.get("product", ""), summary.get("version") or ""
     node: Any = facts[f"{role}_node"] if summary else {}
-    health, health_detail = _health(role, node) if summary else _undetected(state, failure)
+    account: NodeState = (facts.get("fleet_state") if summary else None) or {}
+    drifted = drift(node, account) if account else []
+    accepted = accepted_ids((facts.get("fleet_wish") or {}).get("accept"))
+    health, health_detail = _health(role, node, account) if summary else _undetected(state, failure)
     rollback_to, rollback_detail = _rollback(kept, state, node, product) if summary else ("", "")
+    is_at_risk = any(one["severity"] != "warning" for one in drifted)
     pending = kept.get("unfinished")
     hops = route(product, version, role)
     return Status(
@@ -63,17 +85,43 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
         footprint=list(state.get("footprint", ())),
         route=[{"version": target, "path": path.id, "playbook": path.playbook or path.role} for path, target in hops],
         route_detail=dead_end(product, hops[-1][1] if hops else version) if version else "",
+        route_note=CONVERSION if product == "influxdb" and (hops[-1][1] if hops else version).startswith("1.") else "",
+        state=account.get("name", ""),
+        installed_version=account.get("installed", ""),
+        running_version=account.get("running", ""),
+        survives_restart=False if is_at_risk else (bool(account.get("running")) and account["is_sound"]) or None,
+        drift=[{**one, "accepted": one["id"] in accepted} for one in drifted],
+        buckets=_buckets(node) if account.get("name") == "diverged" else [],
     )
+
+
+def objections(node: Status) -> list[str]:
+    """Return why a node fails a strict status."""
+    return [
+        *([] if node["health"] == "ok" else [node["health"]]),
+        *(["unfinished"] if node["unfinished"] else []),
+        *(one["id"] for one in node["drift"] if not one["accepted"]),
+    ]
+
+
+def _buckets(node: NodeInfo) -> list[str]:
+    return next(one["moved"]["buckets"] for one in reversed(node["state"]["changes"]) if "moved" in one)
 
 
 def _undetected(state: Facts, failure: Facts) -> tuple[str, str]:
     return ("unreachable", reason(state)) if state.get("unreachable") else ("unknown", reason(failure))
 
 
-def _health(role: str, node: Facts) -> tuple[str, str]:
+def _health(role: str, node: Facts, account: NodeState) -> tuple[str, str]:
+    name = account.get("name")
+    if name == "foreign":
+        return "down", account["message"]
     if not node["service"]["active"] and not node.get("server"):
         return "down", f"The service {node['service']['name']} is not running"
-    return BY_ROLE[role].health(node)
+    health = BY_ROLE[role].health(node)
+    if name in ("diverged", "downgraded", "stranded", "replaced") and account["running"] and health.status != "down":
+        return "degraded", account["message"]
+    return health
 
 
 def _rollback(kept: Recovery, state: Facts, node: NodeInfo, product: str) -> tuple[str, str]:

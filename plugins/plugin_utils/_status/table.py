@@ -14,7 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting
 
 from .node import Status
 
-_HEADER = ("NODE", "CLUSTER", "PRODUCT", "VERSION", "HEALTH", "UNFINISHED", "ROLLBACK", "SPACE", "ROUTE")
+_HEADER = ("NODE", "CLUSTER", "PRODUCT", "VERSION", "HEALTH", "RESTART", "UNFINISHED", "ROLLBACK", "SPACE", "ROUTE")
 _NOTE_WIDTH = 120
 
 
@@ -23,13 +23,31 @@ def table(nodes: Sequence[Status]) -> str:
     lines = columns([_HEADER, *map(_row, nodes)])
     notes: dict[str, list[str]] = {}
     for node in nodes:
-        left = ", ".join(one["name"] for one in node.get("footprint", ()))
-        for note in filter(
-            None, (node["health_detail"], *node["unfinished"], node["route_detail"], left and f"Still there: {left}")
-        ):
+        for note in filter(None, _notes(node)):
             notes.setdefault(note, []).append(node["name"])
     wrapper = textwrap.TextWrapper(_NOTE_WIDTH, subsequent_indent="  ", break_on_hyphens=False)
     return "\n".join([*lines, "", *(wrapper.fill(f"{name_list(names)}: {note}") for note, names in notes.items())])
+
+
+def _notes(node: Status) -> list[str]:
+    drift, left = node.get("drift", ()), ", ".join(one["name"] for one in node.get("footprint", ()))
+    return [
+        "" if any(one["message"] == node["health_detail"] for one in drift) else node["health_detail"],
+        *node["unfinished"],
+        *(f"{one['id']}: {one['message']}. What to do: {one['remedy']}" for one in drift),
+        node["route_detail"],
+        node.get("route_note", ""),
+        left and f"Still there: {left}",
+    ]
+
+
+def _version(node: Status) -> str:
+    installed, running = node.get("installed_version"), node.get("running_version")
+    return (
+        f"{running} ({installed} installed)"
+        if running and installed and running != installed
+        else node["version"] or "?"
+    )
 
 
 def _row(node: Status) -> tuple[str, ...]:
@@ -39,8 +57,9 @@ def _row(node: Status) -> tuple[str, ...]:
         node["name"],
         "-" if node["cluster"] == node["name"] else node["cluster"],
         node["product"] or "?",
-        node["version"] or "?",
+        _version(node),
         node["health"],
+        {True: "ok", False: "at risk", None: "?"}[node.get("survives_restart")],
         "yes" if node["unfinished"] else "no" if known else "?",
         (node["rollback_to"] or "no") if known else "?",
         size(node["space"]["exclusive_bytes"]) if node["space"] else "?",

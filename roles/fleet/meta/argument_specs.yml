@@ -46,6 +46,11 @@ argument_specs:
         type: list
         elements: str
         default: []
+      fleet_status_strict:
+        description: Make the playbook C(status) fail a node that is unhealthy, has an unfinished change, or has drifted.
+        type: bool
+        default: false
+        version_added: 0.3.0
       fleet_cluster:
         description: The node's cluster. Its nodes are upgraded one at a time, unless the path requires a full stop.
         type: str

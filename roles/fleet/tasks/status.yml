@@ -31,6 +31,9 @@
   register: __fleet_status
   run_once: true
 
+- name: With fleet_status_strict, fail a node that is unhealthy or has drifted
+  dbfleet.upgrade.fleet_step: {step: fleet.require_healthy}
+
 - name: Group the nodes by their remaining hops
   ansible.builtin.group_by:
     key: fleet_hop_{{ item | regex_replace('[^0-9a-z]', '_') }}

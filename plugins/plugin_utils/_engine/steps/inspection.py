@@ -15,6 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_conffiles
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.sources import packages_of
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import with_state
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import role_for
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import (
@@ -129,6 +130,7 @@ def record_inspection_failure(fleet: Fleet) -> None:
 def finish_preflight(fleet: Fleet) -> None:
     if fleet.direction == "rollback" and fleet.node:
         fleet.cleanup_record = fleet.host.slurp(f"{fleet.state_dir}/cleanup.json")
+    fleet.findings = with_state(fleet.findings, fleet.state, fleet.direction)
     fleet.findings += of_conffiles(fleet.unprotected_conffiles)
     state = "failed" if blocker_messages(fleet.findings, fleet.accept) else "ok"
     announce(fleet, "preflight", state, detected(fleet.node, fleet.findings))

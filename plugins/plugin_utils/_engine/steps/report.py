@@ -6,10 +6,11 @@
 
 from __future__ import annotations
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_list
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.node import node_status
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.node import node_status, objections
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import flag
 
 from ..results import report_nodes, unfinished_nodes
@@ -64,6 +65,11 @@ def report_status(fleet: Fleet) -> Facts:
         "fleet_status", nodes=nodes, dest=fleet.report_dir, hops=as_list(fleet.variables["fleet_hops"])
     )
     return {**result, **_artifact("dbfleet_status", result["status"])}
+
+
+def require_healthy(fleet: Fleet) -> None:
+    if fleet.status_strict and (found := objections(fleet.variables["fleet_status"])):
+        raise FleetError(f"{fleet.host.name} fails the strict status: {', '.join(found)}")
 
 
 def _artifact(name: str, content: Facts) -> Facts:

@@ -13,6 +13,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import
     fail_on,
     plan_node,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import adopts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import (
     reason,
 )
@@ -44,6 +45,10 @@ def finish_stage(fleet: Fleet) -> None:
     if fleet.plan_node["state"] == "upgrade":
         fail_on(". ".join(blocker_messages(fleet.findings, fleet.accept)))
         announce(fleet, "stage", "ok", fleet.staged_detail)
+    elif adopts(fleet):
+        fleet.host.call(
+            "node_record", state_dir=fleet.state_dir, adopted={fleet.state["latest"]: fleet.state["running"]}
+        )
     fleet.ready = True
     fleet.outcome = waves.nothing_to_do(fleet.plan_node) if fleet.plan_node["state"] == "nothing" else {}
 

@@ -69,6 +69,7 @@ class CloudantDb(ProductScope):
     next_version = Fact("")  # the version that the node is to run afterwards
     record = Fact[Result]({})  # the content of cluster.json
     swap_begun = Fact(False)
+    maintenance = Fact[Result]({})  # the open entry that this run has recorded
     disputed = Fact[list[str]]([])  # databases whose replicas disagreed on _security before the node left
     baseline = Fact[Result]({})  # the latest result of cloudant_baseline
     preserved = Fact[list[str]]([])  # the files that the package must not change
@@ -91,10 +92,6 @@ class CloudantDb(ProductScope):
     @property
     def is_couchdb(self) -> bool:
         return self.flavour == "couchdb"
-
-    @property
-    def maintenance_path(self) -> str:
-        return f"{self.fleet.state_dir}/maintenance.json"
 
     @property
     def up_status(self) -> str:

@@ -14,8 +14,8 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
+    open_entry,
     package_facts,
-    read_note,
     recovery,
     revision_facts,
     swap_id,
@@ -49,7 +49,7 @@ def detected(info: NodeInfo, keepalived: Facts, mark: Facts, running: str, valid
 
     version is that before an unfinished change, or else the running one, or else the package's.
     """
-    out = read_note(mark)
+    out = open_entry(info, "cloudant_lb", mark)
     resume: Any = unverified(info, SWAP_ID) or cut_off(out.get("change") or {}, info["state"]["installation"]) or None
     packaged = info["package"].get("upstream") or ""
     return {

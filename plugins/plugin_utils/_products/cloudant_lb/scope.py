@@ -47,11 +47,6 @@ class Balancer(ProductScope):
     error = Fact("")  # why the upgrade failed
 
     @property
-    def mark_file(self) -> str:
-        """Exists while the balancer is out of service."""
-        return f"{self.fleet.state_dir}/cloudant_lb_out.json"
-
-    @property
     def config_files(self) -> list[str]:
         return configuration(self.node, self.config)
 

@@ -32,6 +32,9 @@ SWAP_ID = swap_id("influxdb", "influxdb_metastore")
 """Matches the id of an upgrade: PATH-FROM-TO."""
 
 
+OSS_PATHS = ("influxdb", "influxdb_metastore", "influxdb2", "influxdb_to_2")
+"""The paths that change a standalone server."""
+
 REVIVAL = "revive-"
 """Prefix of the id of a swap that reinstalls the old version over a failed manual upgrade."""
 

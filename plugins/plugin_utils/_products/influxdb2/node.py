@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import cast
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import swap_id, unfinished
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts
 
 from ..influxdb.node import add_server_info
 from ..influxdb.records import InfluxNode
@@ -24,6 +24,7 @@ class Node2(InfluxNode, total=False):
     custom_start_files: list[str]
     has_config: bool
     other_bolt: bool
+    wrote: list[str] | None  # the version that last wrote the data and its place, if the server does not serve it
 
 
 def described(found: Facts, backup_kind: str) -> Node2:
@@ -46,6 +47,8 @@ def described(found: Facts, backup_kind: str) -> Node2:
     complete = add_server_info(node, server, None if resume else v2.get("shards"), "", options)
     return {
         **cast(Node2, complete),
+        "api": {**complete["api"], "version": server.get("running")},
+        "wrote": v2.get("wrote"),
         "has_config": v2.get("has_config", True),
         "other_bolt": v2.get("other_bolt", False),
     }
@@ -61,3 +64,20 @@ def with_changes(node: InfluxNode, found: Facts) -> Node2:
         "backups": [name for name in node["state"]["backups"] if name not in changes] + list(changes),
     }
     return {**cast(Node2, node), "state": state, "changes": changes, "custom_start_files": found["custom_start_files"]}
+
+
+def displaced_by_1x(node: Node2, change: Change) -> Node2:
+    """Describe the converted server, as one that does not respond, on a node where 1.x was installed again."""
+    saved = node["changes"][change["id"]]["new"]
+    return {
+        **node,
+        "config_path": saved["config_path"],
+        "config_error": None,
+        "settings": saved["settings"],
+        "version": change["target"],
+        "server": None,
+        "api": {"reached": False, "reason": "unreachable", "message": "The package influxdb2 is not installed"},
+        "service": {**node["service"], "restart": {**node["service"]["restart"], "differs": []}},
+        "shards": {},
+        "other_bolt": False,
+    }

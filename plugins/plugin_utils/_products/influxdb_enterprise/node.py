@@ -12,8 +12,8 @@ from typing import Any
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster, number
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
+    open_entry,
     package_facts,
-    read_note,
     recovery,
     revision_facts,
     swap_id,
@@ -35,7 +35,8 @@ META, DATA = "meta", "data"
 OTHER = {META: DATA, DATA: META}
 BINARIES = {META: "influxd-meta", DATA: "influxd"}
 
-SWAP_ID = swap_id("influxdb_enterprise", "influxdb_enterprise_1_2", "influxdb_enterprise_1_3", "influxdb_cluster")
+CLUSTER_PATHS = ("influxdb_enterprise", "influxdb_enterprise_1_2", "influxdb_enterprise_1_3", "influxdb_cluster")
+SWAP_ID = swap_id(*CLUSTER_PATHS)
 """Matches the id of a change: PATH-FROM-TO."""
 
 CONFIGURATIONS: Mapping[str, str] = {
@@ -60,7 +61,7 @@ def config_path(info: EnterpriseNode) -> str:
 
 
 def configured(info: EnterpriseNode, config: Facts, path: str, host: str, out: Facts) -> EnterpriseNode:
-    """Return the node with its effective settings. config and out are the slurped configuration and drain marker.
+    """Return the node with its effective settings. config is the slurped configuration; see open_entry for out.
 
     installed is the full package version. version is the cluster product's number, or the old one during an interrupted change.
     """
@@ -73,7 +74,7 @@ def configured(info: EnterpriseNode, config: Facts, path: str, host: str, out: F
         "settings": settings,
         "address": {"host": host, "port": settings["http"]["port"]},
         "resume": resume,
-        "out": read_note(out).get("balancers", []),
+        "out": open_entry(info, "influxdb_enterprise", out).get("balancers", []),
         "installed": installed,
         "version": resume["source"] if resume else number(installed),
     }
@@ -240,6 +241,14 @@ def summary(node: EnterpriseNode, package: Facts, cluster: str, rank: int, direc
 def rollback_state(node: EnterpriseNode) -> Recovery:
     """Return the unfinished and the last change, for recovery and rollback."""
     return recovery(node, SWAP_ID)
+
+
+def running_version(node: EnterpriseNode) -> str | None:
+    """What the cluster reports can be out of date, so it counts only for a process whose binary was replaced."""
+    own = [one for one in node["processes"] if one["service"]]
+    if not own or not node["member"].get("version"):
+        return None
+    return str(node["member"]["version"] if own[0]["deleted"] else node["installed"])
 
 
 def runs(node: EnterpriseNode, version: str) -> bool:

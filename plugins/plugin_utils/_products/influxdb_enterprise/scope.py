@@ -96,11 +96,6 @@ class ClusterNode(InfluxServer):
         return self.balancers if self.is_data_node else []
 
     @property
-    def drain_marker(self) -> str:
-        """The file that lists the load balancers in which a run drained the node."""
-        return f"{self.fleet.state_dir}/influxdb_enterprise_out.json"
-
-    @property
     def changes_at_once(self) -> bool:
         """Whether other nodes change together with this one, as in some rollbacks."""
         return len(turn(self.fleet.run.plan, self.host.name)) > 1

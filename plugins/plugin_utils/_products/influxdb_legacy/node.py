@@ -12,8 +12,8 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
+    open_entry,
     package_facts,
-    read_note,
     recovery,
     swap_id,
     unfinished,
@@ -30,7 +30,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import p
 
 from .config import inputs, quiet, settings
 
-SWAP_ID = swap_id("influxdb_legacy", "influxdb_legacy_later")
+PATHS = ("influxdb_legacy", "influxdb_legacy_later")
+SWAP_ID = swap_id(*PATHS)
 MIGRATES = "influxdb_legacy"
 """The path that migrates data. The other one only changes the version."""
 TEMPORARY = "# Temporary file of dbfleet.upgrade, which keeps clients out. Do not edit it.\n"
@@ -53,7 +54,7 @@ class LegacyNode(Node):
 def configured(info: NodeInfo, config: Facts, path: str, note: Facts, hosts: Sequence[str]) -> LegacyNode:
     """Return node_info's result with the effective settings and any unfinished upgrade. config and note are slurp results."""
     resume = unfinished(info, SWAP_ID)
-    if marker := read_note(note):
+    if marker := open_entry(info, "influxdb_legacy", note):
         resume = {"id": marker["id"], "source": marker["source"], "target": marker["target"]}
     installed = canonical(info["package"].get("upstream") or "")
     node: LegacyNode = {

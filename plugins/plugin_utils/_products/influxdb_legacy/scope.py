@@ -64,11 +64,6 @@ class InfluxLegacy(ProductScope):
         }
 
     @property
-    def marker(self) -> str:
-        """Written before anything is stopped and removed after the verification, so that the next run finishes the change."""
-        return f"{self.fleet.state_dir}/influxdb_legacy.json"
-
-    @property
     def staged_config(self) -> str:
         return f"{self.fleet.stage_dir}/influxdb_legacy_quiet.toml"
 

@@ -305,7 +305,7 @@ def test_processes_of_a_service(tmp_path, pid, cgroup, mine):
 
 def test_state_of_a_node_never_touched(tmp_path):
     expected = dict(dict.fromkeys(["lock", "swap", "installation", "join", "journal"]), exists=False, backups=[], unproved=[])
-    assert run_state.state(str(tmp_path / "none")) == dict(expected, service_unverified=False)
+    assert run_state.state(str(tmp_path / "none")) == dict(expected, service_unverified=False, changes=[], open={})
 
 
 @pytest.mark.parametrize(("verified", "recorded", "expected"), [(False, 90, True), (True, 90, False), (False, 110, False)])
@@ -327,6 +327,8 @@ def test_state_reports_what_is_there(tmp_path):
     journal.append(os.path.join(folder, journal.NAME), {"n": 1})
     journal.append(os.path.join(folder, journal.NAME), {"n": 2})
     assert run_state.state(folder) == {
+        "changes": [{"id": "s1", "phase": "begun", "run": None, "stopped": False}],
+        "open": {},
         "exists": True,
         "lock": {"run_id": "r1"},
         "swap": {"id": "s1", "state": "failed", "step": "start", "finished": True, "outcome": None, "running": False},
@@ -454,7 +456,7 @@ def test_describe_puts_it_together(tmp_path):
     found = nodes.describe(options, run, 5.00049, root)
     node, [other] = found["node"], found["others"]
     assert node["has_proxy"]
-    assert sorted(other) == ["environment", "has_proxy", "package", "processes", "service"] and other["processes"] == []
+    assert sorted(other) == ["containers", "environment", "has_proxy", "package", "processes", "service"] and other["processes"] == []
     assert base64.b64decode(found["files"]["/proc/stat"]["content"]) == b"btime 1000\n"
     assert (node["machine"]["init"], node["machine"]["arch"], node["machine"]["time"]) == ("systemd", "amd64", 5.0)
     assert [(one["pid"], one["service"]) for one in node["processes"]] == [(347, True)]

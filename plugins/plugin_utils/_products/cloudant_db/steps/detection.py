@@ -6,8 +6,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import open_entry
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.inventory import members
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import api_answer, node_state, record_state
 
 from ...cloudant.local import cut_off, erlang_names
 from ..detection import addresses, hides_name, node_record, recovery_state, summary
@@ -33,7 +34,6 @@ def inspect_installation(db: CloudantDb) -> None:
         package=db.package,
         program=PROGRAM,
         service=db.service,
-        files=[db.maintenance_path],
         state_dir=db.fleet.state_dir,
         wait=db.fleet.swap_timeout,
     )
@@ -42,7 +42,7 @@ def inspect_installation(db: CloudantDb) -> None:
 
 def detect(db: CloudantDb) -> None:
     fleet, info = db.fleet, db.installation["node"]
-    change = cut_off(read_note(db.installation["files"][db.maintenance_path]), info["state"]["installation"])
+    change = cut_off(open_entry(info, "cloudant_db"), info["state"]["installation"])
     names = erlang_names(db.variables["__cloudant_db_vm_args"]["results"], change) if db.unnamed_hosts else [""]
     db.configured_name = names[0]
     response = db.query_node()
@@ -55,3 +55,5 @@ def detect(db: CloudantDb) -> None:
     fleet.unprotected_conffiles = info["unprotected_conffiles"]
     fleet.recovery = recovery_state(node)
     fleet.node = summary(node, db.candidate, fleet.cluster, fleet.rank)
+    installed = None if db.is_couchdb else node["running"]  # the packages of Cloudant Local have versions of their own
+    record_state(fleet, node_state(node, ["couchdb"], api_answer(node), installed))

@@ -10,7 +10,6 @@ import time
 from functools import partial
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, poll, require_no_blockers
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
@@ -43,7 +42,7 @@ def write_record(db: CloudantDb) -> None:
         security = db.api_client.dry_run.call("cloudant_security_sync", nodes=node["nodes"], wait=0, **db.api_options)
         db.disputed = [one["database"] for one in security.get("differences", ())]
     if not node["resume"] and not db.unverified:
-        record = {
+        db.maintenance = {
             "id": change["backup_id"],
             "from": change["from"],
             "to": change["to"],
@@ -52,7 +51,7 @@ def write_record(db: CloudantDb) -> None:
             "disputed": db.disputed,
             "installer": db.fleet.installer,
         }
-        db.host.write_json(db.maintenance_path, record)
+        db.fleet.record_open("cloudant_db", db.maintenance)
 
 
 def prepare_restart(db: CloudantDb) -> None:
@@ -151,12 +150,13 @@ def clear_state(db: CloudantDb) -> None:
 
 
 def clear_records(db: CloudantDb) -> None:
-    for name in () if db.unverified else ("maintenance_views.jsonl", "maintenance_copies.json", "maintenance.json"):
-        db.host.remove(f"{db.fleet.state_dir}/{name}")
+    if not db.unverified:
+        for name in ("maintenance_views.jsonl", "maintenance_copies.json"):
+            db.host.remove(f"{db.fleet.state_dir}/{name}")
+        db.fleet.record_open("cloudant_db", {})
 
 
 def mark_unverified(db: CloudantDb) -> None:
     """While the maintenance record has this mark, later runs compare with the same baseline, even if the node is back in service."""
-    record = read_note(db.host.slurp(db.maintenance_path)) or db.node["resume"]
-    db.host.write_json(db.maintenance_path, {**record, "unverified": True})
+    db.fleet.record_open("cloudant_db", {**(db.maintenance or db.node["resume"]), "unverified": True})
     db.unverified = True

@@ -67,7 +67,7 @@ def mark_out_of_service(lb: Balancer) -> None:
         lb.mark = records.mark(lb.states[0], lb.alone, change)
     if fleet.failure and not peer_serves:  # An automatic rollback then runs without a failover.
         lb.mark = {**lb.mark, "keepalived": False}
-    lb.host.write_json(lb.mark_file, lb.mark)
+    fleet.record_open("cloudant_lb", lb.mark)
     hint = ", keepalived is stopped: the same command or recover starts it again" if lb.mark["keepalived"] else ""
     event = {"phase": fleet.phase_entered, "state": "note", "detail": f"out of service{hint}", "data": lb.mark}
     lb.host.call("node_journal", state_dir=fleet.state_dir, run_id=fleet.run.id, **event)
@@ -161,5 +161,5 @@ def mark_in_service(lb: Balancer) -> None:
     if lb.virtual_url and len(peers.holders(lb.states)) != 1:
         problem = f"The virtual address is held by {peers.holder_names(lb.states)}"
         raise FleetError(problem, "exactly one balancer", "check keepalived")
-    lb.host.remove(lb.mark_file)
+    lb.fleet.record_open("cloudant_lb", {})
     lb.fleet.safe_state = ""

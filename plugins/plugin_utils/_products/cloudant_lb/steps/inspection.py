@@ -10,6 +10,7 @@ from contextlib import suppress
 
 from ansible.errors import AnsibleUndefinedVariable
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import node_state, record_state
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
 
 from ...cloudant_db.balancers import without_login
@@ -28,10 +29,10 @@ def detect(lb: Balancer) -> None:
     urls = {"url": lb.url, "virtual_url": lb.virtual_url, "stats_url": without_login(lb.stats_url)}
     lb.endpoint = {"cluster": fleet.cluster, **urls}
     keepalived = {"package": "keepalived", "program": "keepalived", "service": lb.keepalived_service}
-    info = node_info(lb, others=[keepalived], files=[lb.mark_file, VERSION_FILE], wait=fleet.swap_timeout)
+    info = node_info(lb, others=[keepalived], files=[VERSION_FILE], wait=fleet.swap_timeout)
     running, pid = flavour(lb).version(info), info["node"]["service"]["pid"] or None
     valid = host.call("haproxy_config_info", service=lb.service, program=lb.program, config=lb.config, pid=pid)
-    lb.node = node = detection.detected(info["node"], info["others"][0], info["files"][lb.mark_file], running, valid)
+    lb.node = node = detection.detected(info["node"], info["others"][0], {}, running, valid)
     lb.candidate = fleet.packages["new"]
     if lb.candidate.get("source") == "repository" and not node["resume"]:
         target = {"name": lb.candidate["name"], "version": fleet.target_version}
@@ -40,6 +41,8 @@ def detect(lb: Balancer) -> None:
     fleet.unprotected_conffiles = info["node"]["unprotected_conffiles"]
     fleet.recovery = detection.rollback_state(node)
     fleet.node = detection.summary(node, lb.candidate, fleet.cluster, fleet.rank, flavour(lb).product)
+    installed = running if lb.flavour == "cloudant" else None
+    record_state(fleet, node_state(node, ["haproxy"], running if pid else None, installed))
 
 
 def find_peers(lb: Balancer) -> None:

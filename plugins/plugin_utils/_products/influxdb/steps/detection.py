@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import posixpath
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import api_answer, node_state, record_state
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
 
-from ..node import add_server_info, config_path, configured, served_from
+from ..node import OSS_PATHS, add_server_info, config_path, configured, served_from
 from ..rollback import rollback_state, unverified_change
 from ..scope import InfluxDB
 from ..settings import PACKAGED_PATH
@@ -50,6 +51,7 @@ def detect(db: InfluxDB) -> None:
     fleet.recovery = rollback_state(node, db.restores)
     fleet.unprotected_conffiles = node["unprotected_conffiles"]
     fleet.node = summary(node, db.candidate, fleet.cluster, fleet.rank)
+    record_state(fleet, node_state(node, OSS_PATHS, api_answer(node)))
 
 
 def _inspect_shards(db: InfluxDB) -> Result:

@@ -7,11 +7,13 @@
 from __future__ import annotations
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import unfinished
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import api_answer, node_state, record_state
 
+from ...influxdb.node import OSS_PATHS
 from ...influxdb.rollback import rollback_state, unverified_change
 from ...influxdb.steps import detection as v1
 from ...influxdb.summaries import summary
-from ..node import SWAP_ID, described, with_changes
+from ..node import SWAP_ID, described, displaced_by_1x, with_changes
 from ..scope import InfluxDB2
 
 
@@ -35,10 +37,15 @@ def detect(db: InfluxDB2) -> None:
             v1.read_repository_package(db, only_newer=db.node["version"] == fleet.target_version)
     else:
         v1.detect(db)
-    db.node = node = with_changes(db.node, found)
+    node = with_changes(db.node, found)
+    state = node_state(node, OSS_PATHS, api_answer(node))
+    if fleet.direction == "rollback" and state["undo"] and not found["v2"]:
+        node = displaced_by_1x(node, state["undo"])
+    db.node = node
     db.unverified = db.unverified or unverified_change(node, fleet.direction, db.restores, SWAP_ID)
     fleet.recovery = rollback_state(node, db.restores, SWAP_ID)
     fleet.unprotected_conffiles = node["unprotected_conffiles"]
     fleet.node = summary(node, db.candidate, fleet.cluster, fleet.rank)
+    record_state(fleet, state, db.restores)
     change = fleet.recovery["unfinished"] or (fleet.recovery["last"] if fleet.direction != "upgrade" else None)
     db.servers = dict(node["changes"].get(change["id"], {})) if change else {}

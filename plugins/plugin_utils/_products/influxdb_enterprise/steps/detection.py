@@ -8,10 +8,13 @@ from __future__ import annotations
 
 from typing import cast
 
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import node_state, record_state
+
 from ...influxdb.records import EnterpriseNode
 from ..instances import kind_of
 from ..node import (
     BINARIES,
+    CLUSTER_PATHS,
     CONFIGURATIONS,
     DATA,
     META,
@@ -20,6 +23,7 @@ from ..node import (
     endpoints,
     in_cluster,
     rollback_state,
+    running_version,
     summary,
 )
 from ..peers import candidates, peers
@@ -39,7 +43,7 @@ def inspect_node(db: ClusterNode) -> None:
         **meta,
         others=[data],
         environment_prefix="INFLUXDB_",
-        files=[*CONFIGURATIONS.values(), db.drain_marker],
+        files=list(CONFIGURATIONS.values()),
         state_dir=fleet.state_dir,
         wait=fleet.swap_timeout,
     )
@@ -47,7 +51,7 @@ def inspect_node(db: ClusterNode) -> None:
     path = db.config_path or config_path(info)
     if "content" not in (config := found["files"].get(path, {})):
         config = db.host.read(path)
-    node = configured(info, config, path, db.address, found["files"][db.drain_marker])
+    node = configured(info, config, path, db.address, {})
     db.node = in_cluster(node, {}, [db.host.name, db.address])
     fleet.unprotected_conffiles = found["node"]["unprotected_conffiles"]
 
@@ -59,5 +63,9 @@ def inspect_cluster(db: ClusterNode) -> None:
         db.peers = peers(query_cluster(db, outside, data_nodes=[]), db.nodes, outside)
     cluster = query_cluster(db, data_nodes=endpoints(cast(list[EnterpriseNode], db.peers)))
     db.node = in_cluster(db.node, cluster, [db.host.name, db.address])
+    state = node_state(db.node, CLUSTER_PATHS, running_version(db.node))
+    if state["running"] and not db.node["resume"]:
+        db.node = {**db.node, "version": state["running"]}
     fleet.recovery = rollback_state(db.node)
     fleet.node = summary(db.node, fleet.packages["new"], fleet.cluster, fleet.rank, fleet.direction)
+    record_state(fleet, state)

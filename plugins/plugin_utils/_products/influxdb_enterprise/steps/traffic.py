@@ -75,14 +75,14 @@ def _drain(db: ClusterNode) -> None:
     require_no_blockers(db.fleet, balancer_findings(results))
     db.node = with_drain_list(db.node, results)
     if db.node["out"]:
-        db.host.write_json(db.drain_marker, {"balancers": db.node["out"]})
+        db.fleet.record_open("influxdb_enterprise", {"balancers": db.node["out"]})
         _set_state(db, "drain")
         Display().display(f"{db.host.name}  drained in {plural(len(db.node['out']), 'load balancer')}")
 
 
 def undrain(db: ClusterNode) -> None:
     _set_state(db, "ready")
-    db.host.remove(db.drain_marker)
+    db.fleet.record_open("influxdb_enterprise", {})
     db.node = {**db.node, "out": []}
 
 

@@ -13,10 +13,11 @@ import time
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import api_answer, node_state, record_state
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Result
 
 from .. import preflight as checks
-from ..node import MIGRATES, backup_paths, cluster_of, configured, rollback_state, summary
+from ..node import MIGRATES, PATHS, backup_paths, cluster_of, configured, rollback_state, summary
 from ..rollback import resume_findings, rollback_findings
 from ..scope import InfluxLegacy
 from .server import node_info, query_server
@@ -29,15 +30,16 @@ DF_MARK = "dbfleet-df"
 def detect(db: InfluxLegacy) -> None:
     fleet, path = db.fleet, db.config_path
     db.reset()
-    found = node_info(db, files=[path, db.marker], wait=fleet.swap_timeout)
+    found = node_info(db, files=[path], wait=fleet.swap_timeout)
     # Only hosts of this run count, so that preflight refuses a cluster that --limit splits.
     hosts = cluster_of(db.host.name, db.host.hostvars, db.variables["ansible_play_hosts_all"])
-    db.node = configured(found["node"], found["files"][path], path, found["files"][db.marker], hosts)
+    db.node = configured(found["node"], found["files"][path], path, {}, hosts)
     if db.node["settings"] is not None:
         query_server(db)
     fleet.unprotected_conffiles = found["node"]["unprotected_conffiles"]
     fleet.recovery = rollback_state(db.node)
     fleet.node = summary(db.node, fleet.packages["new"], fleet.cluster, fleet.rank, db.backup)
+    record_state(fleet, node_state(db.node, PATHS, api_answer(db.node)))
 
 
 def preflight(db: InfluxLegacy) -> None:

@@ -68,4 +68,4 @@ def verify_old_version(db: InfluxLegacy) -> None:
 
 def finish_rollback(db: InfluxLegacy) -> None:
     db.host.remove(f"{db.fleet.backup_dir}/proved.json")
-    db.host.remove(db.marker)
+    db.fleet.record_open("influxdb_legacy", {})

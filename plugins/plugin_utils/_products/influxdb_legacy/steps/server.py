@@ -72,7 +72,9 @@ def observe_service(db: InfluxLegacy, state: str) -> None:
 
 def write_marker(db: InfluxLegacy) -> None:
     planned = db.fleet.plan_node
-    db.host.write_json(db.marker, {"id": planned["backup_id"], "source": planned["from"], "target": planned["to"]})
+    db.fleet.record_open(
+        "influxdb_legacy", {"id": planned["backup_id"], "source": planned["from"], "target": planned["to"]}
+    )
 
 
 def place_config(db: InfluxLegacy, source: str) -> None:

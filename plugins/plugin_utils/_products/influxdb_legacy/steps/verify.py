@@ -55,7 +55,7 @@ def record_verified(db: InfluxLegacy) -> None:
         db.fleet.safe_state or f"The node stays on {db.fleet.plan_node['to']}, and its data is verified."
     )
     db.host.write_json(f"{db.fleet.backup_dir}/proved.json", db.fleet.fingerprint)
-    db.host.remove(db.marker)
+    db.fleet.record_open("influxdb_legacy", {})
 
 
 def read_records(db: InfluxLegacy) -> list[str]:

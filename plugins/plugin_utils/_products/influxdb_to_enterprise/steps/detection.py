@@ -41,6 +41,8 @@ def detect(db: ToEnterprise) -> None:
     db.move = move = describe_migration(db.server, api, db.cluster_info, db.hosts, hostvars, state, options)
     moved = move["note"].get("moved", False)
     fleet.node = {**fleet.node, "package": None, "disk_needed": 0, "target_version": move["release"], "moved": moved}
+    if db.join or move["stopped"] or moved:  # the standalone server is gone on purpose
+        fleet.state = {}
     if db.joins:
         fleet.phases = ["upgrade", "copy", "compare", "finish"]
         fleet.node = join_node(fleet.node, db.join, fleet.packages["new"], db.hosts)

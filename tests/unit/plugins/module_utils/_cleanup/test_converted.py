@@ -13,6 +13,9 @@ import time
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import removal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._cleanup.test_removal import BACKUP, LIVE, Node
 
 OLD = {"meta": "süd/meta", "data": "süd/data", "wal": "süd/wal"}
@@ -26,7 +29,8 @@ def converted(tmpdir, phase="converted", backup=BACKUP, old=None):
         tmpdir.join(name).setmtime(1000)
     old = {part: node.path(name) for part, name in (old or OLD).items()}
     node.write(BACKUP + "/swap/before.json", {"folders": [{"path": path, "below": True} for path in old.values()]})
-    node.write(backup + "/conversion.json", {"format": 1, "phase": phase, "time": time.time() - 60, "old": old})
+    new = {"bolt": node.path(LIVE), "data": node.path("data"), "wal": node.path("wal")}
+    node.write(backup + "/conversion.json", {"format": 1, "phase": phase, "time": time.time() - 60, "old": old, "new": new})
     return node
 
 
@@ -47,7 +51,10 @@ def test_they_stay_after_a_rollback(tmpdir, phase, backup):
 def test_all_stay_if_one_was_written_since(tmpdir):
     node = converted(tmpdir)
     node.write("süd/wal/db/rp/1/_1.wal")
-    assert {one["reason"] for one in node.clean(remove_newer_data=True)["kept"]} == {"1.x has written to it since the upgrade to 2.x"}
+    with pytest.raises(FleetError, match="add data-diverged to fleet_accept"):
+        node.clean()
+    kept = node.clean(remove_newer_data=True, accept=["data-diverged"])["kept"]
+    assert {one["reason"] for one in kept} == {"1.x has written to it since the upgrade to 2.x"}
     assert node.files() >= FILES
 
 
@@ -67,3 +74,32 @@ def test_the_data_that_a_rollback_moved_aside_is_not_live_although_it_has_a_snap
     tmpdir.ensure_dir(BACKUP, "snapshots", "9").join("data").mksymlinkto(node.path(moved + ".dbfleet-snapshots/one"))
     node.clean(remove_newer_data=True)
     assert not [name for name in node.files() if name.startswith("engine/")]
+
+
+def test_they_stay_if_the_files_of_2_x_are_gone(tmpdir):
+    node = converted(tmpdir)
+    tmpdir.join(LIVE).remove()
+    node.clean(remove_newer_data=True)
+    assert node.files() >= FILES
+
+
+def test_backups_stay_while_an_older_package_is_installed(tmpdir, monkeypatch):
+    node = converted(tmpdir)
+    node.write(BACKUP + "/swap/before.json", {"package": {"name": "influxdb"}})
+    answers = {"dpkg-query": Result(0, "install ok installed\n1.8.10-1\namd64\n", "")}
+    monkeypatch.setattr(removal, "run_command", lambda argv: answers.get(argv[0], Result(127, "", "")))
+    before = node.files()
+    with pytest.raises(FleetError, match="add change-undone to fleet_accept"):
+        node.clean()
+    assert node.files() == before
+    assert node.clean(accept=["change-undone"])["changed"]
+
+
+def test_a_snapshot_stays_if_its_data_directory_is_empty(tmpdir):
+    node = Node(tmpdir)
+    node.write(BACKUP + "/snapshots/9/manifest.json", {"dirs": {"data": node.path("disk")}, "shards": {"db/rp/1": {}}})
+    node.write("disk/_internal/monitor/1/1.tsm")
+    with pytest.raises(FleetError, match="only copy"):
+        node.clean()
+    node.write("disk/db/rp/2/1.tsm")
+    assert node.clean()["changed"]

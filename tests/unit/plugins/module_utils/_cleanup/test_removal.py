@@ -83,7 +83,7 @@ def test_removes_leftovers_and_newer_data_only_on_request(node):
     listing = node.clean(check_mode=True)
     assert (node.files(), listing["rollback_removed"]) == (before, [CHANGE])
     assert node.clean() == listing
-    permanent = set(FOREIGN + [LIVE, "state/swap.json", "state/cleanup.json"])
+    permanent = set(FOREIGN + [LIVE, "state/swap.json", "state/cleanup.json", "state/change.json"])
     assert node.files() == permanent.union(NEWER, [BACKUP + "/cleaned.json"])
     assert not node.clean()["changed"]
     assert node.clean(remove_newer_data=True)["kept"] == []
@@ -184,7 +184,7 @@ def test_snapshot_links_lead_only_to_snapshot_directories(node):
     for number, target in enumerate(["data", "other.dbfleet-snapshots/x"]):
         node.root.ensure_dir(BACKUP, "snapshots", str(number)).join("data").mksymlinkto(node.path(target))
     node.clean()
-    assert node.files() == {LIVE, "state/swap.json", "state/cleanup.json"}
+    assert node.files() == {LIVE, "state/swap.json", "state/cleanup.json", "state/change.json"}
 
 
 def test_open_files_and_targets_of_live_links_stay(node):
@@ -212,7 +212,7 @@ def test_interrupted_cleanup_offers_no_rollback_and_resumes(node, monkeypatch):
     assert run_state.backups(node.path("state/backup")) == []
     monkeypatch.undo()
     node.clean()
-    assert node.files() == {LIVE, "state/swap.json", "state/cleanup.json"}
+    assert node.files() == {LIVE, "state/swap.json", "state/cleanup.json", "state/change.json"}
 
 
 def test_wrong_state_directory_loses_nothing(node):

@@ -11,7 +11,8 @@ import os
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import containers, procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 
 STAT = "{0} (in) fluxd) S 1 {0} {0} 0 -1 4194560 1 0 0 0 1 1 0 0 20 0 9 0 {1} 882618368 10681"
 
@@ -91,7 +92,7 @@ def test_a_script_counts_under_its_own_name(proc, exe, args, found):
     assert [one["exe"] for one in procfs.find("influxd-meta", proc.path)] == ([args[1]] if found else [])
 
 
-def test_container_processes_are_skipped(proc):
+def test_container_processes_are_skipped_and_their_containers_named(proc):
     for pid, namespace in (("self", "pid:[1]"), (5, "pid:[1]"), (6, "pid:[2]"), (7, None)):
         if pid != "self":
             proc.add(pid, "/usr/bin/influxd", ["influxd"])
@@ -99,6 +100,12 @@ def test_container_processes_are_skipped(proc):
             os.makedirs(os.path.join(proc.path, str(pid), "ns"))
             os.symlink(namespace, os.path.join(proc.path, str(pid), "ns", "pid"))
     assert [one["pid"] for one in procfs.find("influxd", proc.path)] == [5, 7]
+    assert containers.names("influxd", None, proc.path) == ["of process 6"]
+    for group, name in (("/system.slice/docker-{0}.scope", "docker"), ("/docker/{0}", "docker"), ("/m/libpod-{0}.scope/c", "podman")):
+        with open(os.path.join(proc.path, "6", "cgroup"), "w") as stream:
+            stream.write("0::" + group.format("a" * 64))
+        assert containers.names("influxd", lambda argv: Result(0, "/{0}\n".format(argv[2]), ""), proc.path) == [name]
+        assert containers.names("influxd", lambda argv: Result(127, "", ""), proc.path) == ["a" * 12]
 
 
 @pytest.mark.parametrize(

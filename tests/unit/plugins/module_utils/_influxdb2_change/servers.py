@@ -97,7 +97,9 @@ class Server(object):
     def assert_converted(self):
         assert contents(self.v2 / "engine") == {self.path_in_v2(name): self.original[name] for name in STORED}
         assert set(dict(metastore.portable_v1(stores.awkward()))) <= set(dict(metastore.portable_v2(store.Store(self.new["bolt"]))))
-        assert contents(self.v1) == self.original and self.conversion().has_data()
+        guarded = contents(self.v1)
+        assert guarded.pop("meta/node.json/README") and guarded == self.original and self.conversion().has_data()
 
     def assert_returned(self):
         assert not any(map(os.path.exists, self.new.values())) and not self.conversion().needs_undo()
+        assert not self.v1.join("meta", "node.json").isdir()

@@ -58,7 +58,7 @@ def test_rollback_needs_a_backup_and_the_old_package():
 def test_table():
     text = table([status("0.11.1"), *(status("", name, unreachable=True, msg="No route") for name in "bc")])
     rows = [" ".join(line.split()) for line in text.splitlines()]
-    assert rows[1:3] == ["a - influxdb 0.11.1 ok no no ? 1.8.10 > 1.12.4", "b - ? ? unreachable ? ? ? ?"]
+    assert rows[1:3] == ["a - influxdb 0.11.1 ok ? no no ? 1.8.10 > 1.12.4", "b - ? ? unreachable ? ? ? ? ?"]
     assert rows[-1] == "b, c: No route."
 
 

@@ -52,7 +52,9 @@ def node(results, **variables):
         "fleet_target_version": "3.3.1",
     }
     return scripted(
-        CloudantDb, {"file": {}, "node_note": {}, "cloudant_config": {}, **results}, **{**usual, **variables}
+        CloudantDb,
+        {"file": {}, "node_note": {}, "node_record": {}, "cloudant_config": {}, **results},
+        **{**usual, "cloudant_db_maintenance": {"id": "c1"}, **variables},
     )
 
 
@@ -65,7 +67,8 @@ def document(content):
 
 
 def written(modules):
-    return [json.loads(one["content"]) for one in modules.arguments("node_note")]
+    entries = [entry for one in modules.arguments("node_record") if (entry := one["open"]["cloudant_db"])]
+    return entries + [json.loads(one["content"]) for one in modules.arguments("node_note")]
 
 
 def test_recovery_is_not_blocked_by_the_state_of_other_nodes():
@@ -162,13 +165,12 @@ def test_differences_that_keep_a_node_out_of_service(upgrading, data, service, f
     results = {
         "cloudant_baseline": {"differences": [{"id": data, "message": "x"}] if data else []},
         "node_service": {"objection": service, "findings": [{"id": service}]},
-        "slurp": document({"id": "c1"}),
     }
     db, modules = node(results, cloudant_db_upgrading=upgrading)
     if fails:
         with pytest.raises(FleetError, match=data or service):
             rejoin.compare_node(db)
-        assert json.loads(modules.arguments("node_note")[0]["content"]) == {"id": "c1", "unverified": True}
+        assert modules.arguments("node_record")[0]["open"]["cloudant_db"] == {"id": "c1", "unverified": True}
     else:
         rejoin.compare_node(db)
     maintenance.clear_records(db)
@@ -366,7 +368,7 @@ def test_replicas_catch_up_over_http_from_version_3(replicated, version, polls, 
 
 @pytest.mark.parametrize(("skipped", "unverified"), [([], False), (["the views of shop"], True)])
 def test_a_partial_comparison_stays_open_for_the_next_run(skipped, unverified):
-    results = {"cloudant_cluster_info": HEALTHY, "node_service": {"objection": ""}, "slurp": document({"id": "c1"})}
+    results = {"cloudant_cluster_info": HEALTHY, "node_service": {"objection": ""}}
     db, modules = node(results, cloudant_db_record=HEALTHY, fleet_standing=maintenance.IN_MAINTENANCE)
     db.baseline = {"replicated": False, "before": {}, "after": {"views": 0}, "not_compared": skipped, "notes": []}
     rejoin.verify_cluster(db)

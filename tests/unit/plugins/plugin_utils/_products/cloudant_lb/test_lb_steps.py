@@ -3,7 +3,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 import base64
-import json
 from unittest.mock import Mock
 
 import jinja2
@@ -84,7 +83,7 @@ def test_a_balancer_whose_peer_lost_keepalived_stays_in_service():
 
 @pytest.mark.parametrize(("mark", "baselines"), [({}, 1), (MARK, 0)])
 def test_an_existing_record_keeps_the_baseline(mark, baselines):
-    lb, modules = balancer({"node_service": {}, "node_note": {}, "node_journal": {}}, cloudant_lb_mark=mark)
+    lb, modules = balancer({"node_service": {}, "node_record": {}, "node_journal": {}}, cloudant_lb_mark=mark)
     failover.mark_out_of_service(lb)
     assert (modules.names.count("node_service"), lb.mark, lb.is_out) == (baselines, MARK, True)
 
@@ -117,10 +116,10 @@ def test_a_rollback_takes_a_serving_balancer_out_of_service(failure, resume, is_
     ],
 )
 def test_an_automatic_rollback_records_the_state_from_before_the_upgrade(variables, fails_over):
-    results = {"haproxy_info": lambda call: statistics(up=call["url"] != "http://a/"), "node_note": {}}
+    results = {"haproxy_info": lambda call: statistics(up=call["url"] != "http://a/"), "node_record": {}}
     lb, modules = balancer({**results, "node_journal": {}}, fleet_failure=FAILURE, **variables)
     failover.mark_out_of_service(lb)
-    assert json.loads(modules.arguments("node_note")[0]["content"]) == lb.mark == {**MARK, "keepalived": fails_over}
+    assert modules.arguments("node_record")[0]["open"]["cloudant_lb"] == lb.mark == {**MARK, "keepalived": fails_over}
     assert lb.is_out == fails_over
 
 
@@ -147,7 +146,7 @@ def test_the_record_stays_while_two_balancers_hold_the_address():
     lb, modules = balancer(probed=[HOLDS] * 4)
     with pytest.raises(FleetError, match="held by a and b"):
         failover.mark_in_service(lb)
-    assert "file" not in modules.names
+    assert "node_record" not in modules.names
 
 
 def test_a_failed_start_quotes_the_alerts():
@@ -241,7 +240,7 @@ def test_a_backend_that_stays_down_is_named_and_recorded():
 
 
 def test_an_address_that_does_not_fail_back_is_only_noted():
-    lb, _modules = balancer({"command": OTHER, "file": {}}, probed=(OTHER, HOLDS) * 2, fleet_swap=SWAP)
+    lb, _modules = balancer({"command": OTHER, "node_record": {}}, probed=(OTHER, HOLDS) * 2, fleet_swap=SWAP)
     for step in (failover.wait_for_failback, failover.mark_in_service, change.note_moved_address):
         step(lb)
     assert lb.fleet.swap["notes"][0].startswith("The virtual address is now at b:")
@@ -334,7 +333,7 @@ def test_a_failed_measurement_is_only_noted_in_an_existing_swap(url, swap, notes
 
 
 def test_a_balancer_without_a_virtual_address_returns_to_service_at_once():
-    lb, modules = balancer({"file": {}}, cloudant_lb_virtual_url="", cloudant_lb_is_out=True)
+    lb, modules = balancer({"node_record": {}}, cloudant_lb_virtual_url="", cloudant_lb_is_out=True)
     failover.wait_for_failback(lb)
     failover.mark_in_service(lb)
-    assert ([one["path"] for one in modules.arguments("file")], lb.is_out) == ([lb.mark_file], False)
+    assert ([one["open"] for one in modules.arguments("node_record")], lb.is_out) == ([{"cloudant_lb": {}}], False)

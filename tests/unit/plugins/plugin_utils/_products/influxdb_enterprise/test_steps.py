@@ -101,11 +101,11 @@ def test_recovery_does_not_depend_on_the_cluster():
 
 
 def test_the_marker_precedes_the_drain():
-    db, modules = node({"haproxy_server": ENABLED, "node_note": {}}, influxdb_enterprise_balancers=BALANCERS[:1])
+    db, modules = node({"haproxy_server": ENABLED, "node_record": {}}, influxdb_enterprise_balancers=BALANCERS[:1])
     traffic.drain(db)
     assert [(name, one["dry_run"]) for name, one in modules.calls] == [
         ("haproxy_server", True),
-        ("node_note", False),
+        ("node_record", False),
         ("haproxy_server", False),
     ]
 
@@ -128,7 +128,7 @@ def test_no_drain(case):
 @pytest.mark.parametrize(("response", "out"), [(ENABLED, 1), (FAILED, 0)])
 def test_an_automatic_rollback_drains_a_node_that_has_rejoined_if_it_can(response, out):
     variables = {"influxdb_enterprise_balancers": BALANCERS[:1], "fleet_failure": {"status": "failed"}}
-    db, modules = node({"haproxy_server": response, "node_note": {}}, **variables)
+    db, modules = node({"haproxy_server": response, "node_record": {}}, **variables)
     traffic.drain(db)
     assert (len(db.node["out"]), modules.names.count("haproxy_server")) == (out, 1 + out)
 
@@ -147,7 +147,7 @@ def test_a_balancer_that_fails_leaves_the_marker_and_does_not_affect_the_others(
 )
 def test_only_an_unchanged_node_is_undrained_after_a_failure(failure, resume, out):
     variables = {"influxdb_enterprise_balancers": BALANCERS, "ansible_failed_result": {**FAILED, **failure}}
-    db, _modules = node({"haproxy_server": {}, "file": {}}, record(out=BALANCERS, resume=resume), **variables)
+    db, _modules = node({"haproxy_server": {}, "node_record": {}}, record(out=BALANCERS, resume=resume), **variables)
     with pytest.raises(FleetError, match="It failed"):
         traffic.undrain_unchanged(db)
     assert db.node["out"] == out

@@ -38,7 +38,7 @@ FILE = {"exists": True, "uid": 5, "gid": 6, "mode": "0640"}
 SAME = {"level": "points", "before": {"values": 1}, "after": {"values": 1}, "differences": [], "sentence": "intact"}
 DIFFERS = {**SAME, "differences": ["cpu"], "sentence": "1 difference"}
 RESULTS = {
-    **{name: {} for name in ("node_note", "node_service", "copy", "command", "file")},
+    **{name: {} for name in ("node_note", "node_record", "node_service", "copy", "command", "file")},
     "slurp": slurped(CONFIG),
     "stat": {"stat": FILE},
     "node_package": PACKAGE,
@@ -239,8 +239,8 @@ def test_a_member_takes_the_verdict_of_the_first_node(record, error):
 @pytest.mark.parametrize(
     ("node", "failure", "expected"),
     [
-        (later(), {}, ["node_service", "node_note"]),
-        ({**later(), "server": None}, {}, ["node_note"]),
+        (later(), {}, ["node_service", "node_record"]),
+        ({**later(), "server": None}, {}, ["node_record"]),
         (later(note=NOTE), {}, []),
         (known(), {"status": "failed"}, []),
     ],

@@ -1,0 +1,40 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds what was changed from outside, and what the node's next restart would change."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._node_state import FINDINGS
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import state_finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, NodeState
+
+
+def drift(node: Facts, state: NodeState) -> list[Finding]:
+    """Return the findings for the fact ROLE_node. Those that are not warnings put the next restart at risk."""
+    if state["name"] == "unfinished":
+        return []
+    own = [state_finding(state, "warning" if state["is_sound"] else "error")] if state["name"] in FINDINGS else []
+    return [*own, *_next_start(node)] if state["is_sound"] else own
+
+
+def _next_start(node: Facts) -> Iterator[Finding]:
+    service = node["service"]
+    if not service["active"]:
+        return
+    yield from of_restart(service)
+    if error := node.get("config_error"):
+        yield finding("config-unreadable", "error", problem_of(error), "correct the configuration before any restart")
+    if (elsewhere := node.get("shards", {}).get("elsewhere")) or node.get("other_bolt"):
+        message = f"The server has {some(elsewhere) if elsewhere else 'a bolt file'} open, which its next start would not find"
+        yield finding(
+            "shards-elsewhere", "error", message, f"correct the paths in {node['config_path']} before any restart"
+        )
+    if not service["enabled"]:
+        remedy = "enable it, or add service-disabled to fleet_accept if something else starts it"
+        yield finding("service-disabled", "blocker", f"The service {service['name']} does not start at boot", remedy)

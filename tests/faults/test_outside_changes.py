@@ -1,0 +1,173 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Something else changes the installed version. status says so, and each remedy leads to a node that serves all its writes."""
+
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+
+import pytest
+from conftest import TESTS, packages
+from influxdb2_fleet import NODE, V1, findings, needs_real_servers, start, target, verified
+
+from dbfleet_lab.packaging import influxdb2_packages
+from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
+from dbfleet_lab.shell import wait_until
+
+APT = "DEBIAN_FRONTEND=noninteractive apt-get -qy --allow-downgrades -o Dpkg::Options::=--force-confold"
+GUARD = "/var/lib/influxdb/meta/node.json"
+WRITE = "curl -sf -u admin:lab-admin-pw 'http://127.0.0.1:8086/write?db=telemetry' --data-binary '{} v=1'"
+
+
+def upload(one, version):
+    name = influxdb2_packages.file_name(version) if version.startswith("2.") else f"influxdb_{version}_amd64.deb"
+    one.sh(NODE, "mkdir -p /srv/repo")
+    subprocess.run(
+        ["podman", "cp", (packages() / name).resolve(), f"dbfleet-{one.name}-{NODE}:/srv/repo/{name}"], check=True
+    )
+    return f"/srv/repo/{name}"
+
+
+def install(one, version):
+    one.sh(NODE, f"{APT} install {upload(one, version)}; systemctl daemon-reload")
+
+
+def restart(one, error=""):
+    """error is what the log must say if the start is to fail."""
+    one.sh(NODE, "systemctl stop influxdb; systemctl reset-failed; systemctl start --no-block influxdb")
+    if error:
+        wait_until(f"{error} in the log", lambda: error in one.sh(NODE, "journalctl -u influxdb -n 200 -o cat"), 60)
+    else:
+        one.client().wait(60)
+        one.sh(NODE, "systemctl start influxdb")
+
+
+def status(one, state):
+    run = one.run(playbook="status", fleet_status_strict=True)
+    [node] = json.loads((run.reports / "status.json").read_text())["nodes"]
+    assert (node["state"], run.code == 0) == (state, state == "consistent"), run.text
+    return node
+
+
+def refused(run, id_):
+    assert run.code != 0, run.text
+    assert run.nodes[NODE]["status"] == "refused", run.text
+    return findings(run)[id_]
+
+
+def upgraded(fleet, source, version):
+    one = start(fleet, source)
+    with one.load():
+        verified(one.run(**target(version)))
+    return one
+
+
+@pytest.mark.parametrize("restarts", [pytest.param(True, marks=pytest.mark.sample), False])
+def test_a_pinned_version_returns_and_the_rollback_finishes_the_job(fleet, restarts):
+    one = upgraded(fleet, OLD, NEW)
+    install(one, OLD)
+    node = status(one, "downgraded")
+    assert [node[key] for key in ("installed_version", "running_version", "rollback_to")] == [OLD, NEW, OLD]
+    assert (node["health"], node["survives_restart"]) == ("degraded", False)
+    if restarts:
+        restart(one, "migration")
+        assert "change-undone" in one.run(playbook="cleanup").text
+        refused(one.run(playbook="recover"), "change-undone")
+    verified(one.roll_back())
+    one.require(OLD)
+    status(one, "consistent")
+
+
+@pytest.mark.parametrize("restarts", [True, False])
+def test_1_x_does_not_start_on_stale_data_and_the_rollback_brings_the_newer_points(fleet, restarts):
+    one = upgraded(fleet, V1, OLD)
+    install(one, V1)
+    if restarts:
+        restart(one, GUARD)
+    assert "/var/lib/influxdb/engine/data" in status(one, "downgraded")["drift"][0]["message"]
+    assert "v2-directory" not in findings(one.run("--check", **target(OLD)))
+    assert one.run(playbook="cleanup").code != 0
+    verified(one.roll_back())
+    one.require(V1)
+    status(one, "consistent")
+
+
+def test_after_a_cleanup_1_x_does_not_start_empty_and_2_x_can_be_installed_again(fleet):
+    one = upgraded(fleet, V1, OLD)
+    assert one.run(playbook="cleanup").code == 0
+    install(one, V1)
+    restart(one, GUARD)
+    assert "/var/lib/influxdb/engine/data" in refused(one.roll_back(), "change-undone")
+    assert f"install {OLD} again" in status(one, "downgraded")["drift"][0]["remedy"]
+    install(one, OLD)
+    restart(one)
+    one.require(OLD)
+    status(one, "consistent")
+
+
+@needs_real_servers
+def test_the_manual_merges_the_writes_to_both_versions(fleet):
+    one = upgraded(fleet, V1, OLD)
+    one.sh(NODE, WRITE.format("under_2") + f"; rm -r {GUARD}")
+    install(one, V1)
+    restart(one)
+    one.sh(NODE, WRITE.format("under_1"))
+    buckets = "\n".join(status(one, "diverged")["buckets"])
+    for run in (one.run(**target(OLD)), one.roll_back(), one.run(playbook="recover")):
+        assert "/var/lib/influxdb/engine/data" in refused(run, "data-diverged")
+    assert "data-diverged" in one.run(playbook="cleanup").text
+
+    script = re.search(r"(?s)If 1.x returns\n.*?```sh\n(.*?)```", (TESTS.parent / "docs/influxdb2.md").read_text())[1]
+    one.sh(
+        NODE,
+        f"set -e; echo '{buckets}' > buckets.txt; export INFLUX_USERNAME=admin INFLUX_PASSWORD=lab-admin-pw\n{script}",
+    )
+    verified(one.roll_back(influxdb_rollback_data="snapshot"))
+    query = "influx -username admin -password lab-admin-pw -database telemetry -format csv -execute"
+    assert re.findall("under_.", one.sh(NODE, f"{query} 'SELECT v FROM /under/'")) == ["under_1", "under_2"]
+    one.sh(NODE, f"{query} 'DROP MEASUREMENT under_1; DROP MEASUREMENT under_2'")
+    one.require(V1)
+    status(one, "consistent")
+
+
+@pytest.mark.parametrize("given", [{}, {"repository": "influxdb2"}])
+def test_one_run_finishes_what_a_system_update_began(fleet, given):
+    one = start(fleet, OLD)
+    old = upload(one, OLD)
+    one.sh(
+        NODE,
+        f"cd /srv/repo; {{ dpkg-deb -f {old}; echo Filename: ./$(basename {old}); echo Size: $(stat -c %s {old});"
+        f" echo SHA256: $(sha256sum < {old} | cut -c-64); }} > Packages; rm -f /etc/apt/sources.list.d/*;"
+        " echo 'deb [trusted=yes] copy:/srv/repo ./' > /etc/apt/sources.list; apt-get -q update; apt-get clean",
+    )
+    install(one, NEW)
+    node = status(one, "replaced")
+    assert (node["installed_version"], node["running_version"]) == (NEW, OLD)
+    refused(one.run(**target(OLD)), "package-mismatch")
+    with one.load():
+        verified(one.run(fleet_rollback_package=given))
+    one.require(NEW)
+    verified(one.roll_back())
+    one.require(OLD)
+
+    install(one, NEW)
+    restart(one)
+    status(one, "bypassed")
+    assert one.run().statuses() == {NODE: "nothing"}
+    status(one, "consistent")
+
+
+@pytest.mark.parametrize(("source", "installed"), [(V1, [OLD]), (OLD, [NEW, OLD])])
+def test_status_says_which_version_reads_the_data(fleet, source, installed):
+    one = start(fleet, source)
+    for version in installed:
+        install(one, version)
+        restart(one, "migration" if version == source else "")
+    assert "intact in /var/lib/influxdb" in status(one, "stranded")["drift"][0]["message"]
+    writer = [source, *installed][-2]
+    install(one, writer)
+    restart(one)
+    one.require(writer)
+    status(one, "consistent")
