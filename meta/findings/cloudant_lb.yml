@@ -17,10 +17,6 @@ last-balancer:
   severity: blocker
   meaning: No other balancer can take over.
   action: Start one, or accept the downtime.
-package-mismatch:
-  severity: error
-  meaning: The running version differs from the installed one.
-  action: Restart the service, or install the right package.
 package-none:
   severity: error
   meaning: HAProxy is not installed from a package.

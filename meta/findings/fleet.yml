@@ -25,6 +25,14 @@ access-unencrypted:
   severity: blocker
   meaning: A port uses TLS before the change and not after it.
   action: Enable TLS in the configuration, or accept the finding.
+change-bypassed:
+  severity: warning
+  meaning: A newer version than the last run left was installed from outside.
+  action: Check the data, and run the upgrade with that version as the target, which records it.
+change-undone:
+  severity: error
+  meaning: An older version than the last run left was installed from outside. A warning if it serves, or if this run resolves it.
+  action: Roll back; or correct whatever manages the host, and install the newer version again.
 cluster-busy:
   severity: error
   meaning: Another run has locked a member of the cluster that is outside this run.
@@ -37,6 +45,18 @@ config-unprotected:
   severity: warning
   meaning: After an earlier rollback, a package update would overwrite edited configuration files.
   action: Mark the files as edited, as the finding describes.
+data-diverged:
+  severity: error
+  meaning: InfluxDB 1.x has run after the conversion to 2.x. A warning if 2.x is installed again.
+  action: Delete neither copy of the data, and merge them.
+data-gone:
+  severity: blocker
+  meaning: A data directory has no shards, so a cleanup might remove their only copy.
+  action: Mount or restore it. Accept the finding if you moved or dropped the data.
+data-stranded:
+  severity: error
+  meaning: The installed version does not read the data that another one wrote.
+  action: Install that version again.
 detect-failed:
   severity: error
   meaning: Inspecting the node failed.
@@ -57,10 +77,18 @@ jobs-stopped:
   severity: blocker
   meaning: A continuous query, subscription or replication job runs before the change and not after it.
   action: Recreate it in a form that the version accepts, remove it, or accept the finding.
+link-unsafe:
+  severity: blocker
+  meaning: A symbolic link of the service's user leads to another user's files. Package scripts can follow it as root; the collection does not.
+  action: Remove the link, or give it to root with `chown -h`.
 logins-lost:
   severity: blocker
   meaning: The version that is to run cannot read the stored password hashes of some users, or a restored snapshot lacks their current passwords.
   action: Set these passwords again in a format that it reads; or accept the finding, and set them afterwards.
+logrotate-removed:
+  severity: warning
+  meaning: The new rpm has no logrotate file, and the service logs to a file.
+  action: Save the old file, and put it back after the upgrade.
 machine-twice:
   severity: error
   meaning: Two inventory names refer to one machine, which would be changed twice at once.
@@ -99,22 +127,30 @@ package-manager:
   severity: error
   meaning: The package's format does not match how the product is installed on the node.
   action: Set `fleet_package` per host or group.
+package-mismatch:
+  severity: error
+  meaning: The installed version differs from the running one. It stops only an upgrade with another target.
+  action: Upgrade to the installed version, or install the running one again.
 package-needs:
   severity: error
   meaning: The node lacks dependencies of the package.
   action: Run the command in the finding.
-package-product:
-  severity: error
-  meaning: The package contains another product.
-  action: Set `fleet_package` to a matching package.
 package-pinned:
   severity: blocker
   meaning: An apt pin or a version lock forbids the target version, or would replace it at the next update.
   action: Change the pin or lock, or accept the finding and change it afterwards.
+package-product:
+  severity: error
+  meaning: The package contains another product.
+  action: Set `fleet_package` to a matching package.
 package-refused:
   severity: error
   meaning: The node's settings refuse the rpm, because it is not signed or has MD5 digests in FIPS mode.
   action: Use a package that the node accepts.
+package-removed:
+  severity: error
+  meaning: The package that the last run left was removed.
+  action: Install it again.
 package-repository:
   severity: error
   meaning: The node's repositories lack the target version, or their package is damaged or fails `gpgcheck`.
@@ -135,6 +171,10 @@ peer-unhealthy:
   severity: [blocker, warning]
   meaning: A member of the cluster outside this run is down, unreachable or has an unfinished change. Or an earlier node stopped during the soak time.
   action: Repair that node first.
+process-foreign:
+  severity: error
+  meaning: A process outside the service, such as a container, runs in its place.
+  action: Name the right service, leave the host out, or stop that process.
 restart-differs:
   severity: blocker
   meaning: A restart would change the service's user, configuration, environment or limits, or pick up a file that was modified since the start.
@@ -155,10 +195,26 @@ service-changed:
   severity: blocker
   meaning: A setting or another property of the service changes, and neither a changed default nor an operator's edit explains it.
   action: Correct the configuration, or accept the finding.
+service-disabled:
+  severity: blocker
+  meaning: The service does not start at boot. Only `status` reports it.
+  action: Enable it, or accept the finding.
+service-file-dangling:
+  severity: error
+  meaning: An edited unit, drop-in or script uses a file that the new package does not have.
+  action: Use the packaged unit, or a copy of that file.
+service-script-replaced:
+  severity: warning
+  meaning: The service starts a packaged script that was edited. The installation replaces it.
+  action: Move the change to a drop-in or an environment file. For InfluxDB, the backup has a copy of the script.
 swap-unfinished:
   severity: error
   meaning: An upgrade to another target version was interrupted.
   action: Finish it with that target, or run the `recover` playbook.
+update-unchecked:
+  severity: warning
+  meaning: Automatic updates may install another version. Only `status` reports it.
+  action: Hold the package, or exclude it from automatic updates.
 verification-partial:
   severity: blocker
   meaning: Part of the data cannot be compared.
@@ -171,19 +227,3 @@ version-untested:
   severity: blocker
   meaning: The installed or target minor version is newer than any that the collection knows.
   action: Update the collection, or read the release notes and accept the finding.
-link-unsafe:
-  severity: blocker
-  meaning: A symbolic link of the service's user leads to another user's files. Package scripts can follow it as root; the collection does not.
-  action: Remove the link, or give it to root with `chown -h`.
-logrotate-removed:
-  severity: warning
-  meaning: The new rpm has no logrotate file, and the service logs to a file.
-  action: Save the old file, and put it back after the upgrade.
-service-file-dangling:
-  severity: error
-  meaning: An edited unit, drop-in or script uses a file that the new package does not have.
-  action: Use the packaged unit, or a copy of that file.
-service-script-replaced:
-  severity: warning
-  meaning: The service starts a packaged script that was edited. The installation replaces it.
-  action: Move the change to a drop-in or an environment file. For InfluxDB, the backup has a copy of the script.

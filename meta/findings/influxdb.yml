@@ -157,18 +157,10 @@ ownership-wal:
   severity: blocker
   meaning: The service's user does not own all files in the WAL directory.
   action: Run the `chown -R` in the finding.
-package-mismatch:
-  severity: error
-  meaning: The installed version differs from the running one.
-  action: Restart the service, or install the running version.
 package-none:
   severity: error
   meaning: Neither a package nor an [archive installation](../archives.md) was found.
   action: Set `influxdb_package` or `influxdb_service`.
-process-foreign:
-  severity: error
-  meaning: The service is stopped, and an influxd runs outside it.
-  action: Set `influxdb_service`, or stop that process and start the service.
 restart-fails:
   severity: error
   meaning: The running version failed a test start with the service's user, configuration and environment.

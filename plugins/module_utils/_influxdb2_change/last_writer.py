@@ -31,6 +31,8 @@ def last_writer(server, bolt_path, root=""):
     # type: (Dict[str, Any], str, str) -> Optional[List[str]]
     """Return that version and the place of its data, or None. server is what the API has answered."""
     answer, bolt = (server.get("version") or server.get("running") or "").lstrip("v"), os_path(bolt_path)
+    if answer.startswith("1."):
+        return _data_of_1x(root) or ["1.x", "its directories"]
     try:
         if server.get("reason") == "empty" or not os.path.exists(bolt):
             return _data_of_1x(root)

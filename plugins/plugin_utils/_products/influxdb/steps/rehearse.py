@@ -12,8 +12,9 @@ from typing import Any
 from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, require_no_blockers
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.sources import packages_of
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import with_state
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import role_for
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
@@ -43,6 +44,7 @@ def _of_role(db: InfluxDB) -> InfluxDB:
 
 def lock(db: InfluxDB) -> None:
     fleet, db = db.fleet, _of_role(db)
+    require_no_blockers(fleet, with_state([], fleet.state, "upgrade"))
     if db.node["version"] == fleet.target_version:  # detection read only a newer package
         read_repository_package(db)
     fail_on(trial_refusal(db.node, fleet.target_version, db.candidate))

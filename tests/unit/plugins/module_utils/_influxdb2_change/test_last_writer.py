@@ -18,6 +18,7 @@ def test_the_data_of_1_x_is_found_through_its_configuration_unless_it_was_conver
     tmpdir.join("etc/influxdb/influxdb.conf").write('[data]\n  dir = "{0}/ssd" # fast\n'.format(tmpdir), ensure=True)
     meta = tmpdir.ensure("var/lib/influxdb/meta/meta.db").dirpath()
     assert last_writer(*arguments) is None
+    assert last_writer({"version": "1.8.10"}, *arguments[1:]) == ["1.x", "its directories"]
     tmpdir.ensure("ssd/db/autogen/1/1.tsm")
     assert last_writer(*arguments) == ["1.x", str(tmpdir / "ssd")]
     meta.join("node.json").write("{}")
