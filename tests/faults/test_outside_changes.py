@@ -162,6 +162,7 @@ def test_one_run_finishes_what_a_system_update_began(fleet, given):
 @pytest.mark.parametrize(("source", "installed"), [(V1, [OLD]), (OLD, [NEW, OLD])])
 def test_status_says_which_version_reads_the_data(fleet, source, installed):
     one = start(fleet, source)
+    one.sh(NODE, "systemctl set-environment INFLUXD_REPORTING_DISABLED=true")  # 2.x starts with its default configuration
     for version in installed:
         install(one, version)
         restart(one, "migration" if version == source else "")
