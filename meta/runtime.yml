@@ -97,6 +97,7 @@ action_groups:
     - influxdb_writers_info
     - node_cleanup
     - node_copies
+    - node_hold
     - node_info
     - node_install_info
     - node_journal

@@ -184,6 +184,18 @@ overwritten:
   returned: success
   type: list
   elements: str
+reset:
+  description: The links in place of a packaged binary, and the files in place of a packaged link. The installation replaces them.
+  returned: success
+  type: list
+  elements: str
+overlays:
+  description:
+    - Each overlay file system (C(path)) with fewer bytes C(free) than are C(needed) to copy O(directories) and C(/var/lib/NAME) from its
+      lower layers. Unless C(exact) is true, the layers are hidden and all files count.
+  returned: success
+  type: list
+  elements: dict
 unrotated:
   description: The logrotate files that are removed although O(service) logs to a file.
   returned: success

@@ -105,6 +105,10 @@ entry:
       (of an ended phase), C(detail) and C(data).
   type: dict
   returned: when it was written
+package_lock:
+  description: The process that holds the package manager's lock. This saves the run a call of M(dbfleet.upgrade.node_hold) on an idle node.
+  type: str
+  returned: when a phase starts while it is locked
 ansible_facts:
   description: The facts.
   type: dict
@@ -123,6 +127,7 @@ import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.lock import of_host
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -143,7 +148,8 @@ def write(options, now, check_mode):
     lock.private_dir(options["state_dir"])
     for line in lines:
         journal.append(os.path.join(options["state_dir"], journal.NAME), line)
-    return {"changed": True, "entry": lines[-1]}
+    holder = of_host().holder() if options["state"] == "started" else ""
+    return dict({"package_lock": holder} if holder else {}, changed=True, entry=lines[-1])
 
 
 if __name__ == "__main__":

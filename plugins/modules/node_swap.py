@@ -19,6 +19,8 @@ description:
     joins it and returns its result.
   - If that process is killed, the next call resumes from the node's actual state, or rolls back with O(state=restored).
   - All checks run before any change. The backup is taken before the first change and never overwritten.
+  - Waits up to 300 seconds for the package manager's lock before any change, and holds it. Others cannot start the stopped service, or
+    restart it while it starts. Symbolic links that the operator has put at the package's paths are kept.
   - Downtime consists of stopping the service, copying O(keep), completing O(snapshot) and starting it.
   - Supports deb, rpm and InfluxDB archives, with systemd, upstart or sysv scripts.
 author:
@@ -395,8 +397,7 @@ options:
     description:
       - Stop the service before the installation, and keep it down until all files are in place, for packages whose own scripts start it
         (InfluxDB 0.7 and 0.8, CouchDB).
-      - With systemd, a runtime drop-in blocks starts during the installation. If the service runs anyway, it is stopped, and RV(notes)
-        reports that.
+      - The package's scripts can run an init script. If that starts the service, it is stopped, and RV(notes) reports that.
     type: bool
     default: false
   serving:

@@ -45,7 +45,7 @@ record = {}
 while record.get("step") != sys.argv[1] and not record.get("finished"):
     try:
         record = json.load(open("/var/lib/dbfleet/swap.json"))
-    except (OSError, ValueError):
+    except (EnvironmentError, ValueError):
         pass
 if not record.get("finished"):
     os.kill(record["pid"], signal.SIGSTOP)
@@ -70,7 +70,8 @@ def wait_for_output(run: Run, words: str) -> None:
 
 def frozen_swap(one: Fleet, step: str, node: str = "influx1") -> subprocess.Popen[str]:
     """Start a watcher that suspends the next swap in the given step."""
-    command = [str(LAB), "exec", one.name, node, "--", "timeout", str(PATIENCE), "python3", "-c", FREEZE, step]
+    python = one.sh(node, "command -v python3 || command -v python2.7")
+    command = [str(LAB), "exec", one.name, node, "--", "timeout", str(PATIENCE), python, "-c", FREEZE, step]
     return subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
 
 

@@ -49,6 +49,8 @@ class Host:
 
     name = "join-test"
     hold = release = unmask = reload = extend_start_timeout = reset_start_timeout = pids = brought = run = nothing
+    protect = was_interrupted = restore_links = nothing
+    lock = SimpleNamespace(acquire=nothing, release=nothing)
 
     def __init__(self, root):
         self.root, self.countdown = root, None

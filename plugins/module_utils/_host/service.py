@@ -18,6 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import activity, links, procfs, service_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import excerpt
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.hold import ScriptHold, UnitHold
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -43,7 +44,7 @@ LOG_FILE = re.compile(r"""^\s*(?:STDERR|LOG|LOG_?FILE)=["']?(/[^\s"'$]+)""", re.
 
 DROP_INS = "{0}/systemd/system/{1}.d"
 """Drop-ins below /run disappear at the next boot."""
-TIMEOUT_DROP_IN, HOLD_DROP_IN = "dbfleet-start.conf", "dbfleet-held.conf"
+TIMEOUT_DROP_IN = "dbfleet-start.conf"
 
 START_LIMIT = "[Service]\nTimeoutStartSec={0:.0f}\n"
 
@@ -80,6 +81,9 @@ class Systemd(object):
         self._run = run
         directories = [DROP_INS.format(root + top, name if "." in name else name + ".service") for top in ("/run", "/etc")]
         self._drop_ins, self._persistent = directories
+        self._unit = UnitHold(self._drop_ins, lambda: run(["systemctl", "daemon-reload"]))
+        self._script = ScriptHold(root + "/etc/init.d/" + re.sub(r"\.service$", "", name))
+        self._is_held = False
 
     def files(self):
         # type: () -> List[str]
@@ -177,16 +181,42 @@ class Systemd(object):
 
     def hold(self):
         # type: () -> None
-        """Make every start a successful no-op until release() or a reboot.
+        """Keep others from starting the service until start(), release() or the end of this process."""
+        self._is_held = True
+        self._unit.block_starts()
+        self._script.block()
 
-        Masking would fail the package scripts, and init scripts report a masked service as running (InfluxDB 0.7 and 0.8 on Debian 12).
-        """
-        _write_drop_in(self._drop_ins, HOLD_DROP_IN, "[Unit]\nConditionPathExists=!/\n")
-        self._run(["systemctl", "daemon-reload"])
+    def protect(self, job):
+        # type: (Any) -> None
+        """Keep others from stopping or restarting the service that job starts, until stop() or release()."""
+        self._unit.block_stops()
+        if job.poll() is not None and not self._script.command():
+            self._script.block()
+
+    def was_interrupted(self, job):
+        # type: (Any) -> bool
+        """Return whether a stop or restart command has overtaken a start."""
+        code, state = job.poll(), self.state()
+        return code is not None and not (state.failed or state.restarting) and (bool(code) or not state.running)
 
     def release(self):
         # type: () -> None
-        self._remove_drop_in(HOLD_DROP_IN)
+        self._is_held = False
+        self._script.release()
+        self._unit.release()
+
+    def run_unblocked(self, argv, limit):
+        # type: (List[str], float) -> Optional[int]
+        """Run a command that may call the init script, and return its exit code."""
+        self._unit.allow_stops()
+        self._script.release()
+        job = self._launch(argv)
+        self._unit.outlast(job.pid if self._is_held else None)
+        code = self._finish(job, limit)
+        self._unit.outlast(None)
+        if self._is_held:
+            self._script.block()
+        return code
 
     def _remove_drop_in(self, name):
         # type: (str) -> None
@@ -198,18 +228,22 @@ class Systemd(object):
     def stop(self):
         # type: () -> None
         """Stop the unit. A killed unit stays "failed" until the next start; resetting that would add downtime."""
-        _stopped(self.name, self._finish(self._launch(["systemctl", "stop", self.name]), STOP_LIMIT))
+        mode = ["--job-mode=replace-irreversibly"] if self._is_held else []  # another's start command would cancel the job
+        _stopped(self.name, self.run_unblocked(["systemctl", "stop", self.name] + mode, STOP_LIMIT))
 
     def stop_by_script(self):
         # type: () -> None
         """Stop a daemon that the init script started outside systemd, as package scripts do."""
         shown = self._run(["systemctl", "show", "-p", "SourcePath", self.name]).out.strip()
-        script = shown.partition("=")[2]
+        script = self._script.path if os.path.exists(self._script.path) else shown.partition("=")[2]
         if script.startswith("/etc/init.d/"):
-            self._finish(self._launch([script, "stop"]), STOP_LIMIT)
+            self.run_unblocked([script, "stop"], STOP_LIMIT)
 
     def start(self):
         # type: () -> Any
+        self._is_held = False
+        self._script.release()
+        self._unit.allow_starts()
         return self._launch(["systemctl", "start", self.name])
 
     def last_lines(self, since):
@@ -260,6 +294,12 @@ class Sysv(object):
         self._finish = finish
         self._run = run
         self._logs = {}  # type: Dict[str, int]
+        self._script = ScriptHold("" if os.path.exists("/etc/init/{0}.conf".format(name)) else "/etc/init.d/" + name)
+        self._is_held = False
+
+    def _command(self, action):
+        # type: (str) -> List[str]
+        return (self._script.command() or ["service", self.name]) + [action]
 
     def files(self):
         # type: () -> List[str]
@@ -268,7 +308,7 @@ class Sysv(object):
 
     def state(self):
         # type: () -> State
-        return sysv_state(self._run(["service", self.name, "status"]))
+        return sysv_state(self._run(self._command("status")))
 
     def pids(self, since):
         # type: (float) -> List[int]
@@ -303,15 +343,40 @@ class Sysv(object):
 
     def hold(self):
         # type: () -> None
-        """Starts cannot be blocked, so the caller must check afterwards."""
+        """Keep others from running the script until start(), release() or the end of this process. An upstart job is not held."""
+        self._is_held = True
+        self._script.block()
+
+    def protect(self, job):
+        # type: (Any) -> None
+        """The same for a service that job has started."""
+        if job.poll() is not None and not self._script.command():
+            self._script.block()
+
+    def was_interrupted(self, job):
+        # type: (Any) -> bool
+        """A script does not tell a stop from a crash."""
+        return False
 
     def release(self):
         # type: () -> None
-        """Nothing was held."""
+        self._is_held = False
+        self._script.release()
+
+    def run_unblocked(self, argv, limit):
+        # type: (List[str], float) -> Optional[int]
+        """Run a command that may call the init script, and return its exit code."""
+        self._script.release()
+        code = self._finish(self._launch(argv), limit)
+        if self._is_held:
+            self._script.block()
+        return code
 
     def stop(self):
         # type: () -> None
-        code = self._finish(self._launch(["service", self.name, "stop"]), STOP_LIMIT)
+        code = self._finish(self._launch(self._command("stop")), STOP_LIMIT)
+        if code is not None and self._script.command() and self.state().running:  # the script may call itself
+            code = self.run_unblocked(["service", self.name, "stop"], STOP_LIMIT)
         _stopped(self.name, 0 if code is not None and not self.state().running else code)
 
     def stop_by_script(self):
@@ -322,6 +387,7 @@ class Sysv(object):
         # type: () -> Any
         named = [log for path in self.files() for log in LOG_FILE.findall(procfs.read_text(path))]
         self._logs = {log: os.path.getsize(log) if os.path.isfile(log) else 0 for log in named}
+        self.release()
         return self._launch(["service", self.name, "start"])
 
     def last_lines(self, since):

@@ -131,10 +131,26 @@ class Conversion(object):
         steps = self._steps(state)
         if not check_mode:
             # A transfer that waits for the data node can only end once the node is up.
-            for step in steps + [self._end_transfer] if state == "data_node" else [self._end_transfer] + steps:
-                step()
+            if state != "data_node":
+                self._end_transfer()
+            self._perform(steps)
+            if state == "data_node":
+                self._end_transfer()
         began = self._known["began"]
         return {"changed": bool(steps), "phase": self._known["phase"], "seconds": began and round(self._node.now() - began, 3)}
+
+    def _perform(self, steps):
+        # type: (List[Callable[[], None]]) -> None
+        node = self._node
+        try:
+            if any(step in steps for step in (self._replace, self._stop, self._restore)):
+                node.packages.lock.acquire(node.sleep)
+                node.packages.restore_links()
+            for step in steps:
+                step()
+        finally:
+            node.service.release()
+            node.packages.lock.release()
 
     def prepare(self, rollback, check_mode):
         # type: (Dict[str, Any], bool) -> Dict[str, Any]
@@ -330,11 +346,7 @@ class Conversion(object):
         # type: (List[Dict[str, Any]]) -> None
         """Some packages start their service."""
         manager = self._binaries() if archive_install.is_archive(packages[0]) else self._node.packages
-        self._node.service.hold()
-        try:
-            manager.install(*[one["path"] for one in packages])
-        finally:
-            self._node.service.release()
+        manager.install(*[one["path"] for one in packages])
         self._stop()
 
     def _install(self, packages, configure):
@@ -360,6 +372,7 @@ class Conversion(object):
     def _stop(self):
         # type: () -> None
         node = self._node
+        node.service.hold()
         state = node.service.state()
         if state.running or state.restarting or state.pid:
             node.service.stop()

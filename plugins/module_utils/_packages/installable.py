@@ -16,10 +16,12 @@ import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.execution import is_noexec
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed, service_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed, layout, overlay, service_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import dependencies as deb_dependencies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.manager import Dpkg
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import dependencies as rpm_dependencies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -37,12 +39,19 @@ def describe(package, replaced, run, mounts="/proc/self/mountinfo"):
     """Return everything node_install_info reports. package: the module's parameters; replaced: paths of files."""
     common = {"unsafe_links": links.unsafe(replaced + package.get("directories", []))}  # type: Dict[str, Any]
     common.update(kept=[], dangling=[], overwritten=[], unrotated=[], noexec=is_noexec(package.get("state_dir") or "/"))
+    common.update(reset=[], overlays=overlay.shortages(package.get("directories", []) + ["/var/lib/" + package["name"]]))
     if package.get("binary"):
         targets = sorted(installation.binaries(package["binary"], run).values()) + [path for path in replaced if os.path.exists(path)]
         return dict(common, manager="archive", status="", unmet=[], displaced=[], diverted=[], fixed=unreplaceable(targets, [], mounts))
     manager = installed.package(package["name"], run)["manager"]
     found = (rpm_dependencies if manager == "rpm" else deb_dependencies).obstacles(package, run)
-    fixed = unreplaceable(replaced, package["files"], mounts)
+    records = (Rpm if manager == "rpm" else Dpkg)(None, None, run)  # type: ignore[arg-type]  # it installs nothing
+    changes = records.changed_paths(package["name"])
+    common["reset"] = [one.path for one in changes if one.found != layout.DIRECTORY and not layout.is_kept(one)]
+    found["diverted"] = [one for one in found["diverted"] if not one["to"].endswith(layout.ASIDE)]
+    spared = replaced + [one["path"] for one in found["diverted"]]
+    packaged = [path for path in package["files"] if path not in spared and layout.kind_of(path) == layout.FILE]
+    fixed = unreplaceable(replaced + packaged, package["files"], mounts)
     if manager == "dpkg" and is_noexec(DPKG_SCRIPTS):
         fixed.append({"path": DPKG_SCRIPTS, "why": "noexec"})
     if package.get("service"):

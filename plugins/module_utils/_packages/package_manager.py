@@ -9,12 +9,15 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import contextlib
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.layout import Change, LinkGuard  # noqa: F401 (read by type comments)
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.lock import LIMIT, PackageLock
 
 try:
-    from typing import Any, Callable, Iterable, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Iterable, Iterator, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -29,7 +32,6 @@ DISPENSABLE = tuple("/usr/share/" + name for name in ("doc", "man", "info", "loc
 """Directories that minimal systems exclude (path-exclude in dpkg.cfg, tsflags=nodocs in yum)."""
 TAIL = 30
 """Output lines to keep. Missing dependencies are listed before the error."""
-LOCK_LIMIT = 300.0
 LOCK_PAUSE = 2.0
 
 
@@ -43,6 +45,39 @@ class PackageManager(object):
         self._install = install
         self._sleep = sleep
         self._run = run
+        self.root = ""  # prefixes installed paths in tests
+        self.lock = PackageLock()
+        self.links = LinkGuard(self, "")
+
+    def changed_paths(self, name):
+        # type: (str) -> List[Change]
+        """Return the paths of an installed package whose type or link target was changed, except for configuration files."""
+        raise NotImplementedError
+
+    def divert(self, path):
+        # type: (str) -> None
+        """Make the package manager leave a path alone, if it can."""
+
+    def undivert(self, path):
+        # type: (str) -> bool
+        """Undo divert(), and return whether it was in force."""
+        return False
+
+    def restore_links(self):
+        # type: () -> None
+        """Restore the operator's links after a killed installation."""
+        self.links.restore()
+
+    @contextlib.contextmanager
+    def _changing(self, names):
+        # type: (List[str]) -> Iterator[None]
+        """Surround the commands that install or remove these packages."""
+        self.links.save(names)
+        try:
+            with self.lock.lent():
+                yield
+        finally:
+            self.links.restore()
 
     @staticmethod
     def locked(text):
@@ -55,7 +90,7 @@ class PackageManager(object):
         """Run the package manager and return its output. Retries while its lock is held."""
         waited = 0.0
         code, text = self._install(argv)
-        while code != 0 and self.locked(text) and waited < LOCK_LIMIT:
+        while code != 0 and self.locked(text) and waited < LIMIT:
             self._sleep(LOCK_PAUSE)
             waited += LOCK_PAUSE
             code, text = self._install(argv)

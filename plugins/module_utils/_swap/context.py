@@ -68,6 +68,7 @@ class Context(object):
         self.hooks = hooks or Hooks()
         self.snapshots = snapshots
         self.resumes = False  # an earlier run of this swap was interrupted
+        self.is_stopped = False  # by this process, which holds the service until it starts it
 
     def _own_names(self):
         # type: () -> List[str]
@@ -108,21 +109,31 @@ class Context(object):
         """Return the displaced packages that are not fully installed."""
         return [one for one in self.displaced() if self.node.packages.installed(one.name) != Installed(one.version, True)]
 
+    def may_install(self, observed):
+        # type: (Observation) -> bool
+        """Return whether the swap needs the package manager. A node that only lacks its start must not wait for it."""
+        if self.request.state == "restored":
+            return observed.installed != Installed(self.old_version(), True) or bool(self.missing())
+        return bool(observed.installed != Installed(self.request.package.version, True) or observed.state.running)
+
     def install(self, paths):
-        # type: (List[str]) -> None
-        """Install packages, and keep their scripts from restarting the service on the other version's files."""
-        restarts = any(self.node.packages.starts_service(path) for path in paths)
+        # type: (List[str]) -> bool
+        """Install packages, and keep their scripts from restarting the service on the other version's files.
+
+        They must be able to run an init script. Return whether that started a stopped service, which is then stopped again.
+        """
+        restarts = self.is_stopped or any(self.node.packages.starts_service(path) for path in paths)
         names = set(self._own_names())
         arriving = names.intersection(self.node.packages.fields(path).name for path in paths) if len(names) > 1 else None
         if arriving:  # the two packages conflict
             self.node.packages.remove(sorted(names - arriving))
         if restarts:
             self.node.service.hold()
-        try:
-            self.node.packages.install(*paths)
-        finally:
-            if restarts:
-                self.node.service.release()
+        self.node.packages.install(*paths)
+        has_started = self.is_stopped and bool(self.node.service.state().running or self.node.processes.serving(self.node.probe.port))
+        if has_started:
+            self.stop()
+        return has_started
 
     def observe(self):
         # type: () -> Observation
@@ -234,9 +245,12 @@ class Context(object):
         self.snapshots.prepare()
         return True
 
-    def stop(self):
-        # type: () -> None
-        """Stop the service and verify that its process has exited."""
+    def stop(self, going_down=lambda: None):
+        # type: (Callable[[], None]) -> None
+        """Stop the service, verify that its process has exited, and keep others from starting it."""
+        self.node.service.hold()
+        self.is_stopped = True
+        going_down()
         before = self.process(self.node.service.state())
         self.node.service.stop()
         if before is None or not self.node.processes.alive(before):
@@ -256,6 +270,7 @@ class Context(object):
             placed = [spec.dest for spec in self.request.files + self.request.rollback_files]
             self.node.run_command(["restorecon", "-R"] + placed + self.request.keep + self.request.preserve)
         self.snapshots.take()
+        self.is_stopped = False
         return Starting(self.node, self.node.service.start())
 
 
@@ -305,6 +320,7 @@ class Starting(object):
         """
         if self._job is not None:
             self._node.finish(self._job, EXIT_LIMIT)
+            self._node.service.protect(self._job)
         first = self._node.service.state()
         self._node.sleep(STABLE_SECONDS)
         last = self._node.service.state()
@@ -324,6 +340,10 @@ class Starting(object):
         if self._node.clock() < self._next:
             return ""
         self._next = self._node.clock() + WATCH_PAUSE
+        if self._job is not None:
+            self._node.service.protect(self._job)
+            if not self._states and self._node.service.was_interrupted(self._job):  # before it was protected
+                self._job = self._node.service.start()
         code = 0 if self._job is None else self._job.poll()
         if code:
             return "starting the service failed (exit code {0})".format(code)

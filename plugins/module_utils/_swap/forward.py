@@ -56,6 +56,7 @@ class Forward(object):
 
     def run(self):
         # type: () -> None
+        self.node.packages.restore_links()
         for name in STOPPED_ORDER if self.request.stop_first and self.restart_due else SERVING_ORDER:
             if name == "data":
                 for change in self.context.data:
@@ -140,13 +141,7 @@ class Forward(object):
     def _install_held(self):
         # type: () -> None
         """The new version must not run before its files are in place."""
-        self.node.service.hold()
-        try:
-            self.node.packages.install(self.request.package.path)
-        finally:
-            self.node.service.release()
-        if self.node.service.state().running:
-            self.context.stop()
+        if self.context.install([self.request.package.path]):
             self.journal.note("the package's own scripts had started the service; it was stopped again")
 
     def service(self):
@@ -176,11 +171,10 @@ class Forward(object):
 
     def reload(self):
         # type: () -> Optional[bool]
-        """A killed installation may have left the service held."""
         if not self.restart_due:
             return False
-        if self.request.stop_first:
-            self.node.service.release()
+        if self.context.is_stopped:  # the init script may have been replaced
+            self.node.service.hold()
         self.journal.attempt(self.copies.mark_started)
         self.node.service.extend_start_timeout()
         self.node.service.reload()
@@ -194,8 +188,7 @@ class Forward(object):
         for change in self.context.data if self.observed.state.running else ():
             change.before_stop()
         self.context.prepare_snapshot()
-        self.journal.went_down()
-        self.context.stop()
+        self.context.stop(self.journal.went_down)
         return True
 
     def copy_ahead(self):

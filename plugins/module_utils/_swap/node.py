@@ -19,8 +19,10 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Log, finish, launch, monotonic
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import manager
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import lock
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive.manager import ArchiveManager
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.manager import Dpkg
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.layout import LinkGuard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import (
     Node,
@@ -81,12 +83,20 @@ def node_from(parameters, log):
 
     service = manager(parameters["service"], start, finish)
     binary = parameters.get("binary")
-    packages = _archive_manager(parameters) if binary else package_manager(parameters)(installer(log, start), time.sleep)
+    packages = _archive_manager(parameters) if binary else _system_manager(parameters, installer(log, service))
     # The tools of an archive install are beside the server.
     run = functools.partial(run_command, environ={"PATH": PATH + ":" + os.path.dirname(os.path.realpath(binary))} if binary else None)
     log_file = parameters.get("log_file") or ""
     service_log = Log(log_file if os.path.isfile(log_file) else "")  # reading a pipe could block
     return Node(service, packages, procfs, probe, old_probe, log, service_log, run, finish, time.time, monotonic, time.sleep)
+
+
+def _system_manager(parameters, install):
+    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Any
+    packages = package_manager(parameters)(install, time.sleep)
+    packages.lock = lock.of_rpm(run_command) if packages.program == "rpm" else lock.of_dpkg()
+    packages.links = LinkGuard(packages, os.path.join(parameters["state_dir"], "links.json"))
+    return packages
 
 
 def _archive_manager(parameters):
@@ -104,14 +114,14 @@ def package_manager(parameters, run=run_command):
     return Rpm if is_rpm else Dpkg
 
 
-def installer(log, start):
-    # type: (Log, Callable[[List[str]], Any]) -> Callable[[List[str]], Tuple[Optional[int], str]]
+def installer(log, service):
+    # type: (Log, Any) -> Callable[[List[str]], Tuple[Optional[int], str]]
     """Return a function that runs a package manager and returns its exit code and logged output."""
 
     def install(argv):
         # type: (List[str]) -> Tuple[Optional[int], str]
         position = log.position()
-        code = finish(start(argv), INSTALL_LIMIT)
+        code = service.run_unblocked(argv, INSTALL_LIMIT)
         return code, log.text(position)
 
     return install

@@ -60,6 +60,7 @@ class Rollback(object):
 
     def run(self):
         # type: () -> None
+        self.node.packages.restore_links()
         self._refuse_impossible()
         self.journal.attempt(self.copies.seal_keep_copy)
         if self.install_due and self.copies.served() and not self.copies.started():  # older state directories lack this marker
@@ -110,8 +111,7 @@ class Rollback(object):
         if self.untouched:
             return False
         self.context.prepare_snapshot()
-        self.journal.went_down()
-        self.context.stop()
+        self.context.stop(self.journal.went_down)
         return True
 
     def remove(self):
@@ -236,8 +236,8 @@ class Rollback(object):
 
     def reload(self):
         # type: () -> Optional[bool]
-        if self.request.stop_first:  # a killed installation may have left it held
-            self.node.service.release()
+        if self.context.is_stopped:  # the init script may have been replaced
+            self.node.service.hold()
         self.node.service.extend_start_timeout()
         self.node.service.reload()
         if not self.untouched:

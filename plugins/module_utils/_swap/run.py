@@ -20,6 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup impor
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Context
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal, new_record, result_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.lease import Lease
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.swap import Swap
 
 try:
@@ -45,6 +46,7 @@ class Call(object):
         self.node = node
         self.store = store
         self.spawn = spawn
+        self.lease = Lease(store.directory)
         self.context = Context(request, node, Backup(store.backup_dir), data, snapshots, hooks)
         self.context.resumes = check.is_underway(store.read(), request)
 
@@ -67,6 +69,7 @@ class Call(object):
         try:
             found = self._find_done() or self._start()
         finally:
+            self.node.packages.lock.release()
             self.store.lock.release()
         return found if found["finished"] else self._follow(self.request.run, wait)
 
@@ -98,7 +101,7 @@ class Call(object):
         record = new_record(self.request.id, self.request.state, self.request.run)
         journal = Journal(record, self.node.now, self.node.clock, lambda _record: None)
         observations = []
-        journal.step("look", lambda: observations.append(self.context.observe()))
+        journal.step("look", lambda: observations.append(self._look(journal, former)))
         underway = check.is_underway(former, self.request)
         if self._is_done(observations[0], former):
             return self._finish_done(former, underway)
@@ -107,15 +110,34 @@ class Call(object):
         journal = Journal(record, self.node.now, self.node.clock, self.store.write)
         journal.attempt(lambda: change_record.save(self.store.directory))  # the former swap
         journal.save()
-        self.spawn(self._worker(journal, observations[0]), self.store.log.path)
+        work = self._worker(journal, observations[0])
+        self.node.packages.lock.hand_over(lambda action: self.spawn(action, self.store.log.path), self._replace_lease, work)
         return result_of(record)
+
+    def _look(self, journal, former):
+        # type: (Journal, Dict[str, Any]) -> Observation
+        """Observe the node, and take the package manager's lock if it is needed. Nothing is recorded yet, so a timeout leaves no trace."""
+        observed, lock = self.context.observe(), self.node.packages.lock
+        if not self.context.may_install(observed) or self._is_done(observed, former) or (self.lease.is_active() and lock.share()):
+            return observed
+        holder = lock.acquire(self.node.sleep)
+        if not holder:
+            return observed
+        journal.note("waited for the package manager, which was locked by {0}".format(holder))
+        return self.context.observe()
+
+    def _replace_lease(self):
+        # type: () -> None
+        self.node.service.adopt(os.getpid())  # first, so that the processes of a hold leave the login session too
+        if self.lease.is_active():
+            self.node.service.hold()
+            self.lease.end()
 
     def _worker(self, journal, observed):
         # type: (Journal, Observation) -> Callable[[], None]
         def work():
             # type: () -> None
             journal.record["pid"] = os.getpid()
-            self.node.service.adopt(os.getpid())
             Swap(self.context, journal, observed).run()
 
         return work
@@ -146,6 +168,7 @@ class Call(object):
         if not underway:  # the controller may have missed the result
             is_same = (former.get("id"), former.get("outcome")) == (self.request.id, self.request.state)
             return dict(self._result("unchanged"), downtime=former["downtime"] if is_same else 0.0)
+        self.node.service.release()
         self.context.copies.tidy()
         former["notes"].append(_resume_note(former))
         if self.request.state == "swapped":

@@ -130,6 +130,8 @@ class Swap(object):
 
     def _end(self, outcome, error=""):
         # type: (str, str) -> None
+        self.journal.attempt(self.context.node.service.release)
+        self.context.node.packages.lock.release()
         self.journal.attempt(self.context.snapshots.seal)
         self.journal.record["served_by_new"] = self.journal.record["served_by_new"] or self.context.copies.served()
         self.journal.record["kept"] = {"dir": self.context.copies.directory, "files": self.context.copies.listing()}

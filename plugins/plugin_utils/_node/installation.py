@@ -87,7 +87,9 @@ def of_installation(found: Facts, candidate: Facts) -> list[Finding]:
         *(_check_relations(package, found["unmet"], _TOOLS[found["manager"]]) if found["unmet"] else ()),
         *(_check_compression(members, candidate) for members in found.get("unreadable", ())),
         *(_check_displaced(package, one) for one in found["displaced"]),
-        *(_check_diverted(one) for one in found["diverted"]),
+        *(_check_diverted(one) for one in found["diverted"] if not _is_configuration(one["path"], candidate)),
+        *(_check_reset(package, path) for path in found.get("reset", ())),
+        *map(_check_overlay, found.get("overlays", ())),
         *_check_rules(package, found, candidate),
         *_check_service_files(package, found),
         *(finding("link-unsafe", "blocker", *split_remedy(error)) for error in found.get("unsafe_links", ())),
@@ -226,6 +228,30 @@ def _check_displaced(package: str, other: Facts) -> Finding:
         f"{problem}. The upgrade removes {other['name']}; a rollback reinstalls it",
         "nothing, unless something else on the node needs the old one",
     )
+
+
+def _check_reset(package: str, path: str) -> Finding:
+    return finding(
+        "path-replaced",
+        "blocker",
+        f"{path} was replaced on this node, and {package} would overwrite it",
+        "save it if you need it, and add path-replaced to fleet_accept",
+    )
+
+
+def _check_overlay(one: Facts) -> Finding:
+    return finding(
+        "overlay-space",
+        "blocker" if one["exact"] else "warning",
+        f"The data is on the overlay {one['path']}, which has {one['free'] >> 20} MiB free. The package's recursive chown, or a"
+        f" snapshot, copies {'' if one['exact'] else 'up to '}{one['needed'] >> 20} MiB from its lower layer",
+        "enlarge the file system of the upper layer, or move the data off the overlay",
+    )
+
+
+def _is_configuration(path: str, candidate: Facts) -> bool:
+    """The operator's configuration stays whether or not it is diverted."""
+    return (path in candidate.get("conffiles", ()) or path.startswith("/etc/")) and "/init.d/" not in path
 
 
 def _check_diverted(one: Facts) -> Finding:

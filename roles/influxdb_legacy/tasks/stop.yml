@@ -1,7 +1,8 @@
 ---
-- name: Stop the service
-  ansible.builtin.service:
-    name: "{{ influxdb_legacy_service }}"
+- name: Stop the service, and keep it stopped until the swap
+  dbfleet.upgrade.node_hold:
+    state_dir: "{{ fleet_state_dir }}"
+    service: "{{ influxdb_legacy_service }}"
     state: stopped
 
 - name: Check for a remaining server process

@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation, tar_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import NoConffiles
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.lock import PackageLock
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields, Installed
 
 try:
@@ -34,6 +35,11 @@ class ArchiveManager(object):
         self._marker = os.path.join(state_dir, "archive.json")
         self._run = run
         self._service = service
+        self.lock = PackageLock()
+
+    def restore_links(self):
+        # type: () -> None
+        """Binaries are replaced at the targets of their links."""
 
     def installed(self, _name):
         # type: (str) -> Installed

@@ -11,10 +11,22 @@ __metaclass__ = type
 import hashlib
 import os
 
+from ansible.module_utils.common.text.converters import to_native
+
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import DebConffiles
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import DebConffiles, listed_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.layout import (
+    ASIDE,
+    DIRECTORY,
+    FILE,
+    LINK,
+    Change,
+    kind_of,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import (
+    DISPENSABLE,
     Fields,
     Installed,
     PackageManager,
@@ -104,6 +116,51 @@ class Dpkg(PackageManager):
                 continue
         return set()
 
+    def changed_paths(self, name):
+        # type: (str) -> List[Change]
+        """dpkg records neither types nor link targets, so they are inferred.
+
+        A link is the operator's if it is newer than the installation, or leads to a directory outside the package.
+        """
+        listed = dict(listed_files(to_native(self._run(["dpkg-query", "-L", name]).out)))
+        sums = "".join(read_text(os.path.join(self._info, name + suffix)) for suffix in (".md5sums", ":amd64.md5sums"))
+        packaged = {os.path.normpath("/" + line[32:].lstrip()): FILE for line in sums.splitlines()}
+        packaged.update((os.path.dirname(path), DIRECTORY) for path in listed)
+        conffiles = to_native(self._run(["dpkg-query", "-W", "-f", "${Conffiles}", name]).out) if listed else ""
+        installed_at, changes = self.changed_at(name), []
+        for path in sorted(one for one in listed if listed[one] == one and not one.startswith(DISPENSABLE)):
+            location = self.root + path
+            change = Change(path, packaged.get(path, LINK), kind_of(location))
+            if change.found not in (LINK, FILE) or change.packaged == change.found == FILE or " {0} ".format(path) in conffiles:
+                continue
+            is_newer = 0 < installed_at < os.lstat(location).st_mtime
+            if change.found == FILE:
+                changes += [change] if is_newer and sums else []
+                continue
+            target = os.path.normpath(os.path.join(os.path.dirname(path), os.readlink(location)))
+            is_system = os.path.dirname(path) == "/"  # such as /lib on a merged /usr
+            if not is_system and (is_newer or change.packaged != LINK or (os.path.isdir(location) and target not in listed)):
+                changes.append(change)
+        return changes
+
+    def divert(self, path):
+        # type: (str) -> None
+        """The link then survives even a crash of the host."""
+        self._divert("--add", path)
+
+    def undivert(self, path):
+        # type: (str) -> bool
+        is_ours = to_native(self._run(["dpkg-divert", "--truename", path]).out).strip() == path + ASIDE
+        if is_ours:
+            self._divert("--remove", path)
+        return bool(is_ours)
+
+    def _divert(self, action, path):
+        # type: (str, str) -> None
+        arguments = ["--local", "--divert", path + ASIDE, action, path]
+        if "--no-rename" in self._run(["dpkg-divert", "--no-rename"] + arguments).err:  # unknown, and the default, before 1.19.1
+            self._run(["dpkg-divert"] + arguments)
+
     def starts_service(self, path):
         # type: (str) -> bool
         """Return whether the package starts or restarts its service, as distribution packages do."""
@@ -125,8 +182,10 @@ class Dpkg(PackageManager):
     def _keeping_holds(self, names, argv, verb, subjects):
         # type: (List[str], List[str], str, Any) -> None
         held = [line for line in self._run(["dpkg", "--get-selections"] + names).out.splitlines() if line.endswith("hold")]
-        try:
-            self._change(argv, verb, subjects)
-        finally:
-            if held:
-                self._run(["dpkg", "--set-selections"], data="\n".join(held) + "\n")
+        prefix = ["env", "DPKG_FRONTEND_LOCKED=1"] if self.lock.has_frontend() else []
+        with self._changing(names):
+            try:
+                self._change(prefix + argv, verb, subjects)
+            finally:
+                if held:
+                    self._run(prefix + ["dpkg", "--set-selections"], data="\n".join(held) + "\n")

@@ -166,6 +166,10 @@ class Debs(object):
         tree, package = os.path.join(directory, "tree"), os.path.join(directory, "package.deb")
         os.mkdir(tree)
         copy_tree(files, tree)
+        for path, _location in listed_files(self.run(["dpkg-query", "-L", name]).out):
+            is_moved = os.path.dirname(path) in ("/var/lib", "/var/log") and not os.path.lexists(tree + path)
+            if is_moved:  # the scripts expect their directory
+                links.make_dirs(tree + path, 0o755)
         os.chmod(tree, 0o755)
         self._control(name, tree, [path for path, _source in files])
         # Every dpkg reads gzip. The fastest level limits the load on a serving node.

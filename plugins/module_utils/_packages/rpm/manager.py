@@ -13,10 +13,21 @@ __metaclass__ = type
 
 import hashlib
 import io
+import os
 import re
+import stat
+
+from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.installed import RPM_VERSION
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.layout import (
+    DIRECTORY,
+    FILE,
+    LINK,
+    Change,
+    kind_of,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import (
     Fields,
     Installed,
@@ -84,6 +95,18 @@ class Rpm(PackageManager):
         except ValueError:
             return False
 
+    def changed_paths(self, name):
+        # type: (str) -> List[Change]
+        rows = [to_native(line).split("\t") for line in self._query("[%{FILENAMES}\t%{FILEMODES}\t%{FILEFLAGS}\t%{FILELINKTOS}\n]", name)]
+        changes = []
+        for path, mode, flags, target in (row for row in rows if len(row) == 4):
+            change = Change(path, LINK if target else DIRECTORY if stat.S_ISDIR(int(mode) & 0xFFFF) else FILE, kind_of(self.root + path))
+            if not change.found or int(flags) & rpm_file.GHOST or (int(flags) & rpm_file.CONFIG and change.packaged == FILE):
+                continue
+            if change.found != change.packaged or (target and os.readlink(self.root + path) != target):
+                changes.append(change)
+        return changes
+
     def starts_service(self, path):
         # type: (str) -> bool
         """Return whether the installation starts or restarts the service. The old package's script runs last."""
@@ -95,10 +118,14 @@ class Rpm(PackageManager):
     def install(self, *paths):
         # type: (*str) -> None
         """Install the files."""
-        for path in paths:
-            self._remove_stale_versions(self.fields(path).name)
+        names = [self.fields(path).name for path in paths]
         is_rebuilt = all(read_json(path + ".json").get("source") == "rebuilt" for path in paths)
-        text = self._change(INSTALL + (UNSIGNED if is_rebuilt else []) + list(paths), "install", paths)
+        # rpm fails on a directory in place of a link.
+        excluded = ["--excludepath=" + one.path for name in names for one in self.changed_paths(name) if one.found == DIRECTORY]
+        with self._changing(names):
+            for name in names:
+                self._remove_stale_versions(name)
+            text = self._change(INSTALL + (UNSIGNED if is_rebuilt else []) + excluded + list(paths), "install", paths)
         failed = FAILED_SCRIPT.search(text)
         if failed:
             raise self._failure("installed {0}, but {1}".format(" and ".join(paths), failed.group(0).strip()), text)
@@ -108,7 +135,8 @@ class Rpm(PackageManager):
         """Remove the packages if they are installed."""
         present = [name for name in names if self._versions(name)]
         if present:
-            self._change(["rpm", "-e"] + present, "remove", present)
+            with self._changing(present):
+                self._change(["rpm", "-e"] + present, "remove", present)
 
     def _remove_stale_versions(self, name):
         # type: (str) -> None

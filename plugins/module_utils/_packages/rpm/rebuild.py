@@ -21,6 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.layout import DIRECTORY, LINK, kind_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import newest_first
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import DISPENSABLE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
@@ -193,12 +194,37 @@ class Rpms(object):
     def files(self, name):
         # type: (str) -> List[Tuple[str, str]]
         """Return the package path and the disk path of each installed file that exists."""
-        listed = [(one.path, one.flags) for one in self._rows(name)]
+        others = self._links_and_directories(name)
+        listed = [(one.path, one.flags) for one in self._rows(name) if one.path not in others]
         missing = [(path, flags) for path, flags in listed if not os.path.lexists(self.root + path)]
         lost = [path for path, flags in missing if not flags & (rpm_file.CONFIG | rpm_file.GHOST) and not path.startswith(DISPENSABLE)]
         if lost:
             raise FleetError("installed files are missing: {0}".format(", ".join(lost[:5])))
-        return [(path, self.root + path) for path, flags in listed if (path, flags) not in missing and not flags & rpm_file.GHOST]
+        present = [path for path, flags in listed if (path, flags) not in missing and not flags & rpm_file.GHOST]
+        present += [path for path in others if kind_of(self.root + path) in (LINK, DIRECTORY)]
+        linked = {path for path, flags in listed if not flags & rpm_file.CONFIG and os.path.islink(self.root + path)}  # packed as files
+        sources = {path: os.path.realpath(self.root + path) for path in linked if os.path.isfile(self.root + path)}
+        return [(path, sources.get(path, self.root + path)) for path in sorted(present)]
+
+    def _links_and_directories(self, name):
+        # type: (str) -> Dict[str, Tuple[int, str]]
+        """Return their recorded modes and link targets, except for ghosts and for links that are configuration files."""
+        table = self._table(name, "FILENAMES", "FILEMODES", "FILEFLAGS", "FILELINKTOS")
+        rows = [(path, int(mode) & 0xFFFF, int(flags), target) for path, mode, flags, target in table if not int(flags) & rpm_file.GHOST]
+        return {path: (mode, link) for path, mode, flags, link in rows if stat.S_ISDIR(mode) or (link and not flags & rpm_file.CONFIG)}
+
+    def _as_recorded(self, name, directory):
+        # type: (str, str) -> Dict[str, str]
+        """Create the links and the replaced directories as the vendor packed them, so that the operator's stay recognizable."""
+        made = {}
+        for number, (path, (mode, target)) in enumerate(self._links_and_directories(name).items()):
+            if target or kind_of(self.root + path) != DIRECTORY:
+                made[path] = os.path.join(directory, "recorded-{0}".format(number))
+                if target:
+                    os.symlink(target, made[path])
+                else:
+                    links.make_dirs(made[path], stat.S_IMODE(mode))
+        return made
 
     def build(self, name, files, directory):
         # type: (str, List[Tuple[str, str]], str) -> str
@@ -219,18 +245,20 @@ class Rpms(object):
                 names, flags, values = zip(*rows)
                 header.update({tag + "NAME": list(names), tag + "FLAGS": [int(one) for one in flags], tag + "VERSION": list(values)})
         try:
-            rpm_file.write(package, header, list(self._to_pack(name, sources)))
+            rpm_file.write(package, header, list(self._to_pack(name, sources, self._as_recorded(name, directory))))
         except ValueError as error:
             raise FleetError("the package could not be rebuilt: {0}".format(error))
         return package
 
-    def _to_pack(self, name, sources):
-        # type: (str, Dict[str, str]) -> Iterator[rpm_file.File]
+    def _to_pack(self, name, sources, recorded):
+        # type: (str, Dict[str, str], Dict[str, str]) -> Iterator[rpm_file.File]
         """Yield the files to pack. A substitute must not overwrite the user's file, and rpm erases a ghost file that is left out."""
         for one in self._rows(name):
             location = self.root + one.path
             exists = os.path.lexists(location)
-            if sources.get(one.path, location) != location:
+            if one.path in recorded:
+                yield one._replace(source=recorded[one.path])
+            elif sources.get(one.path, location) != location:
                 yield one._replace(source=sources[one.path], flags=one.flags | (rpm_file.NOREPLACE if exists else rpm_file.MISSINGOK))
             elif one.path in sources or (exists and one.flags & rpm_file.GHOST):
                 yield one._replace(source=location)

@@ -37,7 +37,19 @@ def enter(fleet: Fleet) -> None:
 def enter_phase(fleet: Fleet) -> None:
     former = {"phase": fleet.phase_entered, "detail": fleet.phase_detail} if fleet.phase_entered else None
     fleet.phase_entered = fleet.variables["fleet_phase"]
-    journal(fleet, fleet.phase_entered, "started", f"{fleet.plan_node['from']} to {fleet.plan_node['to']}", former)
+    change = f"{fleet.plan_node['from']} to {fleet.plan_node['to']}"
+    started = journal(fleet, fleet.phase_entered, "started", change, former)
+    if fleet.phase_entered in ("backup", "upgrade"):  # a long wait after the backup would outdate its health checks
+        _wait_for_package_manager(fleet, fleet.phase_entered, started)
+    if fleet.phase_entered == "upgrade":
+        fleet.steps += ["package manager idle"]
+
+
+def _wait_for_package_manager(fleet: Fleet, phase: str, started: Facts) -> None:
+    """Wait before a drain or a stop. started is the result of the phase's journal entry."""
+    if started.get("package_lock") and not fleet.binary:
+        announce(fleet, phase, "note", f"waiting for the package manager, which is locked by {started['package_lock']}")
+        fleet.host.call("node_hold", state="idle", state_dir=fleet.state_dir)
 
 
 def finish_phases(fleet: Fleet) -> None:
@@ -70,7 +82,10 @@ def enter_rollback(fleet: Fleet) -> None:
     entry = fleet.plan_node
     fleet.serving = entry["to"] if entry["one_way"] else entry["from"]  # a one-way change is finished instead
     fleet.upgrade_fingerprint, fleet.fingerprint, fleet.service = fleet.fingerprint, {}, {}
-    journal(fleet, "rollback", "started", f"{entry['to']} back to {entry['from']}")
+    started = journal(fleet, "rollback", "started", f"{entry['to']} back to {entry['from']}")
+    if fleet.direction == "rollback":  # after a failure, the node may only need to return to service
+        _wait_for_package_manager(fleet, "rollback", started)
+    fleet.steps += ["package manager idle"]
 
 
 def record_rollback(fleet: Fleet) -> None:
@@ -91,7 +106,9 @@ def wait_for_cluster(fleet: Fleet) -> None:
 
 def enter_hook(fleet: Fleet) -> None:
     hook = fleet.variables["fleet_hook"]
-    journal(fleet, hook, "started", fleet.request["hooks"][hook])
+    started = journal(fleet, hook, "started", fleet.request["hooks"][hook])
+    if hook == "before_node" and "upgrade" in fleet.phases:  # it may drain the node
+        _wait_for_package_manager(fleet, hook, started)
 
 
 def record_hook(fleet: Fleet) -> None:

@@ -20,10 +20,10 @@ def announce(fleet: Fleet, phase: str, state: str, detail: str | None = None) ->
     fleet.host.call("node_journal", run_id=fleet.run.id, phase=phase, state=state, detail=detail, write=False)
 
 
-def journal(fleet: Fleet, phase: str, state: str, detail: str, former: Facts | None = None) -> None:
+def journal(fleet: Fleet, phase: str, state: str, detail: str, former: Facts | None = None) -> Facts:
     """Record an event on the node too. former ends the previous phase in the same call."""
     event = {"phase": phase, "state": state, "detail": detail, "former": former}
-    fleet.host.call("node_journal", state_dir=fleet.state_dir, run_id=fleet.run.id, **event)
+    return fleet.host.call("node_journal", state_dir=fleet.state_dir, run_id=fleet.run.id, **event)
 
 
 def journal_failure(fleet: Fleet, phase: str, detail: str) -> None:

@@ -44,6 +44,7 @@ def restore(db: InfluxLegacy) -> None:
         require_together(fleet, "stopped for the rollback")  # a member may run again since the upgrade's stop
     db.restarts = not db.host.stat(f"{fleet.backup_dir}/swap/before.json")["stat"]["exists"]
     if db.restarts:
+        db.host.call("node_hold", state="released", state_dir=fleet.state_dir)
         if db.is_closed:
             server.restore_config(db)
         return

@@ -95,10 +95,6 @@ def restore_config(db: InfluxLegacy) -> None:
 
 
 def require_stopped(db: InfluxLegacy) -> None:
-    """systemd does not know what a package's own scripts started, so the init script stops a remaining process."""
-    found = node_info(db)["node"]
-    if found["processes"] and found["service"]["scripts"]:
-        db.host.attempt("ansible.builtin.command", argv=[found["service"]["scripts"][0], "stop"])
     if processes := node_info(db)["node"]["processes"]:
         raise FleetError(
             f"The service {db.service} was stopped, and process {processes[0]['pid']} is still running",

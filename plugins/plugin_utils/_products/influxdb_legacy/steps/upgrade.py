@@ -27,6 +27,7 @@ def begin(db: InfluxLegacy) -> None:
     """Mark the change as unfinished, and enable its rollback."""
     fleet = db.fleet
     require_together(fleet, "backed up")
+    require_together(fleet, "package manager idle")
     server.read_addresses(db)
     server.write_marker(db)
     _start_downtime(db)
@@ -67,6 +68,7 @@ def precopy(db: InfluxLegacy) -> None:
 def turn_clients_away(db: InfluxLegacy) -> None:
     server.place_config(db, db.staged_config)
     if db.is_cluster:  # an interrupted run may have stopped this member
+        db.host.call("node_hold", state="released", state_dir=db.fleet.state_dir)
         db.host.call("ansible.builtin.service", name=db.service, state="started")
     _start_downtime(db)
 

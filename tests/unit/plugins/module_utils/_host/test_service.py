@@ -127,16 +127,6 @@ def test_systemd_reload_that_fails():
     assert "no such bus" in str(caught.value)
 
 
-def test_a_start_is_skipped_while_a_service_is_held_and_its_drop_in_goes_with_the_next_boot(tmpdir):
-    programs, folder = Programs(), tmpdir.join("run/systemd/system/influxdb.service.d")
-    held = Systemd("influxdb", programs.launch, programs.finish, programs.run, str(tmpdir))
-    held.hold()
-    assert [drop_in.read() for drop_in in folder.listdir()] == ["[Unit]\nConditionPathExists=!/\n"]
-    held.release()
-    held.release()
-    assert folder.listdir() == [] and programs.started == ["systemctl daemon-reload"] * 2
-
-
 @pytest.mark.parametrize(
     "kind,allowed,took,lasting",
     [

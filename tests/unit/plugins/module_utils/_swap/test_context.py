@@ -58,6 +58,12 @@ class Slow(object):
     def pids(self, _since):
         return []
 
+    def protect(self, _job):
+        pass
+
+    def was_interrupted(self, _job):
+        return False
+
     def position(self):
         return 0
 

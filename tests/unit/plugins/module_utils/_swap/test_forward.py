@@ -26,6 +26,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs impor
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import ProbeResult
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import DebConffiles
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.lock import PackageLock
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields, Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import backup as copies
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check
@@ -75,6 +76,7 @@ class Host(object):
         self.service_files = []
         self.others = {}
         self.patient = False
+        self.lock = PackageLock()
         for name in ("etc", "meta", "stage"):
             os.mkdir(self.path(name))
         self.put("etc/influxdb.conf", "old", 0o640)
@@ -189,6 +191,15 @@ class Host(object):
         self.effect("hold")
         self.held = self.can_hold
 
+    def protect(self, _job):
+        pass
+
+    def was_interrupted(self, _job):
+        return False
+
+    def restore_links(self):
+        pass
+
     def release(self):
         self.effect("release")
         self.held = False
@@ -206,8 +217,7 @@ class Host(object):
 
     def start(self):
         self.effect("start")
-        if self.held:
-            return Job(1)
+        self.held = False
         if not self.running:
             self.wanted = True
             self._run_process()

@@ -165,3 +165,19 @@ def test_the_remedy_for_unprotected_files_changes_their_digest_but_not_their_tim
     assert (found["id"], found["severity"]) == ("config-unprotected", "warning")
     subprocess.run(["sh", "-c", found["remedy"].partition(": ")[2]], check=True)
     assert (path.read_text(), path.stat().st_mtime) == ("mine\n\n", 1500000000)
+
+
+@pytest.mark.parametrize(
+    ("found", "expected"),
+    [
+        ({"diverted": [{"path": "/etc/influxdb/influxdb.conf", "to": "/x"}]}, []),
+        ({"diverted": [{"path": "/etc/init.d/influxdb", "to": "/x"}]}, [("file-diverted", "warning")]),
+        ({"reset": ["/usr/bin/influxd"]}, [("path-replaced", "blocker")]),
+        ({"overlays": [{"path": "/", "needed": 2, "free": 1, "exact": True}]}, [("overlay-space", "blocker")]),
+        ({"overlays": [{"path": "/", "needed": 2, "free": 1, "exact": False}]}, [("overlay-space", "warning")]),
+    ],
+)
+def test_changed_paths(found, expected):
+    usual = {"manager": "dpkg", "status": "", "unmet": [], "displaced": [], "diverted": [], "fixed": []}
+    findings = of_installation({**usual, **found}, {"name": "influxdb", "package_version": "1.4.3-1"})
+    assert [(one["id"], one["severity"]) for one in findings] == expected

@@ -97,7 +97,7 @@ def test_data_is_copied_in_advance_only_in_the_first_attempt_of_a_single_node(me
 
 @pytest.mark.parametrize(("members", "states"), [("a", []), ("ab", ["started"])])
 def test_a_member_that_an_interrupted_run_stopped_is_started_to_apply_its_wal(members, states):
-    db, modules = member({"service": {}}, members)
+    db, modules = member({"service": {}, "node_hold": {}}, members)
     upgrade.turn_clients_away(db)
     assert [one["state"] for one in modules.arguments("service")] == states
 

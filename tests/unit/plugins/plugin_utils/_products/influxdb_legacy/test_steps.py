@@ -52,7 +52,10 @@ def member(results=None, members="a", peer=None, change=None, **variables):
     change = change or NOTE
     planned = {"from": change["source"], "to": change["target"], "backup_id": change["id"], "state": "upgrade"}
     planned.update(path=change["id"].partition("-")[0], cluster="one", wave=1)
-    facts = {"influxdb_legacy_node": known(hosts=members), "fleet_steps": ["backed up", "stopped"]}
+    facts = {
+        "influxdb_legacy_node": known(hosts=members),
+        "fleet_steps": ["backed up", "package manager idle", "stopped"],
+    }
     own = {
         "fleet_plan_node": planned,
         "fleet_new_package": PACKAGE,
@@ -100,7 +103,7 @@ def test_the_wal_is_applied_only_while_every_member_has_0_7(change, may_have_ser
 
 def steps_after(*steps, **variables):
     """Return the fleet_steps of a cluster's member after these steps."""
-    db, _modules = member(members="ab", **{"fleet_steps": ["backed up"], **variables})
+    db, _modules = member(members="ab", **{"fleet_steps": ["backed up", "package manager idle"], **variables})
     for step in steps:
         step(db)
     return db.fleet.steps
@@ -129,7 +132,7 @@ def test_0_7_that_runs_again_beside_a_swapped_member_is_rolled_back_with_its_wal
 
 
 def test_a_member_announces_its_rollback_before_it_stops():
-    assert steps_after(rollback.prepare_rollback) == ["backed up", "rollback begun"]
+    assert steps_after(rollback.prepare_rollback) == ["backed up", "package manager idle", "rollback begun"]
 
 
 @pytest.mark.parametrize("reached", [0, 1, 2], ids=["unreachable", "still-running", "stopped-again"])
@@ -210,10 +213,9 @@ def test_a_link_to_another_users_file_is_not_written_through():
 
 def test_a_process_that_outlives_the_init_script_fails_the_stop():
     running = {"node": {"processes": [{"pid": 9}], "service": {"scripts": ["/etc/init.d/influxdb"]}}}
-    db, modules = member({"node_info": running, "command": {"failed": True}})
+    db, _modules = member({"node_info": running})
     with pytest.raises(FleetError, match="process 9 is still running"):
         server.require_stopped(db)
-    assert modules.arguments("command")[0]["argv"] == ["/etc/init.d/influxdb", "stop"]
 
 
 def test_a_difference_is_published_before_it_fails_the_first_node():
@@ -254,7 +256,7 @@ def test_only_the_rollback_of_a_finished_upgrade_records_the_service_again(node,
 @pytest.mark.parametrize(("address", "copies"), [(OPEN, 0), (CLOSED, 1)])
 def test_a_node_whose_swap_never_began_restarts_with_its_own_configuration(address, copies):
     stats = [{"stat": one} for one in ({"exists": False}, FILE, FILE)]
-    db, modules = member({"stat": stats}, influxdb_legacy_address=address)
+    db, modules = member({"stat": stats, "node_hold": {}}, influxdb_legacy_address=address)
     rollback.restore(db)
     assert db.restarts and "node_swap" not in modules.names and db.address["port"] == 8086
     assert [(one["src"], one["mode"]) for one in modules.arguments("copy")] == [(db.own_config, "0640")] * copies

@@ -1,0 +1,157 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Keeps others from starting or stopping a service, for no longer than this process lives."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import glob
+import os
+import signal
+import subprocess
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links, procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
+
+try:
+    from typing import Any, Callable, List, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+PREFIX = "dbfleet-held"
+
+CLEAN_UP = """
+trap '' HUP TERM
+while [ -e "/proc/$1" ] || [ -e "$2.installer" ]; do sleep 0.2; done
+rm -f "$2".*
+systemctl daemon-reload
+"""
+"""Arguments: the holder's pid, and the common start of its files' paths."""
+
+
+class UnitHold(object):
+    """Drop-ins in a unit's directory below /run. If this process is killed, a companion process removes them."""
+
+    def __init__(self, directory, reload_units):
+        # type: (str, Callable[[], Any]) -> None
+        self._directory = directory
+        self._reload = reload_units
+        self._companion = None  # type: Any
+
+    def _path(self, suffix):
+        # type: (str) -> str
+        return os.path.join(self._directory, "{0}-{1}{2}".format(PREFIX, os.getpid(), suffix))
+
+    def block_starts(self):
+        # type: () -> None
+        """Make every start a successful no-op. Masking would fail the package scripts.
+
+        The condition is a link into /proc. So it ends with the companion, and allow_starts() adds no reload to the downtime.
+        """
+        self._add(".start.conf", "ConditionPathExists=!" + self._path(".alive").replace("%", "%%"))
+        if not os.path.lexists(self._path(".alive")):
+            os.symlink("/proc/{0}".format(self._companion.pid), self._path(".alive"))
+
+    def outlast(self, pid):
+        # type: (Optional[int]) -> None
+        """Stay in force while this package manager runs, whose scripts survive a kill of this process."""
+        files.remove_file(self._path(".installer"))
+        if pid and self._companion:
+            os.symlink("/proc/{0}".format(pid), self._path(".installer"))
+
+    def allow_starts(self):
+        # type: () -> None
+        self._remove(PREFIX + "-*.alive", PREFIX + ".conf")  # a killed swap of 0.2.0 leaves the second
+
+    def block_stops(self):
+        # type: () -> None
+        """Refuse stop and restart commands. A shutdown still stops the unit."""
+        self._add(".stop.conf", "RefuseManualStop=yes")
+
+    def allow_stops(self):
+        # type: () -> None
+        self._remove(PREFIX + "-*.stop.conf")
+
+    def release(self):
+        # type: () -> None
+        """Remove the files of this process, and of holders that have ended."""
+        owners = {name.split(".")[0] for name in map(os.path.basename, glob.glob(os.path.join(self._directory, PREFIX + "*")))}
+        pids = {owner: owner.rpartition("-")[2] for owner in owners}
+        self._remove(*[owner + ".*" for owner, pid in pids.items() if pid == str(os.getpid()) or not os.path.exists("/proc/" + pid)])
+        _end(self._companion)
+        self._companion = None
+
+    def _add(self, suffix, setting):
+        # type: (str, str) -> None
+        self._companion = self._companion or _spawn(["sh", "-c", CLEAN_UP, PREFIX, str(os.getpid()), self._path("")])
+        if not os.path.exists(self._path(suffix)):
+            links.make_dirs(self._directory, 0o755)
+            with links.create(self._path(suffix), 0o644) as drop_in:
+                drop_in.write("[Unit]\n{0}\n".format(setting).encode("ascii"))
+            self._reload()
+
+    def _remove(self, *patterns):
+        # type: (*str) -> None
+        paths = [path for pattern in patterns for path in glob.glob(os.path.join(self._directory, pattern))]
+        for path in paths:
+            files.remove_file(path)
+        if any(path.endswith(".conf") for path in paths):
+            self._reload()
+
+
+class ScriptHold(object):
+    """Makes an init script fail without changing it: Linux does not execute a file that is open for writing (ETXTBSY).
+
+    A companion process has it open, because a background job that this process forks would inherit the descriptor.
+    """
+
+    def __init__(self, path):
+        # type: (str) -> None
+        self.path = path
+        self._companion = None  # type: Any
+
+    def block(self):
+        # type: () -> None
+        """Repeat this after the script was replaced."""
+        try:
+            descriptor = os.open(self.path, os.O_WRONLY | os.O_APPEND | os.O_NONBLOCK)
+        except OSError:  # there is none, or it is immutable
+            return
+        try:
+            self.release()
+            self._companion = _spawn(["tail", "--pid", str(os.getpid()), "-s", "0.2", "-f", os.devnull], descriptor)
+        finally:
+            os.close(descriptor)
+
+    def command(self):
+        # type: () -> List[str]
+        """Return the command that runs the script in spite of the block, or [] if it is not blocked."""
+        if not self._companion:
+            return []
+        first = procfs.read_text(self.path).partition("\n")[0]
+        return (first[2:].strip().split(None, 1) if first.startswith("#!") else ["sh"]) + [self.path]
+
+    def release(self):
+        # type: () -> None
+        _end(self._companion)
+        self._companion = None
+
+
+def _spawn(argv, stdin=None):
+    # type: (List[str], Optional[int]) -> Any
+    """Start a process in its own session, which a signal to this process group does not reach."""
+    with open(os.devnull, "r+b") as nothing:
+        # ansible-test prefers AnsibleModule.run_command, but this code also runs without a module.
+        return subprocess.Popen(  # pylint: disable=ansible-bad-function
+            argv, stdin=stdin or nothing, stdout=nothing, stderr=nothing, cwd="/", env={"PATH": PATH}, preexec_fn=os.setsid
+        )
+
+
+def _end(process):
+    # type: (Any) -> None
+    if process and process.poll() is None:
+        os.killpg(process.pid, signal.SIGKILL)
+        process.wait()

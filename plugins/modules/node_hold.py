@@ -1,0 +1,89 @@
+#!/usr/bin/python
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: node_hold
+short_description: (internal) Wait for the package manager, or keep a service stopped until its swap
+version_added: 0.3.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Secures a node before it is drained or stopped outside M(dbfleet.upgrade.node_swap).
+  - Fails without a change if the package manager stays locked for 300 seconds, and names the process.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.node
+  - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.node.binary
+attributes:
+  check_mode:
+    description: Predicts RV(ignore:changed) without waiting.
+    support: full
+options:
+  state:
+    description:
+      - V(idle) waits until the package manager is not locked.
+      - V(stopped) takes its lock, stops O(service) and keeps others from starting it. That lasts until the next swap, or for 120 seconds.
+      - V(released) ends it earlier.
+    type: str
+    choices: [idle, stopped, released]
+    required: true
+  service:
+    description: Name of the service. Required with O(state=stopped).
+    type: str
+"""
+
+EXAMPLES = r"""
+- name: Stop every member before the first swap
+  dbfleet.upgrade.node_hold:
+    service: influxdb
+    state: stopped
+"""
+
+RETURN = r""" # """
+
+import functools
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import finish, launch
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import manager
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import lock
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.lease import Lease
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ARGUMENTS = {
+    "state": {"type": "str", "choices": ["idle", "stopped", "released"], "required": True},
+    "service": {"type": "str"},
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "binary": {"type": "path"},
+}  # type: Dict[str, Dict[str, Any]]
+
+
+def hold(options, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    lease, state = Lease(options["state_dir"]), options["state"]
+    result = {"changed": state == ("released" if lease.is_active() else "stopped")}
+    if check_mode:
+        return result
+    package_lock = lock.PackageLock() if options["binary"] else lock.of_host()
+    if state == "released":
+        lease.end()
+    elif state == "stopped":
+        lease.stop(lambda: manager(options["service"], functools.partial(launch, log=lease.log), finish), package_lock)
+    elif not lease.is_active():  # otherwise the lock is ours
+        package_lock.wait()
+    return result
+
+
+if __name__ == "__main__":
+    run_module(hold, ARGUMENTS, required_if=[("state", "stopped", ["service"])])
