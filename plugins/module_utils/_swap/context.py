@@ -118,17 +118,15 @@ class Context(object):
 
     def install(self, paths):
         # type: (List[str]) -> bool
-        """Install packages, and keep their scripts from restarting the service on the other version's files.
+        """Install packages, and keep their scripts and others from starting the service on the other version's files.
 
-        They must be able to run an init script. Return whether that started a stopped service, which is then stopped again.
+        The scripts must be able to run an init script. Return whether that started a stopped service, which is then stopped again.
         """
-        restarts = self.is_stopped or any(self.node.packages.starts_service(path) for path in paths)
+        self.node.service.hold()
         names = set(self._own_names())
         arriving = names.intersection(self.node.packages.fields(path).name for path in paths) if len(names) > 1 else None
         if arriving:  # the two packages conflict
             self.node.packages.remove(sorted(names - arriving))
-        if restarts:
-            self.node.service.hold()
         self.node.packages.install(*paths)
         has_started = self.is_stopped and bool(self.node.service.state().running or self.node.processes.serving(self.node.probe.port))
         if has_started:

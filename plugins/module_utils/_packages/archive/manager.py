@@ -97,10 +97,6 @@ class ArchiveManager(object):
         """Unit files always belong to the operator."""
         return False
 
-    def starts_service(self, _path):
-        # type: (str) -> bool
-        return False
-
     def remove(self, names):
         # type: (List[str]) -> None
         if names:

@@ -161,12 +161,6 @@ class Dpkg(PackageManager):
         if "--no-rename" in self._run(["dpkg-divert", "--no-rename"] + arguments).err:  # unknown, and the default, before 1.19.1
             self._run(["dpkg-divert"] + arguments)
 
-    def starts_service(self, path):
-        # type: (str) -> bool
-        """Return whether the package starts or restarts its service, as distribution packages do."""
-        script = self._run(["dpkg-deb", "-I", path, "postinst"]).out
-        return "deb-systemd-invoke" in script or "invoke-rc.d" in script
-
     def install(self, *paths):
         # type: (*str) -> None
         """Install the files in order, and restore package holds, which dpkg clears."""

@@ -46,7 +46,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 INSTALL = ["rpm", "-U", "--oldpackage", "--replacepkgs", "--nodeps"]
 UNSIGNED = ["--nodigest", "--nosignature"]
 """Only for a package that was rebuilt on this node. The caller has verified its SHA-256."""
-RESTART = re.compile(r"(?:\bsystemctl\b|\bservice\b|/etc/init\.d/\S+) .*\b(?:try-|cond)?(?:re)?start\b|systemd-update-helper")
 FAILED_SCRIPT = re.compile(r"^.*scriptlet failed.*$", re.MULTILINE)
 """rpm reports a failed post-installation script with this line and exit code 0."""
 
@@ -106,14 +105,6 @@ class Rpm(PackageManager):
             if change.found != change.packaged or (target and os.readlink(self.root + path) != target):
                 changes.append(change)
         return changes
-
-    def starts_service(self, path):
-        # type: (str) -> bool
-        """Return whether the installation starts or restarts the service. The old package's script runs last."""
-        about = rpm_file.read_metadata(path)
-        new = [about.header.get(tag, "") for tag in ("PRETRANS", "PREIN", "POSTIN", "POSTTRANS")]
-        old = self._query("%{PREUN}\n%{POSTUN}\n", about.name)
-        return any(RESTART.search(line) for script in new for line in script.splitlines()) or any(map(RESTART.search, old))
 
     def install(self, *paths):
         # type: (*str) -> None

@@ -14,6 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import
     turn,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._outcome import failure, node_objection, rollback_outcome
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import (
     hook_reason,
     reason,

@@ -129,19 +129,6 @@ def test_only_installed_packages_are_removed():
     assert packages.asked == [["dpkg", "--remove", "influxdb-client"]]
 
 
-@pytest.mark.parametrize(
-    "script,expected",
-    [
-        ("deb-systemd-invoke $_dh_action 'influxdb.service' >/dev/null || true", True),
-        ("invoke-rc.d couchdb start || exit 1", True),
-        ("cp -f $SCRIPT_DIR/influxdb.service /lib/systemd/system/influxdb.service\nsystemctl enable influxdb", False),
-        ("", False),
-    ],
-)
-def test_packages_of_distributions_start_their_service(script, expected):
-    assert dpkg([(0, "")], run=lambda argv: Result(0, script, "")).starts_service("/stage/influxdb.deb") is expected
-
-
 @pytest.mark.parametrize("answer", [(0, ""), (1, "dpkg: error: no room")])
 def test_a_package_on_hold_stays_so(answer):
     told = []

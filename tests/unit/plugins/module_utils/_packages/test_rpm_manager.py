@@ -15,7 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields, Installed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import INSTALL, RESTART, Rpm
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import INSTALL, Rpm
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._packages.rpm_node import REAL
 
 BUSY = "error: can't create transaction lock on /var/lib/rpm/.rpm.lock (Resource temporarily unavailable)\n"
@@ -108,26 +108,3 @@ def test_a_file_of_the_package(tmp_path, digest):
     node.other["FILEDIGESTS"] = "\n{0}\n".format(digest(b"[Unit]").hexdigest())
     assert node.rpm().brought("influxdb", str(tmp_path / "influxdb.service"))
     assert not node.rpm().brought("influxdb", str(tmp_path / "changed.service"))
-
-
-@pytest.mark.parametrize(
-    "line, restarts",
-    [
-        ("systemctl enable influxdb", False),
-        ("/sbin/chkconfig --add influxdb", False),
-        ("cp -f $SCRIPT_DIR/influxdb.service /lib/systemd/system/influxdb.service", False),
-        ("    systemctl try-restart couchdb.service >/dev/null 2>&1 || :", True),
-        ("/sbin/service influxdb condrestart", True),
-        ("/usr/lib/systemd/systemd-update-helper mark-restart-system-units couchdb.service || :", True),
-        ("/etc/init.d/influxdb start", True),
-    ],
-)
-def test_scripts_that_start_the_service(line, restarts):
-    assert bool(RESTART.search(line)) is restarts
-
-
-def test_the_old_package_may_restart_it_too():
-    node = Node()
-    assert not node.rpm().starts_service(REAL)
-    node.other["POSTUN"] = "systemctl try-restart influxdb\n"
-    assert node.rpm().starts_service(REAL)

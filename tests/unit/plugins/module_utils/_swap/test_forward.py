@@ -241,9 +241,6 @@ class Host(object):
         text = self.get(os.path.relpath(path, self.folder))
         return Fields(*text.split(" ")) if " " in text else Fields("influxdb", text + "-1")
 
-    def starts_service(self, _path):
-        return self.start_on_install
-
     def remove(self, names):
         for name in names:
             self.effect("remove " + name)
