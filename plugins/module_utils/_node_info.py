@@ -27,6 +27,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service_info
     init_system,
     service,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners import survey
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.installed import (
     architecture,
@@ -94,6 +95,7 @@ def _product(names, options, init, run, root):
         packaged.update(installation.detect(names, found, processes, options["state_dir"], run))
     return {
         "package": packaged,
+        "owners": survey.describe(packaged, found, processes, run, root),
         "service": found,
         "processes": processes,
         "containers": containers.names(names["program"], run, root + "/proc") if packaged["installed"] else [],

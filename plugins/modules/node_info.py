@@ -96,6 +96,12 @@ node:
         - C(binary), for InfluxDB installed from an archive, is the path of the server binary.
         - C(conffiles) is a list of C(path) and C(modified). C(modified) is null if unknown, as for a deleted file.
       type: dict
+    owners:
+      description:
+        - C(found) lists what else manages the product, each with C(kind) (configuration, updates, pin or watchdog), C(name) and C(source).
+        - C(update) has the C(name) of an enabled updater and the C(version) that it would install from the cached package lists, or is null.
+        - C(held) is whether the package is held, and C(hold_tool) what can hold it (apt, versionlock, zypper or empty).
+      type: dict
     unprotected_conffiles:
       description:
         - Lists of paths by package name. These configuration files may be edited, but a rebuilt package recorded them as unedited, so
