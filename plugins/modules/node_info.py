@@ -99,7 +99,7 @@ node:
     owners:
       description:
         - C(found) lists what else manages the product, each with C(kind) (configuration, updates, pin or watchdog), C(name) and C(source).
-        - C(update) has the C(name) of an enabled updater and the C(version) that it would install from the cached package lists, or is null.
+        - C(update) has the C(name) of an enabled updater and the C(version) that it would install from cached package lists, or is null.
         - C(held) is whether the package is held, and C(hold_tool) what can hold it (apt, versionlock, zypper or empty).
       type: dict
     unprotected_conffiles:

@@ -14,7 +14,10 @@ from test_resume import kill_at, wait_for_workers
 EXAMPLES = TESTS.parent / "docs" / "examples" / "hooks"
 FILES = {"before_node": "pause_puppet", "after_node": "smoke_test", "on_failure": "notify", "always": "resume_puppet"}
 HOOKS = {f"fleet_hook_{hook}": str(EXAMPLES / f"{name}.yml") for hook, name in FILES.items()}
-FAKE_PUPPET = "printf '#!/bin/sh\\necho $2 >> /puppet.log\\n' > /usr/bin/puppet; chmod +x /usr/bin/puppet"
+PUPPET = ("--with", "puppet-agent")
+NO_CLOUD_FACTS = "cd /usr/lib/ruby/vendor_ruby/facter/facts/linux && rm -r ec2_* az_* gce.rb cloud"
+"""These would query a metadata service."""
+PUPPET_LOCK = "cat /var/cache/puppet/state/agent_disabled.lock || true"
 
 
 @pytest.fixture
@@ -38,15 +41,22 @@ def webhook():
 def test_a_limited_run_with_hooks_is_killed_and_resumed(fleet, product, core):
     if product == "influxdb":
         nodes = fleet(
-            "--nodes", "2", core=core, fleet_cluster="east", smoke_test_url="http://127.0.0.1:8086/debug/vars"
+            *PUPPET, "--nodes", "2", core=core, fleet_cluster="east", smoke_test_url="http://127.0.0.1:8086/debug/vars"
         )
     else:
         nodes = fleet(
-            "--product", product, "--nodes", "3", kind=Cluster, core=core, smoke_test_url="http://127.0.0.1:5984/_up"
+            *PUPPET,
+            "--product",
+            product,
+            "--nodes",
+            "3",
+            kind=Cluster,
+            core=core,
+            smoke_test_url="http://127.0.0.1:5984/_up",
         )
     other, node = list(nodes.hosts)[:2]
     old = nodes.version(other)
-    nodes.sh(node, FAKE_PUPPET)
+    nodes.sh(node, NO_CLOUD_FACTS)
     killed = nodes.start("--limit", node, **HOOKS)
     kill_at(killed, "Run the phase verify")
     wait_for_workers(nodes)
@@ -55,20 +65,25 @@ def test_a_limited_run_with_hooks_is_killed_and_resumed(fleet, product, core):
     run = nodes.run("--limit", node, **HOOKS)
     assert (run.code, list(run.nodes)) == (0, [node]), run.text
     assert (nodes.version(node), nodes.version(other)) == (nodes.release[0], old)
-    calls = nodes.sh(node, "cat /puppet.log").split()
-    assert (calls[0], calls[-1]) == ("--disable", "--enable")
+    assert "dbfleet" in nodes.sh(node, PUPPET_LOCK) and "Puppet stays disabled" in run.text
     assert [step["status"] for step in run.nodes[node]["timeline"] if step["phase"] == "after_node"] == ["ok"]
 
 
 def test_a_failed_smoke_test_rolls_back_and_notifies(fleet, webhook):
     url, messages = webhook
-    one = fleet("--nodes", "1", smoke_test_url="http://127.0.0.1:8086/missing", webhook_url=url)
-    one.sh("influx1", FAKE_PUPPET)
-    run = one.run(**HOOKS)
+    one = fleet(*PUPPET, smoke_test_url="http://127.0.0.1:8086/missing", webhook_url=url)
+    one.sh("influx1", NO_CLOUD_FACTS)
+    run = one.run(**HOOKS, puppet_pinned_version="1.3.9-1")
     assert (run.statuses(), one.version("influx1")) == ({"influx1": "rolled_back"}, "1.3.9"), run.text
     [message] = messages
     assert "influx1: rolled_back. The after_node hook failed" in message
-    assert one.sh("influx1", "cat /puppet.log").split() == ["--disable", "--enable"]
+    assert not one.sh("influx1", PUPPET_LOCK)
+    assert [step["phase"] for step in run.nodes["influx1"]["timeline"] if step["status"] != "ok"] == ["after_node"]
+
+    hooks = {**HOOKS, "fleet_hook_after_node": "", "puppet_pinned_version": "1.3.9-1"}
+    assert one.run(**hooks).code == 0 and "dbfleet" in one.sh("influx1", PUPPET_LOCK)
+    one.sh("influx1", "puppet agent --enable; puppet agent --disable incident")
+    assert one.run(playbook="rollback", **hooks).code == 0 and "incident" in one.sh("influx1", PUPPET_LOCK)
 
 
 def test_a_node_that_stops_during_the_soak_time_holds_back_its_cluster(fleet, tmp_path):

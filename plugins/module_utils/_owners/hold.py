@@ -20,15 +20,13 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import write_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners.jobs import lines, read
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.policy import LOCK_PLUGINS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.policy import LOCK_PLUGINS, MARK
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-MARK = "# fleet_hold: "
-"""Precedes a copy of each versionlock entry that this collection wrote, and therefore moves with the version."""
 LOCK_ATTEMPTS = 150
 LOCK_PAUSE = 2.0
 
@@ -70,8 +68,9 @@ class Hold(object):
         if self.tool == "versionlock":
             self._replace(self._entries(name) + self.own_entries(names))
             return
+        argv, data = (["dpkg", "--set-selections"], name + " hold\n") if self.tool == "apt" else (["zypper", "-n", "addlock", name], None)
         for _attempt in range(LOCK_ATTEMPTS):
-            result = run(["dpkg", "--set-selections"], data=name + " hold\n") if self.tool == "apt" else run(["zypper", "-n", "addlock", name])
+            result = run(argv, data=data)
             if result.rc == 0:
                 return
             if "locked by" not in result.out + result.err:

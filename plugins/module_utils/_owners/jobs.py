@@ -130,6 +130,8 @@ class Jobs(object):
             words = re.sub(r"^\s*(?:\w+=\S*\s*)*", "", part).split()
             for start in _starts(words):
                 program = words[start]
+                if re.search(r"[^!-~]", program):  # no valid path in the C locale of Python 3.6
+                    continue
                 if program.startswith("/") and not os.path.isfile(self.root + program):  # left by a removed package
                     continue
                 yield _text(words[start:])

@@ -21,7 +21,14 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-DIRECTORIES = ("/etc/{0}/*", "/etc/{0}/*.d/*", "/opt/{0}/etc/*", "/opt/{0}/etc/*.d/*", "/opt/{0}/shared/*", "/etc/systemd/system/{0}.service.d/*")
+DIRECTORIES = (
+    "/etc/{0}/*",
+    "/etc/{0}/*.d/*",
+    "/opt/{0}/etc/*",
+    "/opt/{0}/etc/*.d/*",
+    "/opt/{0}/shared/*",
+    "/etc/systemd/system/{0}.service.d/*",
+)
 ENDINGS = (".conf", ".toml", ".yaml", ".yml", ".json", ".ini", ".cfg", ".args")
 FILES = ("/etc/default/{0}", "/etc/default/{0}.dbfleet", "/etc/sysconfig/{0}")
 SECTION = re.compile(r"\[+([\w. -]+)\]+\s*(?:[#;].*)?$")

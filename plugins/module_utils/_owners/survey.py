@@ -34,11 +34,19 @@ AGENTS = (
     ("Ansible", r"ansible-pull (?!.*--check )", "ansible"),
 )
 """The name, the command, and the name in the header of a managed file."""
-HEADER = r"(?i)^\s*(?:[#;%]|//)(?!.*\b(?:not|longer) managed).*\b(?:(?:{0})[ _-]managed|(?:managed|generated|maintained|controlled|deployed)\b.*\b(?:{0}))\b"
+HEADER = (
+    r"(?i)^\s*(?:[#;%]|//)(?!.*\b(?:not|longer) managed).*"
+    r"\b(?:(?:{0})[ _-]managed|(?:managed|generated|maintained|controlled|deployed)\b.*\b(?:{0}))\b"
+)
 HEADER_LINES = 10
 WATCHDOGS = (
     ("monit", "monit ", ("/etc/monitrc", "/etc/monit.conf", "/etc/monit/monitrc"), r"\b(?:(?:re)?start|exec)\b[^\"']*[\"'][^\"']*"),
-    ("Supervisor", "supervisord ", ("/etc/supervisord.conf", "/etc/supervisord.d/*.ini", "/etc/supervisor/conf.d/*.conf"), r"^command\s*=\s*\S*"),
+    (
+        "Supervisor",
+        "supervisord ",
+        ("/etc/supervisord.conf", "/etc/supervisord.d/*.ini", "/etc/supervisor/conf.d/*.conf"),
+        r"^command\s*=\s*\S*",
+    ),
     ("Pacemaker", "pacemakerd ", ("/var/lib/pacemaker/cib/cib.xml",), r'<primitive .*\btype="'),
 )
 """The name, the command, its configuration, and what precedes the name of a service or program that it starts."""

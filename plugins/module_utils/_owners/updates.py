@@ -28,6 +28,7 @@ POLICY = ["apt-cache", "-o", "Dir::Cache::pkgcache=", "policy"]
 ONLY_PREPARES = r"(?!.*\s(?:-[qyu]*[ds][qyu]*|--download-?only|--simulate|--dry-run|--just-print|--print-uris|--assume-?no)\s)"
 APT_UPGRADE = r"(?:apt|apt-get|aptitude)(?= )" + ONLY_PREPARES + r".* (?:dist-|full-|safe-)?upgrade "
 RPM_UPGRADE = r"(?:dnf|yum)(?= )" + ONLY_PREPARES + r".* (?:update|upgrade) (?:-\S+ |\d )*$"
+DOWNGRADES = re.compile("--allow-downgrades|--force-yes")
 RELEASE_FIELDS = {"origin": "o", "label": "l", "suite": "a", "archive": "a", "component": "c", "codename": "n"}
 TRUE = ("1", "true", "yes", "on")
 
@@ -66,7 +67,8 @@ def _unattended(package, jobs, run):
 def _unattended_schedule(config, jobs):
     # type: (Dict[str, List[str]], Any) -> Optional[str]
     sources = [job.source for job in jobs.scheduled if re.match(r"unattended-upgrades? (?!.*--(?:dry-run|download-only))", job.text)]
-    if config.get("apt::periodic::enable") != ["0"] and not re.match(r"0+[smhd]?$", config.get("apt::periodic::unattended-upgrade", ["0"])[0]):
+    interval = config.get("apt::periodic::unattended-upgrade", ["0"])[0]
+    if config.get("apt::periodic::enable") != ["0"] and not re.match(r"0+[smhd]?$", interval):
         sources += [name for name in jobs.units if name == "apt-daily-upgrade.timer"]
         daily = ["/etc/cron.daily/apt"] + ([] if jobs.has_systemd else ["/etc/cron.daily/apt-compat"])
         sources += [job.source for job in jobs.scheduled if job.source in daily]
@@ -123,7 +125,7 @@ def _allowed_sources(config, run, root):
 def _is_origin(pattern, fields):
     # type: (str, Dict[str, str]) -> bool
     terms = [term.replace("\\", "").partition("=") for term in re.split(r"(?<!\\),", pattern)]
-    return all(fnmatch.fnmatch(fields.get(RELEASE_FIELDS.get(key.strip(), key.strip()), ""), value.strip()) for key, _equals, value in terms)
+    return all(fnmatch.fnmatch(fields.get(RELEASE_FIELDS.get(key.strip(), key.strip()), ""), value.strip()) for key, _sign, value in terms)
 
 
 def _apt_jobs(package, jobs, run):
@@ -134,7 +136,7 @@ def _apt_jobs(package, jobs, run):
         if "." not in os.path.basename(path):
             commands += [("cron-apt", path, "apt-get {0} ".format(line)) for line in lines(jobs.root + path)]
     return [
-        Updater(name, source, _candidate(_offers(package["name"], run), package["version"], "--allow-downgrades" in text or "--force-yes" in text))
+        Updater(name, source, _candidate(_offers(package["name"], run), package["version"], bool(DOWNGRADES.search(text))))
         for name, source, text in commands
         if re.match(APT_UPGRADE, text)
     ]

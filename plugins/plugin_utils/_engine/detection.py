@@ -66,6 +66,7 @@ def _plan_node(host: str, facts: Facts) -> dict[str, Any]:
         "snapshot_bytes": node.get("snapshot_bytes") or 0,
         "revision": list(node.get("revision") or ()),
         "footprint": footprint(facts) if node else [],
+        "hold": facts.get("fleet_hold_state") or "",
         "moved": bool(node.get("moved")),
         "name": host,
         "machine": facts["fleet_machine"] + node.get("instance", "") if facts.get("fleet_machine") else "",

@@ -25,6 +25,7 @@ REPORTED = {
     "backup": "fleet_backup",
     "rollback_package": "fleet_rollback_staged",
     "config": "fleet_config",
+    "handback": "fleet_handback",
     "swap": "fleet_swap",
     "findings": "fleet_findings",
 }

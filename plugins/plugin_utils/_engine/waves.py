@@ -29,10 +29,10 @@ def planned(plan: Facts, hostvars: HostVars) -> list[str]:
 
 
 def is_verified(facts: Facts) -> bool:
-    """Return whether detection showed that the node serves, and no interrupted run left a lock or a hook behind."""
+    """Return whether detection showed that the node serves, and no lock, hook or hold is outstanding."""
     node: NodeSummary = facts.get("fleet_node") or {}
     kept: Recovery = facts.get("fleet_kept") or {}
-    leftover = kept.get("locked") or facts.get("fleet_hooks_pending")
+    leftover = kept.get("locked") or facts.get("fleet_hooks_pending") or facts.get("fleet_hold_state") == "due"
     return bool(node.get("verified")) and not leftover
 
 

@@ -77,6 +77,7 @@ class Fleet(Scope):
     swap_timeout = Setting(int)
     reconnect_timeout = Setting(int)
     break_lock = Setting(flag)
+    hold = Setting(flag)
 
     # Set by the engine:
     request = Fact[Result]({})  # the host's settings, where other hosts can read them
@@ -100,6 +101,8 @@ class Fleet(Scope):
     upgrade_fingerprint = Fact[Verification]({})
     failure = Fact[Outcome]({})
     outcome = Fact[Outcome]({})
+    hold_state = Fact("")  # held or due before the run, if fleet_hold applies
+    handback = Fact[Result]({})  # the report's section; hooks read it
 
     # Set by detect and preflight:
     node = Fact[NodeSummary]({})

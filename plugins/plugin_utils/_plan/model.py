@@ -220,6 +220,7 @@ class Node:
     hooks: tuple[tuple[str, str], ...]
     revision: tuple[str, ...] = ()
     footprint: tuple[str, ...] = ()
+    hold: str = ""  # held or due, if fleet_hold applies
 
 
 def _read_hooks(data: Reader | None) -> tuple[tuple[str, str], ...]:
@@ -260,6 +261,7 @@ def read_node(entry: Any) -> Node:
         hooks=_read_hooks(data.part("hooks")),
         revision=tuple(data.texts("revision")),
         footprint=tuple(data.texts("footprint")),
+        hold=data.text("hold"),
         reachable=data.flag("reachable"),
         reason=data.text("reason"),
     )
@@ -316,6 +318,7 @@ class PlannedNode:
     package: Package | None = None
     hooks: tuple[tuple[str, str], ...] = ()
     footprint: tuple[str, ...] = ()
+    hold: str = ""  # held or due, if fleet_hold applies
 
     def to_dict(self) -> dict[str, Any]:
         """Write the node for JSON."""
@@ -328,6 +331,7 @@ class PlannedNode:
             "hooks": dict(self.hooks),
             "after": list(self.after),
             "footprint": list(self.footprint),
+            "hold": self.hold,
             "steps": [asdict(step) for step in self.steps],
         }
 
@@ -345,6 +349,7 @@ def plan_entry(node: Node, options: Options, state: str, reason: str = "") -> Pl
         state=state,
         reason=reason,
         hooks=node.hooks,
+        hold=node.hold,
     )
 
 
@@ -376,6 +381,7 @@ def _read_planned_node(data: Reader) -> PlannedNode:
         snapshot_bytes=data.number("snapshot_bytes"),
         hooks=_read_hooks(data.part("hooks")),
         footprint=tuple(data.texts("footprint")),
+        hold=data.text("hold"),
         backup_id=data.text("backup_id"),
         package=read_package_facts(data.part("package")),
     )

@@ -65,6 +65,8 @@ def _different_node(before: PlannedNode, now: PlannedNode, done: bool) -> Iterab
         yield f"{now.name} was in the cluster {before.cluster} and is in {now.cluster}"
     if before.to_version != now.to_version:
         yield f"The target of {now.name} changed from {before.to_version} to {now.to_version}"
+    if bool(before.hold) != bool(now.hold):
+        yield f"fleet_hold changed for {now.name}"
     if done:
         return
     if before.hooks != now.hooks:

@@ -13,6 +13,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting
 
 from .model import (
     FORWARD,
+    NOTHING,
     REFUSED,
     SEVERITIES,
     UPGRADE,
@@ -24,6 +25,7 @@ from .verdict import names, target_versions
 
 WIDTH = 110
 BACK = "roll back"
+_HOLD = "Holds the package at the version that the run leaves (fleet_hold)"
 _GAP = "  "
 _HEADER = ("node", "cluster", "from", "to", "path", "wave", "state")
 _SHRINKABLE = (0, 1)  # host and cluster names have no limit of their own
@@ -58,7 +60,8 @@ def _footprint(nodes: Sequence[PlannedNode]) -> list[str]:
     """List each item once, under the nodes that have it."""
     owners: dict[str, list[str]] = {}
     for node in nodes:
-        for item in node.footprint if node.state == UPGRADE else ():
+        holds = (node.state == UPGRADE and node.hold) or (node.state == NOTHING and node.hold == "due")
+        for item in [*(node.footprint if node.state == UPGRADE else ()), *([_HOLD] if holds else ())]:
             owners.setdefault(item, []).append(node.name)
     lines = []
     for group in dict.fromkeys(map(tuple, owners.values())):

@@ -13,6 +13,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Fa
 
 from . import formatting as fmt
 from . import status
+from .handback import TITLE, handback
 from .records import NodeReport
 
 AGAIN = "Run the same playbook again: it inspects every node and resumes where this run stopped."
@@ -65,6 +66,10 @@ def advice(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> list[
     general = _run_advice(run, plan, nodes)
     if warning := disk_warning(nodes):
         general = [*(entry for entry in general if entry["steps"][0] not in _NOTHING_LEFT), _general(warning)]
+    if handback(nodes):
+        general = [_general(*(step.removeprefix("Nothing. ") for step in entry["steps"])) for entry in general]
+        update = _general(f"{TITLE}, as listed at the end of this report.")
+        return [*general, *entries.values(), update] if entries else [update, *general]
     return [*general, *entries.values()]
 
 
@@ -149,6 +154,10 @@ def _backup_location(node: NodeReport, context: _Context) -> str:
 def _failed(node: NodeReport, context: _Context) -> list[str]:
     if node["phase"] == "always":
         return ["Only the always hook failed. Fix it and run the same playbook again, which repeats the hook."]
+    if node["phase"] == "hold":
+        return [
+            "Only the hold failed. Fix the cause and run the upgrade playbook with the node's version and fleet_hold=true."
+        ]
     if not status.was_changed(node):
         return ["Not changed. Fix the cause.", AGAIN]
     return [_not_rolled_back(node, context), _backup_location(node, context), f"Fix the cause. {AGAIN}"]

@@ -19,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plura
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 from . import formatting as fmt
+from . import handback
 from .normalize import PHASES
 from .records import NodeReport, Report
 from .status import (
@@ -89,6 +90,7 @@ def page(report: Report) -> str:
         marks=_marks(report["nodes"]),
         expanded=_expanded(report["nodes"]),
         plan=plan,
+        handback=handback,
         plan_findings=_plan_findings(report),
         accepted=_accepted(report),
         queue=_queue(report),
@@ -343,6 +345,7 @@ _FILTERS: dict[str, Any] = {
     "comparison": fmt.comparison,
     "data": fmt.data,
     "service": fmt.service_details,
+    "service_summary": fmt.service,
     "diff_lines": _diff_lines,
     "has_window": lambda node: bool(outages(node)),
     "icon": fmt.STATUS_ICONS.get,

@@ -12,6 +12,7 @@ from collections.abc import Iterator, Sequence
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 from . import formatting as fmt
+from . import handback
 from .records import NodeReport, Report
 from .status import GOOD
 
@@ -28,6 +29,7 @@ def markdown(report: Report) -> str:
         _details(report["nodes"]),
         _plan(report),
         _run(report),
+        _handback(report["handback"]),
     ]
     return "\n\n".join(part for part in parts if part) + "\n"
 
@@ -77,10 +79,15 @@ def _next(entries: Sequence[Facts]) -> str:
     return "\n".join(lines)
 
 
+def _handback(entries: Sequence[Facts]) -> str:
+    lists = [_list(escaped(handback.heading(entry)), entry["steps"]) for entry in entries]
+    return "\n\n".join([f"## {handback.TITLE}", handback.LEAD, *lists]) if lists else ""
+
+
 def _nodes(nodes: Sequence[NodeReport]) -> str:
     if not nodes:
         return ""
-    head = ["Node", "Cluster", "Wave", "From", "To", "Status", "Downtime", "Data"]
+    head = ["Node", "Cluster", "Wave", "From", "To", "Status", "Downtime", "Data", "Service"]
     return "## Nodes\n\n" + table(head, [_row(node) for node in nodes])
 
 
@@ -94,6 +101,7 @@ def _row(node: NodeReport) -> list[str]:
         f"{fmt.STATUS_LABELS[node['status']]}{reason}",
         fmt.seconds(node["downtime"]),
         fmt.data(node),
+        fmt.service(node),
     ]
     return ["–" if cell is None else escaped(cell) for cell in cells]
 

@@ -18,6 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import r
 
 from . import normalize
 from .advice import advice
+from .handback import handback
 from .records import NodeReport, Report
 from .sanitize import to_builtin, without_secrets
 from .status import (
@@ -47,6 +48,7 @@ def build(run: Any, plan: Any, nodes: Any) -> Report:
         "next": advice(the_run, the_plan, results),
         "nodes": results,
         "plan": the_plan,
+        "handback": handback(results),
     }
 
 
@@ -127,6 +129,7 @@ def _node(node: Facts, row: Facts, run: Facts, plan: Facts | None) -> NodeReport
         "backup": node["backup"],
         "rollback_package": node["rollback_package"],
         "config": node["config"],
+        "handback": node["handback"],
         "swap": node["swap"],
         "timeline": node["timeline"],
         "findings": _findings(node, plan),

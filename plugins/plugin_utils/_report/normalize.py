@@ -167,6 +167,13 @@ _config = {
     "defaults": rows(changed_default),
     "diff": text,
 }
+_handback: dict[str, Reader] = {
+    **dict.fromkeys(("package", "version", "replaces", "retired", "error"), text),
+    "held": flag,
+    "pins": texts,
+    "owners": texts,
+    "files": rows(record({"path": text, "change": text, "set": texts, "unset": texts})),
+}
 _swap_step = {"name": text, "started": number, "seconds": number, "status": text}
 _swap = {"steps": rows(record(_swap_step)), "downtime": number, "outcome": text, "error": text, "notes": texts}
 _phase = {"phase": text, "started": number, "ended": number, "status": text, "detail": text}
@@ -236,6 +243,7 @@ read_nodes = rows(
             "backup": record(_backup),
             "rollback_package": record({"path": text, "source": text, "version": text}),
             "config": record(_config),
+            "handback": record(_handback),
             "swap": record(_swap),
             "timeline": rows(record(_phase)),
             "findings": rows(record(_finding)),

@@ -36,6 +36,7 @@ NodeReport = TypedDict(
         "backup": Facts | None,
         "rollback_package": Facts | None,
         "config": Facts | None,
+        "handback": Facts | None,
         "swap": Facts | None,
         "timeline": list[Facts],
         "findings": list[Facts],
@@ -54,3 +55,4 @@ class Report(TypedDict):
     next: list[Facts]
     nodes: list[NodeReport]
     plan: Facts | None
+    handback: list[Facts]

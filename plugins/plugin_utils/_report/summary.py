@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Formats the terminal summary: the verdict, a table of nodes and the report's path."""
+"""Formats the terminal summary: the verdict, a table of nodes, the report's path and the hand-back."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import spl
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 
 from . import formatting as fmt
+from . import handback
 from .advice import disk_warning
 from .records import NodeReport, Report
 from .status import BAD, GOOD, stops
@@ -40,7 +41,15 @@ def summary(report: Report, page: str | None, plan_shown: bool = False) -> str:
     if len(nodes) > len(shown):
         lines.append(f"and {plural(len(nodes) - len(shown), 'node')} more, done or with nothing to do")
     lines += ["", f"Report: {page}" if page else "No report was written (check mode)."]
-    return "\n".join([*lines, *filter(None, [disk_warning(nodes)])])
+    return "\n".join([*lines, *filter(None, [disk_warning(nodes)]), *_handback(report)])
+
+
+def _handback(report: Report) -> Iterator[str]:
+    if report["handback"]:
+        yield from ("", handback.TITLE, handback.LEAD)
+    for entry in report["handback"]:
+        yield f"  {handback.heading(entry)}"
+        yield from (f"    - {step}" for step in entry["steps"])
 
 
 def _errors(report: Report, printed: Container[str]) -> Iterator[str]:

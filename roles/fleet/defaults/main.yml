@@ -11,6 +11,7 @@ fleet_cluster: "{{ inventory_hostname }}"
 fleet_rank: 0
 fleet_accept: []
 fleet_rollback: auto
+fleet_hold: false
 fleet_canary: 0
 fleet_wave_limit: 10
 fleet_pause_after: 0

@@ -130,6 +130,13 @@ argument_specs:
         description: Seconds to retry a lost connection while a node is being changed.
         type: int
         default: 300
+      fleet_hold:
+        description:
+          - Hold the package after an upgrade or rollback, also on a node that has nothing to do, so that system updates leave it alone.
+          - Uses an apt hold, the versionlock plugin of dnf or yum, or a zypper lock. V(false) does not release a hold.
+        type: bool
+        default: false
+        version_added: 0.3.0
       fleet_break_lock:
         description: Take over a lock held by another controller. Use it only if that run has certainly ended.
         type: bool

@@ -29,6 +29,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 MAIN_FILES = ("/etc/dnf/dnf.conf", "/etc/yum.conf")
 REPOSITORIES = "/etc/yum.repos.d,/etc/yum/repos.d,/etc/distro.repos.d"
 LOCK_PLUGINS = ("/etc/dnf/plugins", "/etc/yum/pluginconf.d")
+MARK = "# fleet_hold: "
+"""Precedes a copy of each versionlock entry that this collection wrote, and that it moves with the version."""
 TEST = ["rpm", "-U", "--test", "--oldpackage", "--replacepkgs", "--replacefiles", "--nodeps", "--ignoresize"]
 GOOD_SIGNATURE = re.compile(r"(?mi)^.*\bsignature\b.*: OK\b")
 """A line of rpm -Kv. Its exit code is also 0 for an unsigned package."""
@@ -84,6 +86,7 @@ class Policy(object):
         own = re.compile(r"!?(?:\d+:)?{0}-[\d*]".format(re.escape(name)))
         for path in self._lock_lists():
             entries = [line.strip() for line in read_text(self._root + path).splitlines() if own.match(line.strip())]
+            entries = [one for one in entries if MARK + one not in read_text(self._root + path)]
             matching = [one for one in entries if fnmatch.filter(spellings, one.lstrip("!"))]
             against = [one for one in matching if one[0] == "!"] or ([] if matching else [one for one in entries if one[0] != "!"])
             if against:

@@ -45,6 +45,7 @@ def collect_settings(fleet: Fleet) -> None:
     fleet.role = "" if fleet.path == "auto" else fleet.path
     fleet.request = {
         **{name: variables[f"fleet_{name}"] for name in HOST_SETTINGS},
+        "hold": fleet.hold,
         "joins": variables.get("influxdb_to_enterprise_method") == "join",
         "hooks": {name: variables[f"fleet_hook_{name}"] for name in HOOKS},
         "run": {name: variables[f"fleet_{name}"] for name in RUN_SETTINGS},

@@ -27,6 +27,7 @@ from ..detection import detected, machine, role_of
 from ..packages import moves
 from ..peers import peer_findings, peer_gate, peers_to_check
 from ..products import INSTALLATIONS, inspection_options
+from . import handback
 from .journal import announce
 
 PROBE = (
@@ -132,5 +133,6 @@ def finish_preflight(fleet: Fleet) -> None:
         fleet.cleanup_record = fleet.host.slurp(f"{fleet.state_dir}/cleanup.json")
     fleet.findings = with_state(fleet.findings, fleet.state, fleet.direction)
     fleet.findings += of_conffiles(fleet.unprotected_conffiles)
+    handback.check(fleet)
     state = "failed" if blocker_messages(fleet.findings, fleet.accept) else "ok"
     announce(fleet, "preflight", state, detected(fleet.node, fleet.findings))

@@ -20,6 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors impo
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import flag, text
 
 from .. import waves
+from .handback import hand_back
 from .journal import announce
 
 
@@ -28,7 +29,7 @@ def lock(fleet: Fleet) -> None:
     entry, upgrades = plan_node(fleet.run.plan, fleet.host.name), fleet.direction == "upgrade"
     changes = entry["state"] == "upgrade"
     fleet.plan_node = waves.to_undo(entry) if changes and not upgrades else entry
-    if changes or fleet.recovery.get("locked") or fleet.hooks_pending:
+    if changes or fleet.recovery.get("locked") or fleet.hooks_pending or fleet.hold_state == "due":
         fleet.lock = fleet.host.call(
             "node_lock",
             state_dir=fleet.state_dir,
@@ -51,6 +52,9 @@ def finish_stage(fleet: Fleet) -> None:
         )
     fleet.ready = True
     fleet.outcome = waves.nothing_to_do(fleet.plan_node) if fleet.plan_node["state"] == "nothing" else {}
+    if fleet.outcome and fleet.lock:  # for a hold, or after an interrupted run
+        hand_back(fleet)
+        fleet.ready = fleet.outcome["status"] == "nothing"
 
 
 def record_stage_failure(fleet: Fleet) -> None:

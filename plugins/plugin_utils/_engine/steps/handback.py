@@ -1,0 +1,114 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Hands a node back to whatever else manages it: names those owners, holds the package, and records what the run changed."""
+
+from __future__ import annotations
+
+from ansible.errors import AnsibleConnectionFailure
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.owners import owner_findings, owner_names
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
+
+from ..hooks import after_hook_failure
+from ..packages import moves
+
+_JOIN = "influxdb_to_enterprise_join"
+_FINISHED = ("done", "nothing", "rolled_back")
+_BROKEN = ("failed", "rollback_failed")
+
+
+def _node(fleet: Fleet) -> Facts:
+    """Return the role's record of the node, or {} if it has none."""
+    role = "influxdb" if fleet.role == "influxdb_to_enterprise" else fleet.role
+    return fleet.variables.get(f"{role}_node", {}) if fleet.node else {}  # type: ignore[no-any-return]
+
+
+def _installs(fleet: Fleet) -> bool:
+    """A migration leaves the package of its source alone."""
+    return "owners" in _node(fleet) and (not moves(fleet.role) or fleet.node.get("path") == _JOIN)
+
+
+def check(fleet: Fleet) -> None:
+    """Add the findings about the node's owners, and decide whether the run holds its package."""
+    node = _node(fleet)
+    if _installs(fleet) and fleet.hold:
+        if obstacle := _hold_obstacle(fleet):
+            message, remedy = (
+                f"fleet_hold cannot hold the package: {obstacle[0]}",
+                f"{obstacle[1]}set fleet_hold=false for this host",
+            )
+            fleet.findings += [
+                finding("hold-unsupported", "blocker" if fleet.direction == "upgrade" else "warning", message, remedy)
+            ]
+        else:
+            fleet.hold_state = "held" if node["owners"]["held"] else "due"
+    fleet.findings += owner_findings(node, bool(fleet.hold_state))
+
+
+def _hold_obstacle(fleet: Fleet) -> tuple[str, str] | None:
+    """Return the problem, and the start of its remedy."""
+    if fleet.node.get("product") == "cloudant":
+        return "the installer of Cloudant Local must be able to replace it", ""
+    if _node(fleet)["owners"]["hold_tool"]:
+        return None
+    if _node(fleet)["package"]["manager"] == "rpm":
+        return (
+            "the node has no versionlock plugin of dnf 4 or yum",
+            "install and enable python3-dnf-plugin-versionlock or yum-plugin-versionlock, or ",
+        )
+    return "the server was not installed by a package manager", ""
+
+
+def _call(fleet: Fleet, state: str, **options: bool) -> Result:
+    node = _node(fleet)
+    packages = (fleet.new_package, fleet.old_package, node["package"])
+    names = [one["name"] for one in packages if one.get("name")]
+    if fleet.node.get("path") == _JOIN:  # its record describes the former server
+        names.append(fleet.packages["new"].get("name") or "influxdb-data")
+    return fleet.host.call(
+        "node_handback",
+        state=state,
+        id=fleet.plan_node.get("backup_id"),
+        packages=list(dict.fromkeys(names)),
+        service=node["service"]["name"],
+        files=list(filter(None, [node.get("config_path"), *node["service"]["environment_files"]])),
+        state_dir=fleet.state_dir,
+        **options,
+    )
+
+
+def record_baseline(fleet: Fleet) -> None:
+    """A failure, as on a full disk, must not prevent a rollback."""
+    if _installs(fleet):
+        try:
+            _call(fleet, "recorded", keep=bool(fleet.recovery.get("unfinished")))
+        except FleetError:
+            if fleet.direction == "upgrade":
+                raise
+
+
+def hand_back(fleet: Fleet) -> None:
+    """Conclude a node that has its outcome. A hold that cannot be set fails the node, but does not roll it back."""
+    node, status = _node(fleet), fleet.outcome["status"]
+    if not _installs(fleet):
+        if fleet.role == "influxdb_to_enterprise" and status == "done":
+            fleet.handback = {"retired": node["service"]["name"], "owners": owner_names(node)}
+        return
+    holds = bool(fleet.hold_state) and status not in _BROKEN
+    try:
+        result = _call(fleet, "returned", hold=holds, keep=status not in _FINISHED and fleet.phase_entered != "backup")
+    except (FleetError, AnsibleConnectionFailure) as error:
+        result = {"handback": {"error": str(error)}, "hold_error": str(error) if holds else ""}
+    found = {**result["handback"], "owners": owner_names(node)}
+    if fleet.binary and status not in _BROKEN:
+        found.update(package=fleet.binary, version=fleet.serving or fleet.plan_node["to"])
+    fleet.handback = found
+    if result.get("hold_error"):
+        fleet.outcome = after_hook_failure(
+            fleet.outcome, "hold", f"The package could not be held: {result['hold_error']}"
+        )

@@ -1,0 +1,47 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""fleet_hold against the real package managers, and the hand-back."""
+
+import pytest
+from influxdb2_fleet import NODE, V1, start, target
+from test_host_rules import NEW, done, put
+from test_rpm import BOTH, FRESH, REPOSITORIES, TOOLS
+
+from dbfleet_lab.packaging import variants
+from dbfleet_lab.packaging.influxdb2_packages import OLD as V2
+
+VERSIONLOCK = (
+    "printf '[main]\\nenabled=1\\nlocklist=/etc/dnf/locks\\n' > /etc/dnf/plugins/versionlock.conf; touch /etc/dnf/locks"
+)
+UPDATE = {"dnf": "dnf -y upgrade", "zypper": "zypper -n update"}
+
+
+def test_a_conversion_and_its_rollback_are_held_and_handed_back(fleet):
+    one = start(fleet, V1)
+    assert "Holds the package" in one.run("--check", **target(V2), fleet_hold=True).text
+    assert not one.sh(NODE, "apt-mark showhold")
+    text = done(one, **target(V2), fleet_hold=True)
+    assert f"Require influxdb2 at version {V2}-1, and no longer influxdb." in text
+    assert "Keep the new file /etc/influxdb/config.toml" in text
+    assert "influxdb2" in one.sh(NODE, "apt-mark showhold; apt-mark unhold influxdb2 >/dev/null").split()
+    assert "Holds the package" in done(one, "nothing", **target(V2), fleet_hold=True)
+    assert "changed:" not in done(one, "nothing", **target(V2), fleet_hold=True)
+    text = done(one, playbook="rollback", fleet_hold=True)
+    assert f"Require influxdb at version {V1}-1, and no longer influxdb2." in text
+    assert "influxdb" in one.sh(NODE, "apt-mark showhold").split()
+
+
+@pytest.mark.parametrize("tool", ["dnf", "zypper"])
+def test_an_rpm_hold_stops_updates_but_not_this_collection(fleet, tmp_path, tool):
+    one = fleet("--image", "rhel8", "--with", TOOLS[tool], fleet_package=BOTH)
+    put(one, NODE, variants.influxdb_rpm(NEW, tmp_path, "2"))
+    one.sh(NODE, f"set -e; mkdir -p /etc/yum.repos.d; {REPOSITORIES[tool]}; createrepo_c -q /srv/lab; {FRESH[tool]}")
+    if tool == "dnf":
+        one.sh(NODE, "printf '[main]\\nenabled=0\\n' > /etc/dnf/plugins/versionlock.conf")
+        assert "hold-unsupported" in one.run(fleet_hold=True).report["verdict"]
+        one.sh(NODE, VERSIONLOCK)
+    for options, version in (({"fleet_hold": True}, "1.4.3"), ({"playbook": "rollback"}, "1.3.9"), ({}, "1.4.3")):
+        assert "The package is held" in done(one, **options)
+        assert one.sh(NODE, f"{UPDATE[tool]} >/dev/null && rpm -q influxdb") == f"influxdb-{version}-1.x86_64"
