@@ -95,7 +95,7 @@ def _product(names, options, init, run, root):
         packaged.update(installation.detect(names, found, processes, options["state_dir"], run))
     return {
         "package": packaged,
-        "owners": survey.describe(packaged, found, processes, run, root),
+        "managed_by": survey.describe(packaged, found, processes, run, root),
         "service": found,
         "processes": processes,
         "containers": containers.names(names["program"], run, root + "/proc") if packaged["installed"] else [],

@@ -96,7 +96,7 @@ node:
         - C(binary), for InfluxDB installed from an archive, is the path of the server binary.
         - C(conffiles) is a list of C(path) and C(modified). C(modified) is null if unknown, as for a deleted file.
       type: dict
-    owners:
+    managed_by:
       description:
         - C(found) lists what else manages the product, each with C(kind) (configuration, updates, pin or watchdog), C(name) and C(source).
         - C(update) has the C(name) of an enabled updater and the C(version) that it would install from cached package lists, or is null.

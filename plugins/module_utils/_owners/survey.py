@@ -54,7 +54,7 @@ WATCHDOGS = (
 
 def describe(package, service, processes, run, root=""):
     # type: (Dict[str, Any], Dict[str, Any], List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
-    """Return the key owners of node_info, given its other keys."""
+    """Return the key managed_by of node_info, given its other keys."""
     hold = Hold(package, root)
     result = {"found": [], "update": None, "hold_tool": hold.tool, "held": hold.is_set()}  # type: Dict[str, Any]
     if not package["installed"] and not service["exists"]:

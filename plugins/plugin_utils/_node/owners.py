@@ -23,7 +23,7 @@ _EFFECTS = {
 
 
 def _owners(node: Facts) -> Facts:
-    return node.get("owners") or {"found": [], "update": None}
+    return node.get("managed_by") or {"found": [], "update": None}
 
 
 def owner_names(node: Facts) -> list[str]:
@@ -36,7 +36,7 @@ def unchecked_update(node: Facts) -> tuple[str, str] | None:
     if not (update := _owners(node)["update"]):
         return None
     version = canonical(update["version"])
-    remedy = "hold the package (fleet_hold=true)" if node["owners"]["hold_tool"] else "exclude the package there"
+    remedy = "hold the package (fleet_hold=true)" if node["managed_by"]["hold_tool"] else "exclude the package there"
     return update["version"] if version == node["package"]["upstream"] else version, (
         f"{update['name']} may install {node['package']['name']} {update['version']} without a backup or verification:"
         f" upgrade with this collection first, or {remedy}"

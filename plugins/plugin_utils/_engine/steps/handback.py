@@ -30,7 +30,7 @@ def _node(fleet: Fleet) -> Facts:
 
 def _installs(fleet: Fleet) -> bool:
     """A migration leaves the package of its source alone."""
-    return "owners" in _node(fleet) and (not moves(fleet.role) or fleet.node.get("path") == _JOIN)
+    return "managed_by" in _node(fleet) and (not moves(fleet.role) or fleet.node.get("path") == _JOIN)
 
 
 def check(fleet: Fleet) -> None:
@@ -46,7 +46,7 @@ def check(fleet: Fleet) -> None:
                 finding("hold-unsupported", "blocker" if fleet.direction == "upgrade" else "warning", message, remedy)
             ]
         else:
-            fleet.hold_state = "held" if node["owners"]["held"] else "due"
+            fleet.hold_state = "held" if node["managed_by"]["held"] else "due"
     fleet.findings += owner_findings(node, bool(fleet.hold_state))
 
 
@@ -54,7 +54,7 @@ def _hold_obstacle(fleet: Fleet) -> tuple[str, str] | None:
     """Return the problem, and the start of its remedy."""
     if fleet.node.get("product") == "cloudant":
         return "the installer of Cloudant Local must be able to replace it", ""
-    if _node(fleet)["owners"]["hold_tool"]:
+    if _node(fleet)["managed_by"]["hold_tool"]:
         return None
     if _node(fleet)["package"]["manager"] == "rpm":
         return (

@@ -23,7 +23,7 @@ def record(**owners):
     return {
         "package": {"name": "influxdb", "manager": "rpm", "upstream": "1.3.9"},
         "service": {"name": "influxdb", "environment_files": []},
-        "owners": {"found": [PUPPET], "update": None, "held": False, "hold_tool": "zypper", **owners},
+        "managed_by": {"found": [PUPPET], "update": None, "held": False, "hold_tool": "zypper", **owners},
     }
 
 
