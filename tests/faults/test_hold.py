@@ -28,14 +28,14 @@ def test_a_conversion_and_its_rollback_are_held_and_handed_back(fleet):
     assert "influxdb2" in one.sh(NODE, "apt-mark showhold; apt-mark unhold influxdb2 >/dev/null").split()
     assert "Holds the package" in done(one, "nothing", **target(V2), fleet_hold=True)
     assert "changed:" not in done(one, "nothing", **target(V2), fleet_hold=True)
-    text = done(one, playbook="rollback", fleet_hold=True)
+    text = done(one, playbook="rollback", fleet_hosts=NODE, fleet_hold=True)
     assert f"Require influxdb at version {V1}-1, and no longer influxdb2." in text
     assert "influxdb" in one.sh(NODE, "apt-mark showhold").split()
 
 
 @pytest.mark.parametrize("tool", ["dnf", "zypper"])
 def test_an_rpm_hold_stops_updates_but_not_this_collection(fleet, tmp_path, tool):
-    one = fleet("--image", "rhel8", "--with", TOOLS[tool], fleet_package=BOTH)
+    one = fleet("--image", "rhel8", "--with", TOOLS[tool], fleet_package=BOTH, fleet_hosts=NODE)
     put(one, NODE, variants.influxdb_rpm(NEW, tmp_path, "2"))
     one.sh(NODE, f"set -e; mkdir -p /etc/yum.repos.d; {REPOSITORIES[tool]}; createrepo_c -q /srv/lab; {FRESH[tool]}")
     if tool == "dnf":

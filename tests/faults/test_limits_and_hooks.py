@@ -83,7 +83,9 @@ def test_a_failed_smoke_test_rolls_back_and_notifies(fleet, webhook):
     hooks = {**HOOKS, "fleet_hook_after_node": "", "puppet_pinned_version": "1.3.9-1"}
     assert one.run(**hooks).code == 0 and "dbfleet" in one.sh("influx1", PUPPET_LOCK)
     one.sh("influx1", "puppet agent --enable; puppet agent --disable incident")
-    assert one.run(playbook="rollback", **hooks).code == 0 and "incident" in one.sh("influx1", PUPPET_LOCK)
+    assert one.run(playbook="rollback", fleet_hosts="all", **hooks).code == 0 and "incident" in one.sh(
+        "influx1", PUPPET_LOCK
+    )
 
 
 def test_a_node_that_stops_during_the_soak_time_holds_back_its_cluster(fleet, tmp_path):

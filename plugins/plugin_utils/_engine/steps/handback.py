@@ -25,7 +25,7 @@ _BROKEN = ("failed", "rollback_failed")
 def _node(fleet: Fleet) -> Facts:
     """Return the role's record of the node, or {} if it has none."""
     role = "influxdb" if fleet.role == "influxdb_to_enterprise" else fleet.role
-    return fleet.variables.get(f"{role}_node", {}) if fleet.node else {}  # type: ignore[no-any-return]
+    return fleet.variables.get(f"{role}_node", {}) if fleet.node else {}
 
 
 def _installs(fleet: Fleet) -> bool:
