@@ -120,7 +120,8 @@ class Jobs(object):
         for pid in procfs.pids(proc):
             words = " ".join(procfs.command_line(pid, proc)).split()[:8]
             is_contained = words and re.search(r"(?m)^NSpid:\t\d+\t", procfs.read_text("{0}/{1}/status".format(proc, pid)))
-            for start in () if is_contained or words[1:2] == ["-c"] else _starts(words):
+            is_inline_script = words[1:2] == ["-c"] and LAUNCHER.match(os.path.basename(words[0]))
+            for start in () if is_contained or is_inline_script else _starts(words):
                 yield Job(RUNNING, _text(words[start:]))
 
     def _commands(self, line, depth=2):

@@ -44,7 +44,7 @@ def cron(command, name="job"):
 
 
 def monit(check):
-    return {"/proc/7/cmdline": "/usr/bin/monit\0", "/etc/monitrc": "include /m/*", "/m/a": "check process a\n" + check}
+    return {"/proc/7/cmdline": "/usr/bin/monit\0-c\0/etc/monitrc\0", "/etc/monitrc": "include /m/*", "/m/a": "check process a\n" + check}
 
 
 def pin(version, priority, name="db"):
