@@ -14,8 +14,8 @@ import hashlib
 import io
 import json
 import os
-import shutil
 import tempfile
+import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
@@ -72,6 +72,7 @@ ADDED_PERMISSIONS = ("annotations", "notebooks", "remotes", "replications")
 TABLES = {"notebooks": "Notebook", "annotations": "Annotation", "remotes": "Remote", "replications": "Replication"}
 COLUMNS = ("name", "spec", "summary", "message", "remote_url", "remote_api_token", "remote_id", "local_bucket_id", "remote_bucket_id")
 """The columns that every version has, and that only clients change."""
+SQLITE_ATTEMPTS, SQLITE_PAUSE = 50, 0.01
 ID_LENGTH = 16
 POLICY = "autogen"
 """The storage engine holds each bucket as a database, named after its id, with this policy."""
@@ -211,6 +212,24 @@ def _definition(record):
     return [record.get(key) for key in ("status", "orgID", "userID")] + [token_hash(record), permissions]
 
 
+def sqlite_content(path):
+    # type: (str) -> bytes
+    """Return an SQLite file as it is between two transactions: unchanged around a moment at which it has no journal.
+
+    The journal of a crashed server stays until its next start, so in the end the file is taken as it is.
+    """
+    with links.held(path) as safe, io.open(safe, "rb", buffering=0) as stream:
+        content = stream.read()
+        for _attempt in range(SQLITE_ATTEMPTS):
+            is_written = os.path.exists(os.path.realpath(path) + "-journal")
+            stream.seek(0)
+            earlier, content = content, stream.read()
+            if content == earlier and not is_written:
+                break
+            time.sleep(SQLITE_PAUSE)
+    return content
+
+
 def tables(path):
     # type: (str) -> Dict[str, List[Dict[str, Any]]]
     """Return the rows of an SQLite file by table; none if it is missing, as before 2.1. A copy is read, so the server is never blocked."""
@@ -220,8 +239,8 @@ def tables(path):
         import sqlite3
     except ImportError:
         raise FleetError("The node's Python has no module sqlite3", remedy="install its complete standard library")
-    with tempfile.NamedTemporaryFile(prefix="dbfleet-") as copy, links.held(path) as safe, io.open(safe, "rb") as source:
-        shutil.copyfileobj(source, copy)
+    with tempfile.NamedTemporaryFile(prefix="dbfleet-") as copy:
+        copy.write(sqlite_content(path))
         copy.flush()
         try:
             with contextlib.closing(sqlite3.connect(copy.name)) as database:

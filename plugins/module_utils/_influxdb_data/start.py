@@ -8,7 +8,7 @@ The verification compares the snapshot with this capture. Neither changes afterw
 A background process waits for that moment, writes to the snapshot's activity directory, and ends:
 
     opened.json   the time before which no client acted, the WAL sizes then, and by shard the TSM files that are still the snapshot's
-    meta.db       the metadata then
+    meta.db       the metadata then; for InfluxDB 2, bolt and sqlite
     data/, wal/   the other TSM files, the tombstones and the WAL
     lock          held while the process runs
     complete      the server never accepted connections
@@ -29,6 +29,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, detach
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, status
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, replace, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import bolt
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import catalog, integrity, mirror
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.snapshot import (
     VERDICTS,
@@ -47,7 +49,8 @@ PORT_PAUSE = 0.02
 CLOCK_SLACK = 0.012
 """Seconds by which a file's modification time may lag behind the clock."""
 LIFETIME = 24 * 3600
-SMALL = 1 << 20
+SQLITE_HEADER = 100
+"""Bytes. They include a counter of the commits."""
 
 
 def watch(snapshot, address):
@@ -96,7 +99,7 @@ def _wait_and_capture(snapshot, address, metadata):
             return
         now, current = time.time(), _read_metadata(snapshot, metadata)
         if _accepts_connections(address):
-            for name, (_status, content) in metadata.items():
+            for name, (_version, content) in metadata.items():
                 replace(os.path.join(snapshot.activity, name), content)
             capture(snapshot, opened)
             return
@@ -106,15 +109,29 @@ def _wait_and_capture(snapshot, address, metadata):
 
 def _read_metadata(snapshot, earlier):
     # type: (Snapshot, Dict[str, Any]) -> Dict[str, Any]
-    """Return the status and content of each live file. A large bolt file is read again only if it has changed."""
+    """Return the version and content of each live file. Without a copy, the verification uses the live metadata."""
     found = {}
     for name, path in catalog.files_of({part: os_path(path) for part, path in snapshot.manifest["dirs"].items()}).items():
-        with unless_removed(), io.open(path, "rb") as stream:
-            info = os.fstat(stream.fileno())
-            state = (info.st_ino, info.st_size, info.st_mtime)
-            if info.st_size:
-                found[name] = earlier[name] if info.st_size > SMALL and earlier.get(name, [None])[0] == state else (state, stream.read())
+        try:
+            with unless_removed():
+                if os.path.getsize(path):
+                    found[name] = _read_committed(name, path, earlier.get(name))
+        except (FleetError, ValueError):
+            return {}
     return found
+
+
+def _read_committed(name, path, earlier):
+    # type: (str, str, Any) -> Any
+    """The server replaces meta.db as a whole. It changes the files of 2.x in place, and they are read again only after a commit."""
+    with io.open(path, "rb", buffering=0) as stream:
+        if name == "meta.db":
+            return None, stream.read()
+        info = os.fstat(stream.fileno())
+        version = info.st_ino, info.st_mtime, bolt.newest_meta(stream) if name == "bolt" else stream.read(SQLITE_HEADER)
+        if earlier and earlier[0] == version:
+            return earlier
+        return version, bolt.consistent_copy(stream) if name == "bolt" else store.sqlite_content(path)
 
 
 def capture(snapshot, opened):

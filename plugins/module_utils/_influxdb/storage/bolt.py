@@ -20,6 +20,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 MAGIC, VERSION = 0xED0CDAED, 2
 PAGE = struct.Struct("<QHHI")  # id, flags, number of elements, number of further pages
 META = struct.Struct("<IIIIQQQQQ")  # magic, version, page size, flags, root page, sequence, free list, pages, transaction
+CHECKSUM = struct.Struct("<Q")  # follows META
 LEAF = struct.Struct("<IIII")  # flags, position of the key, length of the key, length of the value
 BRANCH = struct.Struct("<IIQ")  # position of the key, length of the key, page
 BUCKET = struct.Struct("<QQ")  # root page (0: the page follows), sequence
@@ -28,6 +29,7 @@ IS_BUCKET = 1
 MAX_OVERFLOW = 256 << 20
 MAX_DEPTH = 20
 PAGE_SIZE = 4096
+PAGE_SIZES = [512 << shift for shift in range(8)]
 ATTEMPTS = 200
 
 
@@ -39,16 +41,25 @@ class Bucket(dict):  # type: ignore[type-arg]
 
 def newest_meta(stream):
     # type: (BinaryIO) -> Tuple[int, int, int]
-    """Return the page size, the root page and the transaction from the newer of the two meta pages."""
-    stream.seek(0)
-    size = META.unpack_from(stream.read(PAGE.size + META.size), PAGE.size)[2]
-    if not 512 <= size <= 65536:
-        raise ValueError("no page size")
-    metas = [META.unpack_from(read_page(stream, size, number), PAGE.size) for number in (0, 1)]
-    found = [(meta[8], meta[4]) for meta in metas if meta[:2] == (MAGIC, VERSION)]
+    """Return the page size, the root page and the transaction from the newest intact meta page, which is the one that the server uses."""
+    first = _meta_at(stream, 0)
+    candidates = ((size, _meta_at(stream, size)) for size in ([first[0]] if first else PAGE_SIZES))
+    second = next((meta for size, meta in candidates if meta and meta[0] == size), None)
+    found = [meta for meta in (first, second) if meta]
     if not found:
-        raise ValueError("no bolt database")
-    return size, max(found)[1], max(found)[0]
+        raise ValueError("it has no intact meta page")
+    return max(found, key=lambda meta: meta[2])
+
+
+def _meta_at(stream, offset):
+    # type: (BinaryIO, int) -> Optional[Tuple[int, int, int]]
+    """The versions of bolt in InfluxDB take a checksum of 0 for none."""
+    stream.seek(offset + PAGE.size)
+    stored = stream.read(META.size + CHECKSUM.size)
+    if len(stored) < META.size + CHECKSUM.size or CHECKSUM.unpack_from(stored, META.size)[0] not in (0, _fnv1a(stored[: META.size])):
+        return None
+    meta = META.unpack_from(stored)
+    return (meta[2], meta[4], meta[8]) if meta[:2] == (MAGIC, VERSION) and meta[2] in PAGE_SIZES else None
 
 
 def read_page(stream, size, number):
@@ -105,26 +116,39 @@ def read(stream, names=None):
     # type: (BinaryIO, Optional[Collection[bytes]]) -> Tuple[Bucket, int]
     """Return the buckets with these names, by default all, and the transaction. Raises ValueError if the file is damaged.
 
-    A running server reuses the pages of earlier transactions, so the unbuffered stream is read again if there was a commit meanwhile.
-    Further attempts parse a copy, which is much faster to take.
+    If a running server commits meanwhile, a copy of the unbuffered stream is parsed instead, which is much faster to take.
     """
-    for attempt in range(ATTEMPTS):
-        meta, source = None, stream
-        try:
-            size, page, transaction = meta = newest_meta(stream)
-            if attempt:
-                stream.seek(0)
-                source = io.BytesIO(stream.read())
-                if newest_meta(stream) != meta:
-                    continue
-            root = Bucket()
-            _Reader(source, size).add(root, read_page(source, size, page), 0, names)
-            if newest_meta(source) == meta:
-                return root, transaction
-        except (ValueError, struct.error) as error:
-            if not meta or newest_meta(source) == meta:
-                raise ValueError(error)
+    meta = newest_meta(stream)
+    try:
+        found = _parse(stream, names)
+        if newest_meta(stream) == meta:
+            return found
+    except ValueError:
+        if newest_meta(stream) == meta:
+            raise
+    return _parse(io.BytesIO(consistent_copy(stream)), names)
+
+
+def consistent_copy(stream):
+    # type: (BinaryIO) -> bytes
+    """Return the content of an unbuffered stream between two commits. A running server reuses the pages of earlier transactions."""
+    for _attempt in range(ATTEMPTS):
+        meta = newest_meta(stream)
+        stream.seek(0)
+        content = stream.read()
+        if newest_meta(stream) == meta:
+            return content
     raise ValueError("it changes too often")
+
+
+def _parse(stream, names):
+    # type: (BinaryIO, Optional[Collection[bytes]]) -> Tuple[Bucket, int]
+    (size, page, transaction), root = newest_meta(stream), Bucket()
+    try:
+        _Reader(stream, size).add(root, read_page(stream, size, page), 0, names)
+    except struct.error as error:
+        raise ValueError(error)
+    return root, transaction
 
 
 class _Reader(object):
@@ -165,7 +189,7 @@ def encode(root, transaction):
     top, metas = writer.bucket(root), {}
     for number in (transaction - 1, transaction):
         meta = META.pack(MAGIC, VERSION, PAGE_SIZE, 0, top, root.sequence, 2, writer.next_page, number)
-        metas[number % 2] = PAGE.pack(number % 2, IS_META, 0, 0) + meta + struct.pack("<Q", _fnv1a(meta))
+        metas[number % 2] = PAGE.pack(number % 2, IS_META, 0, 0) + meta + CHECKSUM.pack(_fnv1a(meta))
     first = [metas[0], metas[1], PAGE.pack(2, IS_FREE_LIST, 0, 0)]
     return b"".join([page.ljust(PAGE_SIZE, b"\0") for page in first] + writer.pages)
 

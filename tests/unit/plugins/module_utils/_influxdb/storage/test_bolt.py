@@ -99,6 +99,17 @@ def test_a_damaged_file_is_an_error(damage):
         bolt.read(io.BytesIO(DAMAGED[damage]))
 
 
+@pytest.mark.parametrize("transaction", [8, 9])
+def test_a_meta_page_with_any_damaged_byte_gives_way_to_the_other(transaction):
+    for offset in range(bolt.PAGE.size, bolt.PAGE.size + bolt.META.size + bolt.CHECKSUM.size):
+        content = bytearray(bolt.encode(large(1), transaction))
+        content[transaction % 2 * bolt.PAGE_SIZE + offset] ^= 7
+        assert bolt.read(io.BytesIO(content)) == (large(1), transaction - 1)
+        content[(transaction - 1) % 2 * bolt.PAGE_SIZE + offset] ^= 7
+        with pytest.raises(ValueError, match="no intact meta page"):
+            bolt.read(io.BytesIO(content))
+
+
 class Changing(io.BytesIO):
     """A file that a server replaces with commit(number of the read), unless that is None."""
 
