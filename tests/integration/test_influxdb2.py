@@ -23,6 +23,7 @@ from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.datasets import influxdb2_fixture as fixture
 from dbfleet_lab.loopback.influxd2 import VARIABLE, Influxd2
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
+from dbfleet_lab.shell import wait_until
 
 DAY = 86400 * 10**9
 
@@ -97,6 +98,51 @@ def test_an_upgrade_and_its_rollback_are_verified_and_keep_later_points_and_the_
     change2.restart(lambda: setattr(server2, "binary", Influxd2(server2.directory, OLD).binary), rollback=True)
     record = change2.verify()
     assert (record["differences"], record["skipped"], record["after"]["values"]) == ([], [], 21)
+
+
+@pytest.mark.skipif(not os.environ.get(VARIABLE), reason="the simulator has no replications")
+def test_a_restored_snapshot_sends_its_queued_writes_and_the_later_ones_are_kept(server2, change2, tmp_path):
+    with Influxd2(tmp_path / "remote", OLD) as remote, closing(remote.client()) as client:
+        org = fixture.set_up(client)
+        address = {"remoteURL": remote.url, "remoteAPIToken": remote.token, "remoteOrgID": org}
+        stream = {"remoteBucketID": api.create_bucket(client, org, "copy"), "maxQueueSizeBytes": 10**8}
+
+    def queue_writes(name):
+        with closing(server2.client()) as client:
+            [bucket] = api.call(client, "GET", "buckets", name=fixture.UNMAPPED)["buckets"]
+            own = {"name": name, "orgID": bucket["orgID"]}
+            ids = {"remoteID": api.call(client, "POST", "remotes", own | address)["id"], "localBucketID": bucket["id"]}
+            created = api.call(client, "POST", "replications", own | stream | ids)["id"]
+        server2.write(fixture.UNMAPPED, [f"{name} value=1 {DAY + number}" for number in range(100)])
+        return created
+
+    queue_writes("early")
+    change2.check()
+    change2.hooks()[0][0].before_install()
+    change2.restart(lambda: setattr(server2, "binary", Influxd2(server2.directory, NEW).binary))
+    late = queue_writes("late")
+    queued = (server2.engine_dir / "replicationq" / late / "1").read_bytes()
+    server2.binary = remote.binary
+    change2.restart(rollback=True, restore=True)
+    assert change2.verify()["differences"] == []
+    assert (server2.engine_dir / "replicationq.dbfleet-newer-1" / late / "1").read_bytes() == queued
+    with remote:
+        server2.write(fixture.UNMAPPED, f"next value=1 {DAY}")
+        wait_until("the queue is sent", lambda: remote.query("SELECT * FROM next", "copy"), 120)
+        assert [len(one["values"]) for one in remote.query("SELECT * FROM early, late", "copy")] == [100]
+
+
+def test_a_damaged_meta_page_is_read_as_the_server_reads_it(server2):
+    with closing(server2.client()) as client:
+        api.call(client, "POST", "users", {"name": "last"})
+    server2.stop()
+    content, transaction = bytearray(server2.bolt_file.read_bytes()), store.Store(str(server2.bolt_file)).transaction
+    content[transaction % 2 * bolt.PAGE_SIZE + bolt.PAGE.size + bolt.META.size] ^= 1
+    server2.bolt_file.write_bytes(content)
+    expected = set(store.Store(str(server2.bolt_file)).records(store.USERS))
+    server2.start()
+    with closing(server2.client()) as client:
+        assert {one["id"] for one in api.listing(client, "users")} == expected
 
 
 def test_each_loss_during_a_restart_is_named(server2, change2):

@@ -21,7 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import matches, path_text, status
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import bolt, field_index
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import store
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import queues, store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange
 
 try:
@@ -155,6 +155,7 @@ class Downgrade(DataChange):
         lost, (has_new_bolt, has_new_sqlite) = self.losses(), self._migrated()
         if has_new_sqlite:
             owner = self._set_aside("sqlite")
+            queues.align(self._dirs, self._saved["sqlite"], note)
             files.remove_file(self._dirs["sqlite"] + "-journal")
             if os.path.exists(self._saved["sqlite"]):
                 files.replace_file(self._saved["sqlite"], self._dirs["sqlite"], *owner)

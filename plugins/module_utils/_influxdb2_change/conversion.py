@@ -36,7 +36,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import reindex
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import metastore, store
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import metastore, queues, store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import guard, shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import placement, restore, snapshot
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import RESERVE, Mirror
@@ -118,7 +118,8 @@ class Conversion(DataChange):
 
     def _save(self, phase, **facts):
         # type: (str, Any) -> None
-        parts = {side: {part: path_text(path) for part, path in dirs.items()} for side, dirs in (("old", self.old), ("new", self.new))}
+        sides = ("old", self.old), ("new", queues.with_queues(self.new))
+        parts = {side: {part: path_text(path) for part, path in dirs.items()} for side, dirs in sides}
         write_json(os.path.join(self._backup_dir, RECORD), dict(self.record, format=FORMAT, phase=phase, **dict(parts, **facts)), True)
 
     def has_data(self):
@@ -242,6 +243,7 @@ class Conversion(DataChange):
         if self.has_data():
             return False
         self.before_install()
+        queues.align(self.new, None, note)  # of an earlier 2.x
         meta_db, owner = self._meta_db(), files.ownership(self.old["data"])
         converted = self._metadata(meta_db)
         self._mirror(live=False)
@@ -290,6 +292,7 @@ class Conversion(DataChange):
             self._save(MOVED)
         for part in parts:
             restore.remove_content(part, self.new[part])
+        queues.align(self.new, None, note)
         self._end()
         left = "; later writes, deletes and metadata changes are only there" if self.record["discarded"] else ""
         note("the files of 2.x were moved to {0}{1}".format(", ".join(sorted(map(path_text, self.aside().values()))), left))
@@ -303,7 +306,7 @@ class Conversion(DataChange):
     def _end(self):
         # type: () -> None
         engine = os.path.dirname(self._work)
-        for path in (self.new["data"], self.new["wal"], os.path.join(engine, "replicationq"), engine):
+        for path in (self.new["data"], self.new["wal"], os.path.join(engine, queues.PART), engine):
             if os.path.isdir(path) and not (list_dir(path) or os.path.islink(path) or os.path.realpath(path) in procfs.mounts()):
                 files.remove_entry(path)
         guard.remove(self.old["meta"])

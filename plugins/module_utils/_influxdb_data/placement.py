@@ -12,6 +12,7 @@ import os
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, path_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2.queues import with_queues
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import IMMUTABLE, RESERVE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
 
@@ -82,7 +83,7 @@ def plan(dirs, backup_dir):
             linked += immutable
         else:
             unlinkable += immutable
-    in_backup = sum(size for part in dirs if part != "data" for _directory, _immutable, size in usage(dirs[part]))
+    in_backup = sum(size for part, top in with_queues(dirs).items() if part != "data" for _directory, _immutable, size in usage(top))
     needs = {backup_dir: in_backup}
     needs[target] = needs.get(target, 0) + mutable + unlinkable
     disk = free_space(dirs["data"])

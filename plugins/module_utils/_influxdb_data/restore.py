@@ -19,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import
     path_text,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import queues
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, placement, snapshot
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import RESERVE, Mirror
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange
@@ -40,10 +41,13 @@ class Restore(DataChange):
 
     def __init__(self, dirs, backup_dir, is_requested):
         # type: (Dict[str, str], str, bool) -> None
-        self.dirs = {part: os.path.realpath(path) for part, path in dirs.items()}
+        self._server = dirs
         self._backup_dir = backup_dir
         self.is_requested = is_requested
         self.source = snapshot.before_upgrade(backup_dir)  # type: Any
+        # The snapshots of 0.2.0 lack the replication queues, so the current ones stay.
+        has_queues = self.source and queues.PART in self.source.manifest["dirs"]
+        self.dirs = {part: os.path.realpath(path) for part, path in (queues.with_queues(dirs) if has_queues else dirs).items()}
 
     def _progress(self):
         # type: () -> Dict[str, Any]
@@ -108,16 +112,19 @@ class Restore(DataChange):
         suffix = progress["suffix"]
         if progress["done"] == "nothing":
             for part, live in self.dirs.items():
-                move_content(part, live, live + suffix)
+                if _content(part, live):
+                    move_content(part, live, live + suffix)
             self._save(suffix, "moved")
         for part, live in self.dirs.items():
             remove_content(part, live)
             Mirror(self.source.dirs[part], live).sync()
             if os.path.exists(live):
                 sync_tree(live)
+        if "sqlite" in self.dirs:
+            queues.align(self._server, self.dirs["sqlite"], note)
         self._save(suffix, "restored")
         taken = self.source.taken()
-        places = ", ".join(sorted(path_text(live + suffix) for live in self.dirs.values()))
+        places = ", ".join(sorted(path_text(live + suffix) for live in self.dirs.values() if os.path.exists(live + suffix)))
         note("the snapshot of {0} was restored; later writes, deletes and metadata changes are only in {1}".format(taken, places))
         return True
 

@@ -6,6 +6,7 @@
 
     meta/, wal/, data/   the mirrored directories; data may be a symbolic link to a directory on the data's file system
     bolt, sqlite         in place of meta/ for InfluxDB 2
+    replicationq/        the replication queues of InfluxDB 2, if the manifest names that directory
     manifest.json        written last; lists each shard's files, with the checksums of the TSM files
     activity/            the files when the server began to accept connections (see start.py)
 """
@@ -24,6 +25,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, format_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import queues
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, placement
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import Mirror
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
@@ -35,7 +37,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 FORMAT = 1
-PARTS = ("wal", "data", "meta", "bolt", "sqlite")
+PARTS = ("wal", "data", "meta", queues.PART, "bolt", "sqlite")
 """In this order a snapshot of a running server holds every write that was acknowledged before it began."""
 FILES = ("bolt", "sqlite")
 """The parts of InfluxDB 2 that are single files."""
@@ -168,13 +170,14 @@ class Builder(object):
         """omit says whether to leave out a path, which is relative to its part."""
         earlier = finished(backup_dir)
         self.dirs = dirs
+        self._parts = parts = queues.with_queues(dirs)
         self._removed = []  # type: List[str]
         self.snapshot = Snapshot(backup_dir, earlier[-1].number + 1 if earlier else 1)
         self._checked = read_json(os.path.join(backup_dir, CHECKED))
         self._whole = self._checked.get("level", "points") == "points"
         self._known = (earlier[-1].manifest["shards"] if earlier else self._checked.get("files", {}))  # type: Dict[str, Any]
         self._mirrors = {
-            part: Mirror(dirs[part], self.snapshot.dirs[part], earlier[-1].dirs[part] if earlier else None, omit) for part in dirs
+            part: Mirror(parts[part], self.snapshot.dirs[part], earlier[-1].dirs[part] if earlier else None, omit) for part in parts
         }
         remove(self.snapshot.path)
         make_dir(self.snapshot.activity)
@@ -185,7 +188,7 @@ class Builder(object):
 
     def prepare(self):
         # type: () -> None
-        for part in parts_of(self.dirs):
+        for part in parts_of(self._parts):
             self._mirrors[part].sync(live=True)
 
     def note_removed_files(self):
@@ -210,7 +213,7 @@ class Builder(object):
 
         converted: the arguments of Snapshot.convert, if the other major version is about to serve the data.
         """
-        for part in parts_of(self.dirs):
+        for part in parts_of(self._parts):
             self._mirrors[part].sync(live, keep_lost=purpose == UPGRADE and not live)
         self.snapshot.manifest = {
             "format": FORMAT,
@@ -218,7 +221,7 @@ class Builder(object):
             "taken": time.time(),
             "mode": "copy" if self._mirrors["data"].copied_immutable else "link",
             "whole_digests": self._whole,
-            "dirs": {part: path_text(path) for part, path in self.dirs.items()},
+            "dirs": {part: path_text(path) for part, path in self._parts.items()},
             "shards": self._shards(),
             "removed": self._removed,
         }
