@@ -24,7 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.pro
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
 
 try:
-    from typing import Any, Callable, Dict, List, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -41,6 +41,8 @@ NAMED_VALUES, PREFIXES = 8, 64
 """A condition names so many tag values. More are selected by at most so many prefixes, because the server logs each query."""
 CONFIRMED_ALONE = 100
 """After so many failures, a measurement gets statements of its own, and a series that they do not return is not queried again."""
+SHARDS_PER_TIME = 10
+"""So many shards may each return a row for one series and timestamp."""
 DIGEST = 12
 FIRST, SECOND = operator.itemgetter(0), operator.itemgetter(1)
 
@@ -79,8 +81,10 @@ def _digests(failure):
 class ShardQueries(object):
     """Queries one shard. limited: the errors of queries that no split brought within the limits."""
 
-    def __init__(self, api, database, policy):
-        # type: (Any, str, str) -> None
+    def __init__(self, api, database, policy, bounds):
+        # type: (Any, str, str, Callable[[], Optional[Tuple[int, int]]]) -> None
+        """bounds() returns the first and the last timestamp that the server looks for in the shard, if they are known."""
+        self._bounds = bounds
         self.failures = []  # type: List[Failure]
         self.limited = set()  # type: Set[str]
         self._api = api
@@ -131,7 +135,7 @@ class ShardQueries(object):
         self._served.update((probe.measurement, field) for probe, found in mismatched if not found for field in probe.values)
         returned = {name[:2] for name in rows} if failing else ()
         for probe, found in [pair for pair in mismatched if pair[1]]:
-            if probe.measurement in failing and (probe.measurement, probe.tags) not in returned:
+            if probe.measurement in failing and (probe.measurement, probe.tags) not in returned and self._reach(probe) == probe.time:
                 self._record(probe, found)
             elif self._is_wanted(probe.measurement):
                 self._query_alone(probe)
@@ -156,18 +160,30 @@ class ShardQueries(object):
             self._failed[probe.measurement] += 1
             self.failures.append(Failure(probe.series, probe.measurement, field, probe.time, probe.values[field], why, is_series, False))
 
+    def _reach(self, probe):
+        # type: (Probe) -> int
+        """Return the shard's time that is nearest to a probe. A value outside its shard's range needs a query that reaches the shard."""
+        first, last = self._bounds() or (probe.time, probe.time)
+        return int(min(max(probe.time, first), last))
+
+    def _select_alone(self, probe, fields, tags):
+        # type: (Probe, List[str], Dict[str, List[str]]) -> str
+        reach = self._reach(probe)
+        limit = u"{0} LIMIT {1}".format(u" ORDER BY time DESC" if reach < probe.time else u"", SHARDS_PER_TIME)
+        return self._select(fields, [probe.measurement], self._where(tags), [probe.time, reach], limit)
+
     def _rows_of(self, probe):
         # type: (Probe) -> Dict[Any, List[Dict[str, Any]]]
         """A series' tags also select every series that has further tags. If those are too many, they are excluded by name."""
         tags = {name: [value] for name, value in probe.tags}
         try:
-            return self._rows([self._select(sorted(probe.values), [probe.measurement], self._where(tags), [probe.time])])
+            return self._rows([self._select_alone(probe, sorted(probe.values), tags)])
         except QueryFailed as failure:
             if not failure.is_limit:
                 raise
         for row in self._api.query(u"SHOW TAG KEYS FROM " + self._source(probe.measurement), self._database):
             tags.setdefault(row["tagKey"], [u""])
-        return self._rows([self._select([field], [probe.measurement], self._where(tags), [probe.time]) for field in probe.values])
+        return self._rows([self._select_alone(probe, [field], tags) for field in probe.values])
 
     def _statements(self, batch, separate):
         # type: (List[Probe], Set[str]) -> List[str]
@@ -193,8 +209,8 @@ class ShardQueries(object):
         # type: (str) -> str
         return quote(self._database, self._policy, measurement)
 
-    def _select(self, fields, measurements, where, times):
-        # type: (Sequence[str], List[str], str, List[int]) -> str
+    def _select(self, fields, measurements, where, times, limit=u" LIMIT 1"):
+        # type: (Sequence[str], List[str], str, List[int], str) -> str
         """Microseconds are the only exact time literal that all versions before 1.0 accept."""
         first, last = min(times), max(times)
         if self._api.version >= [1, 0]:
@@ -206,7 +222,7 @@ class ShardQueries(object):
             u",".join(self._source(name) for name in measurements),
             period,
             where,
-            u"" if first == last else u" LIMIT 1",
+            u"" if first == last else limit,
         )
 
     def _rows(self, statements):

@@ -21,6 +21,7 @@ import struct
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, job, serving
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.task import Paused
@@ -50,7 +51,9 @@ class Search(object):
         self._pause = pause
         self._task = task
         self._names = api.names(*to_text(task.path).split(os.sep)[:2])
-        self._queries = serving.ShardQueries(api, *self._names or ("", ""))
+        self._api = api
+        database, policy = self._names or ("", "")
+        self._queries = serving.ShardQueries(api, database, policy, self._bounds)
         self.found = task.memo.setdefault(name, {"counts": {}, "examples": {}, "names": "", "deleted": 0, "skipped": [], "next": ""})
 
     def run(self, probes, relevant=lambda failures: failures):
@@ -74,6 +77,15 @@ class Search(object):
                 self._confirm(relevant, probes)
         self._confirm(relevant, probes)
         return self.found
+
+    def _bounds(self):
+        # type: () -> Any
+        """Only a probe that fails needs them. The start of the earliest possible shard overflows in the metadata."""
+        if "bounds" not in self._task.memo:
+            own = [one for one in self._api.shards() if str(one["id"]) == os.path.basename(self._task.path)]
+            found = [[parse_time(one["start"]), parse_time(one["end"]) - 1] for one in own]
+            self._task.memo["bounds"] = next((one for one in found if one[0] < one[1]), None)
+        return self._task.memo["bounds"]
 
     def _require_open(self):
         # type: () -> Dict[str, Any]

@@ -138,7 +138,7 @@ class Files(object):
 
     def _serves(self, server, span, source):
         # type: (Dict[str, Any], Any, Outline) -> bool
-        task = Task(path_text(span.paths[0]), {}, float("inf"), Throttle(0))
+        task = Task(path_text(span.paths[0]), {"bounds": (span.first, span.last)}, float("inf"), Throttle(0))
         found = Search(NodeApi(server), span.dirs, task, 0.0).run(Probes(source))
         return not found["counts"] and not found["skipped"]
 

@@ -24,6 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import TRANSIENT, Nodes
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.reader import Reader
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import Source, checksum
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.strays import Survey
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.target import Target
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import SPILL_DIRECTORY
 
@@ -75,6 +76,9 @@ class Job(object):
         self.target.nodes.close()
         self.target.require(self.source.policies)
         self.target.nodes = Nodes(self.servers, params["patience"], time.time, time.sleep)
+        # A forecast reads no files. The comparison has a survey of its own, so that it does not depend on what the transfer found.
+        self._survey = Survey(state.read("strays/" + self.NAME), reads=not (self.WRITES and state.check_mode))
+        self.source.include_strays(self._survey, with_their_shard=not self.WRITES and not state.read("began"))
         self.readers = [Reader(server) for server in self.servers]
         self.finished = state.finished()
         self.record = self.empty_record()
@@ -112,6 +116,7 @@ class Job(object):
         # type: () -> None
         """Work to the end and record the outcome, whatever it is."""
         try:
+            self.state.write("strays/" + self.NAME, self._survey.files)
             self.work()
             self.conclude()
         except FleetError as error:

@@ -19,7 +19,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser as metastore
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.strays import HOUR, may_be_between
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import set_aside, storage_files
 
@@ -29,6 +30,8 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 FIRST_TIME, LAST_TIME = -(2**63) + 2, 2**63 - 2
+YEAR_ONE = -62135596800 * BILLION
+"""Shard groups start at multiples of their duration, counted from this time."""
 
 Place = collections.namedtuple("Place", ["database", "policy"])
 Extent = collections.namedtuple("Extent", ["first", "last", "id"])
@@ -58,12 +61,15 @@ def checksum(value):
 
 
 class Span(object):
-    """A time range of a retention policy: the unit of work. It is one shard, unless shards overlap or only the target has any."""
+    """A time range of a retention policy: the unit of work. It is one shard, unless shards overlap or only the target has any.
+
+    ids: the shards with values in that time. A later one overrides an earlier one.
+    """
 
     def __init__(self, dirs, place, first, last, ids):
         # type: (Dict[str, str], Place, int, int, List[int]) -> None
         self.dirs, self.place, self.first, self.last, self.ids = dirs, place, first, last, ids
-        self.paths = [os.path.join(os_path(place.database), os_path(place.policy), str(number)) for number in ids]
+        self.paths = [_path(place, number) for number in ids]
         self.name = "/".join(place + ("+".join(map(str, ids)) or "-",))
         self.key = checksum([place, first, last])
         self.bytes = sum(one[1] for one in self.files())
@@ -99,8 +105,49 @@ class Source(object):
             )
         self.extents = {place: _extents(policy) for place, policy in self.policies.items()}
         self._check_directories()
-        spans = [span for place, extents in self.extents.items() for span in self._spans(place, intervals(extents))]
-        self.spans = sorted(spans, key=lambda span: (span.ids, span.first))
+        self._ranges = {place: list(intervals(extents)) for place, extents in self.extents.items()}
+        self._with_strays = set()  # type: Set[int]
+        self.spans = self._all_spans()
+
+    def include_strays(self, survey, with_their_shard):
+        # type: (Any, bool) -> None
+        """Extend the spans from the time that the metadata gives each shard to that of all values in its files.
+
+        with_their_shard: put a shard and its stray values in one span, so that its queries find them in a target with the same files.
+        """
+        for place, extents in self.extents.items():
+            found = [(one.id, survey.times(self.dirs, _path(place, one.id), one)) for one in extents]
+            strays = {number: times for number, times in found if times}
+            self._with_strays.update(strays)
+            self._ranges[place] = self._ranges_with(place, strays)
+            for number in strays if with_their_shard else ():
+                self._ranges[place] = _joined(self._ranges[place], number)
+        if self._with_strays:
+            self.spans = self._all_spans()
+
+    def _ranges_with(self, place, strays):
+        # type: (Place, Dict[int, List[int]]) -> List[Tuple[int, int, List[int]]]
+        """Where no shard covers a stray value, add the time of the shard group that a write would create."""
+        length = max(HOUR, self.policies[place]["shard_group_duration_ns"])
+        starts = {time - (time - YEAR_ONE) % length for times in strays.values() for time in times}
+        groups = [extent(start, start + length, number) for number, start in enumerate(starts, 1)]
+        ranges = [
+            (first, last, [one for one in sorted(strays) if one not in ids and may_be_between(strays[one], first, last)] + ids)
+            for first, last, ids in self._ranges[place] + self._uncovered(place, groups)
+        ]
+        return sorted(one for one in ranges if one[2])
+
+    def _all_spans(self):
+        # type: () -> List[Span]
+        """Time without a shard of its own comes last, so that the shard group that the target creates for it takes no other's time."""
+        extents = {one.id: one for found in self.extents.values() for one in found}
+
+        def order(span):
+            # type: (Span) -> Any
+            own = [number for number in span.ids if extents[number].first <= span.first <= extents[number].last]
+            return not own, own, span.first
+
+        return sorted((span for place, ranges in self._ranges.items() for span in self._spans(place, ranges)), key=order)
 
     def selects(self, place):
         # type: (Place) -> bool
@@ -110,6 +157,7 @@ class Source(object):
         # type: (Span) -> bool
         """Return whether a span is one whole shard, which is selected in full and has all its values in TSM files."""
         is_whole = len(span.ids) == 1 and Extent(span.first, span.last, span.ids[0]) in self.extents[span.place]
+        is_whole = is_whole and span.ids[0] not in self._with_strays
         is_selected = self.first <= span.first and span.last <= self.last
         return is_whole and is_selected and all(name.endswith(tsm_file.SUFFIX) for name, _size, _time in span.files())
 
@@ -122,8 +170,12 @@ class Source(object):
     def gaps(self, place, others):
         # type: (Place, List[Extent]) -> List[Span]
         """Return empty spans for the time in which only the target has shards."""
-        both = self.extents.get(place, []) + [one._replace(id=-one.id) for one in others]
-        return self._spans(place, [(first, last, []) for first, last, ids in intervals(both) if ids[-1] < 0])
+        return self._spans(place, self._uncovered(place, others))
+
+    def _uncovered(self, place, others):
+        # type: (Place, List[Extent]) -> List[Tuple[int, int, List[int]]]
+        covered = [Extent(first, last, number) for number, (first, last, _ids) in enumerate(self._ranges.get(place, []), 1)]
+        return [(first, last, []) for first, last, ids in intervals(covered + [one._replace(id=-one.id) for one in others]) if ids[-1] < 0]
 
     def _spans(self, place, ranges):
         # type: (Place, Iterable[Tuple[int, int, List[int]]]) -> List[Span]
@@ -133,7 +185,7 @@ class Source(object):
         # type: () -> None
         """A wrong directory must not pass for a server without data."""
         paths = [
-            os.path.join(self.dirs["data"], os_path(place.database), os_path(place.policy), str(one.id))
+            os.path.join(self.dirs["data"], _path(place, one.id))
             for place, extents in self.extents.items()
             for one in extents
         ]
@@ -146,6 +198,20 @@ class Source(object):
             raise FleetError(found, remedy="correct data_dir", reason="source")
         if paths and not os.path.isdir(self.dirs["wal"]):
             raise FleetError("{0} is not a directory".format(path_text(self.dirs["wal"])), remedy="correct wal_dir", reason="source")
+
+
+def _path(place, number):
+    # type: (Place, int) -> str
+    return os.path.join(os_path(place.database), os_path(place.policy), str(number))
+
+
+def _joined(ranges, number):
+    # type: (List[Tuple[int, int, List[int]]], int) -> List[Tuple[int, int, List[int]]]
+    """Merge the sorted ranges from the first to the last that has a shard."""
+    positions = [at for at, one in enumerate(ranges) if number in one[2]]
+    start, end = positions[0], positions[-1] + 1
+    ids = sorted({shard for one in ranges[start:end] for shard in one[2]})
+    return ranges[:start] + [(ranges[start][0], ranges[end - 1][1], ids)] + ranges[end:]
 
 
 def _extents(policy):

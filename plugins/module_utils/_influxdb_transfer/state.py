@@ -40,7 +40,7 @@ class State(object):
         self.unsent_dir = os.path.join(self.directory, "unsent")
         self.lock = Lock(os.path.join(self.directory, "lock"))
         self._target = params["data_nodes"]
-        self._check_mode = check_mode
+        self.check_mode = check_mode
 
     def read(self, name):
         # type: (str) -> Dict[str, Any]
@@ -48,7 +48,7 @@ class State(object):
 
     def write(self, name, document, durable=False):
         # type: (str, Dict[str, Any], bool) -> None
-        if not self._check_mode:
+        if not self.check_mode:
             path = os.path.join(self.directory, name + ".json")
             make_dir(os.path.dirname(path))
             write_json(path, document, durable)
@@ -68,7 +68,7 @@ class State(object):
 
     def is_cancelled(self):
         # type: () -> bool
-        return not self._check_mode and bool(self.read("cancel"))
+        return not self.check_mode and bool(self.read("cancel"))
 
     def finished(self):
         # type: () -> Dict[str, Any]

@@ -27,8 +27,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer
     unsent,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.content import Content
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import Place
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import YEAR_ONE, Place
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.state import Baseline
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.strays import HOUR
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.writer import Writer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
@@ -51,9 +52,6 @@ CHECKPOINT_INTERVAL = 30
 """Seconds. A checkpoint lists all shards of the target, so one per span would take quadratic time."""
 SMALL_SPAN, SPANS_IN_FLIGHT = 1 << 18, 32
 """Spans of at most so many bytes overlap, because their cost is the wait for the target to create a shard."""
-HOUR = 3600 * BILLION
-YEAR_ONE = -62135596800 * BILLION
-"""Shard groups start at multiples of their duration, counted from this time."""
 
 
 class Transfer(job.Job):
