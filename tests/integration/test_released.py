@@ -7,6 +7,8 @@
 from __future__ import annotations
 
 import json
+import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -14,6 +16,7 @@ from pathlib import Path
 import pytest
 from change import Change
 from examples import run_playbooks
+from test_service import ADMIN, InfluxdbObserver, Service, ids
 
 from dbfleet_lab.loopback.influxd import Influxd
 
@@ -27,6 +30,12 @@ def differences(server, file):
         [sys.executable, "-m", MODULE], input=json.dumps({"ANSIBLE_MODULE_ARGS": arguments}), text=True
     )
     return json.loads(output)["differences"]
+
+
+def unpack(archive, directory):
+    subprocess.run(["tar", "--no-same-owner", "-xf", archive, "-C", directory], check=True)
+    for file in directory.glob("backup/**/*.json"):
+        file.write_text(file.read_text().replace((directory / "origin").read_text(), str(directory)))
 
 
 def test_released_fingerprints_accept_the_same_data_and_detect_a_loss(server):
@@ -43,17 +52,30 @@ def test_released_fingerprints_accept_the_same_data_and_detect_a_loss(server):
 
 @pytest.mark.parametrize("archive", sorted(RELEASED.glob("*/snapshot.tar.gz")), ids=lambda path: path.parent.name)
 def test_a_released_snapshot_accepts_the_same_data_and_detects_a_loss(archive, binary, tmp_path):
-    subprocess.run(["tar", "--no-same-owner", "-xf", archive, "-C", tmp_path], check=True)
-    for file in tmp_path.glob("backup/**/*.json"):
-        file.write_text(file.read_text().replace((tmp_path / "origin").read_text(), str(tmp_path)))
+    unpack(archive, tmp_path)
     with Influxd(tmp_path / "server", binary) as server:
         change = Change(server, tmp_path / "backup")
         record = change.verify()
         assert (record["differences"], record["skipped"], record["before"]["values"]) == ([], [], 7)
         server.stop()
-        next(server.data_dir.rglob("*.tsm")).unlink()
+        shutil.rmtree(next(server.data_dir.rglob("*.tsm")).parent)
         server.start()
         assert change.verify()["differences"]
+
+
+@pytest.mark.parametrize("archive", sorted(RELEASED.glob("*/service.tar.gz")), ids=lambda path: path.parent.name)
+def test_a_released_baseline_accepts_the_same_service_and_detects_a_change(archive, binary, tmp_path, monkeypatch):
+    monkeypatch.setattr(InfluxdbObserver, "patience", 0)
+    unpack(archive, tmp_path)
+    with Influxd(tmp_path / "server", binary, {"http": {"auth-enabled": True}}, ADMIN) as server:
+        service, file = Service(server, tmp_path / "backup"), tmp_path / "backup/service.json"
+        ports = dict(zip((tmp_path / "ports").read_text().split(), (server.port, server.rpc_port), strict=True))
+        file.write_text(re.sub(r"\w+", lambda word: str(ports.get(word[0], word[0])), file.read_text()))
+        service.restart()
+        result = service.call("compared")
+        assert (result["objection"], bool(result["compared"])) == ("", True)
+        service.restart(http={"auth-enabled": False})
+        assert "access-anonymous" in ids(service.call("compared"))
 
 
 def test_the_deprecated_entry_points_package_and_copies(tmp_path):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs a release's own code to write its stored formats: plan, reports, fingerprints and state directories.
+"""Runs a release's own code to write its stored formats: plan, reports, fingerprints, baselines and state directories.
 
 release.py starts this with the release importable as the collection. The inputs are in tests/fixtures/released.
 """
@@ -17,6 +17,9 @@ import tarfile
 import tempfile
 from importlib import import_module
 from pathlib import Path
+
+import py
+import pytest
 
 from dbfleet_lab.loopback.influxd import Influxd, default_binary
 
@@ -94,11 +97,49 @@ def write_snapshot(suite, dest, directory):
         change = released(f"tests.{suite}.change").Change(server, directory / "backup")
         change.check()
         change.restart()
-    (directory / "origin").write_text(str(directory))
-    subprocess.run(
-        ["tar", "-czSf", dest / "snapshot.tar.gz", "--exclude=influxd.log", "-C", directory, "."], check=True
-    )
+    pack(directory, dest / "snapshot.tar.gz")
     change.conclude()
+
+
+def pack(directory, archive):
+    """The file origin lets a test replace the paths in the records."""
+    (directory / "origin").write_text(str(directory))
+    subprocess.run(["tar", "-czSf", archive, "--exclude=influxd.log", "-C", directory, "."], check=True)
+
+
+def write_service_baseline(dest, directory):
+    """Archive a server together with the baseline of its service."""
+    tests = released("tests.integration.test_service")
+    with Influxd(directory / "server", default_binary(), {"http": {"auth-enabled": True}}, tests.ADMIN) as server:
+        server.query("CREATE USER {} WITH PASSWORD '{}' WITH ALL PRIVILEGES".format(*tests.ADMIN))
+        server.query("CREATE DATABASE db")
+        server.query(tests.QUERY.format("rollup"))
+        tests.Service(server, directory / "backup").call("recorded")
+    (directory / "ports").write_text(f"{server.port} {server.rpc_port}")
+    pack(directory, dest / "service.tar.gz")
+
+
+def write_influxdb2(dest, directory):
+    """Archive the unit tests' fake servers after an upgrade of 2.x and after a conversion, and servers.json of each."""
+    unit, root = "tests.unit.plugins.", py.path.local(directory).ensure_dir()
+    upgraded = released(unit + "module_utils._influxdb2.test_downgrade").Server(root / "upgraded", 7)
+    dirs = {**upgraded.dirs, **{part: str(upgraded.root.ensure_dir("süd", part)) for part in ("data", "wal")}}
+    snapshot = released("plugins.module_utils._influxdb_data.snapshot")
+    snapshot.Builder(dirs, str(upgraded.root / "backup")).finish(snapshot.UPGRADE)
+    upgraded.migrate()
+
+    servers = released(unit + "module_utils._influxdb2_change.servers")
+    with pytest.MonkeyPatch.context() as patch:
+        servers.simulate(patch, root.dirpath())
+        servers.Server(root.mkdir("converted")).convert().write_under_v2()
+
+    steps = released(unit + "plugin_utils._products.influxdb2.test_steps")
+    for change, version in ((steps.UPGRADE, "2.7.12"), (steps.CONVERSION, "1.8.10")):
+        db, modules = steps.checked(steps.inspected(version))
+        steps.change.back_up(db)
+        [saved] = [one for one in modules.arguments("node_note") if one["path"].endswith("servers.json")]
+        root.join("backup", change["id"], "servers.json").write(saved["content"], ensure=True)
+    pack(directory, dest / "influxdb2.tar.gz")
 
 
 def main(tree, dest):
@@ -110,6 +151,10 @@ def main(tree, dest):
         for suite in ("integration", "engine"):
             if (tree / "tests" / suite / "change.py").exists():
                 write_snapshot(suite, dest, Path(scratch, "snapshot"))
+        if (tree / "tests/integration/test_service.py").exists():
+            write_service_baseline(dest, Path(scratch, "service"))
+        if (tree / "roles/influxdb2").exists():
+            write_influxdb2(dest, Path(scratch, "influxdb2"))
 
 
 if __name__ == "__main__":
