@@ -60,6 +60,7 @@ def test_a_damaged_bolt_file_still_gets_a_format(kind, data):
 def test_a_bolt_page_beyond_the_file_is_not_read(offset):
     content = bytearray(BOLT["bz1"])
     assert parsed(shards.file_format, content) == "bz1"
-    for at in (offset, PAGE + offset):
+    for at in range(offset, len(content), PAGE):
         content[at : at + 4] = b"\xff" * 4
+    content[72:80] = content[PAGE + 72 : PAGE + 80] = bytearray(8)  # without checksums, the meta pages count as intact
     assert parsed(shards.file_format, content) == "unknown"
