@@ -50,6 +50,7 @@ ARGUMENTS: dict[str, Any] = {
         "required_by": {"signature": "signing_key"},
         "required_one_of": [("file", "url", "repository")],
     },
+    "allow_expired_key": {"type": "bool", "default": False},
     "cache_dir": {"type": "path", "default": "~/.cache/dbfleet"},
     "expect_name": {"type": "str"},
     "expect_version": {"type": "str"},
@@ -74,7 +75,9 @@ def _describe(arguments: dict[str, Any], playbook_dir: str) -> dict[str, Any]:
         return {"changed": False, "source": "repository", "name": name}
     source = "url" if spec["url"] else "file"
     found = _obtain(spec, os.path.abspath(arguments["cache_dir"]), playbook_dir)
-    signer = _signer(spec, found.path, playbook_dir) if spec["signing_key"] else ""
+    signer = _signer(spec, found.path, playbook_dir) if spec["signing_key"] else signature.Signer()
+    if signer.expired and not arguments["allow_expired_key"]:
+        raise FleetError(signer.expired, remedy="Use the vendor's current key file, or set allow_expired_key")
     package = read_package(found.path, os.path.abspath(arguments["cache_dir"]))
     _check(package, arguments["expect_name"], arguments["expect_version"])
     verified = bool(spec["checksum"] or spec["sha256"])
@@ -82,7 +85,8 @@ def _describe(arguments: dict[str, Any], playbook_dir: str) -> dict[str, Any]:
         "changed": found.downloaded,
         "source": source,
         "checksum_verified": verified,
-        "signed_by": signer,
+        "signed_by": signer.fingerprint,
+        "key_expired": signer.expired,
         **_facts(package),
     }
 
@@ -123,8 +127,8 @@ def _verification(spec: dict[str, Any], playbook_dir: str) -> bool | str:
     return verify
 
 
-def _signer(spec: dict[str, Any], path: str, playbook_dir: str) -> str:
-    """Verify the signature, by default the package's location with .asc, and return its key's fingerprint."""
+def _signer(spec: dict[str, Any], path: str, playbook_dir: str) -> signature.Signer:
+    """Verify the signature, by default the package's location with .asc, and return its key."""
     url = urlsplit(spec["url"] or "")
     source = spec["signature"] or (url._replace(path=url.path + ".asc").geturl() if spec["url"] else path + ".asc")
     fetch = partial(get, verify=_verification(spec, playbook_dir), limit=_limits.METADATA)

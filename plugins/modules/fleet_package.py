@@ -63,6 +63,11 @@ options:
         description: Whether to verify the server's certificate. V(false) requires a checksum.
         type: bool
         default: true
+  allow_expired_key:
+    description: Whether to return RV(key_expired), instead of failing, if the signing key has expired since it made the signature.
+    type: bool
+    default: false
+    version_added: 0.3.0
   cache_dir:
     description: The controller's directory for downloads and cached metadata. Created if missing.
     type: path
@@ -143,6 +148,11 @@ signed_by:
   description: The fingerprint of the key whose signature was verified; empty without O(package.signing_key).
   returned: for a file or URL
   type: str
+key_expired:
+  description: A message if the signing key has expired since it made the signature; otherwise empty.
+  returned: for a file or URL
+  type: str
+  version_added: 0.3.0
 rpm_traits:
   description: What a node's settings may refuse an rpm for, V(unsigned) and V(md5) (its file digests).
   returned: for a file or URL

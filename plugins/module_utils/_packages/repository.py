@@ -13,7 +13,7 @@ import tempfile
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _release
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import signing_keys, staging
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import is_newer
 
 try:
@@ -56,7 +56,9 @@ def describe_candidate(wanted, packages):
     except FleetError as error:
         problem, remedy = split_remedy(error)
         why = "The package {0} {1} for {2} is not available: {3}".format(wanted.name, wanted.version, wanted.arch, problem)
-        remedy = remedy or packages.fresh + ", check that its sources hold the version, or give the package as a file"
+        if not remedy:
+            key = signing_keys.apt_remedy(packages.run) if packages.ending == ".deb" else ""
+            remedy = (key and key + "; then ") + packages.fresh + ", check that its sources hold the version, or give the package as a file"
         raise FleetError(why, None, remedy, reason="package-repository", why=why)
     finally:
         shutil.rmtree(directory)

@@ -56,9 +56,22 @@ def rollback_package_findings(package: Facts) -> list[Finding]:
     ]
 
 
-def of_restart(service: Facts) -> list[Finding]:
-    """Return findings if the service cannot restart, or would restart with different settings."""
-    found = service["restart"]
+def of_signatures(packages: Iterable[Facts]) -> list[Finding]:
+    """Return a blocker for each result of fleet_package whose signing key has expired since it signed."""
+    remedy = (
+        "set signing_key to the vendor's current key file. If the key has expired there too, and was not revoked, add"
+        " signature-expired to fleet_accept"
+    )
+    return [
+        finding("signature-expired", "blocker", one["key_expired"], remedy)
+        for one in packages
+        if one.get("key_expired")
+    ]
+
+
+def of_restart(service: Facts, settings: Sequence[str] = ()) -> list[Finding]:
+    """Return findings if the service cannot restart, or would restart differently. settings: the product's own differences."""
+    found = {**service["restart"], "differs": [*service["restart"]["differs"], *settings]}
     prevented = finding(
         "restart-prevented",
         "error",
@@ -69,8 +82,8 @@ def of_restart(service: Facts) -> list[Finding]:
         "restart-differs",
         "blocker",
         f"A restart of {service['name']} would apply changes made since its start: {'; '.join(found['differs'])}",
-        "review them, and undo any that you do not want; then restart the service and check it, or add restart-differs to"
-        " fleet_accept to let this run apply them",
+        "review them, and undo any that you do not want; then run systemctl daemon-reload, restart the service and check it,"
+        " or add restart-differs to fleet_accept to let this run apply them",
     )
     return [
         one for one, why in ((prevented, found["prevented"]), (differs, found["differs"])) if why and service["active"]

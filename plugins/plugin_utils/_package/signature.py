@@ -10,7 +10,9 @@ import base64
 import re
 import subprocess
 import tempfile
+import time
 from pathlib import Path
+from typing import NamedTuple
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
@@ -18,15 +20,20 @@ _ARMOR = re.compile(rb"-----BEGIN PGP PUBLIC KEY BLOCK-----.*?\r?\n[ \t]*\r?\n([
 _PROBLEMS = {
     "BADSIG": "the package or the signature was changed",
     "NO_PUBKEY": "it was made with another key",
-    "EXPKEYSIG": "its key has expired",
+    "EXPKEYSIG": "it was made after its key had expired",
     "REVKEYSIG": "its key was revoked",
     "EXPSIG": "it has expired",
     "NODATA": "the file is not an OpenPGP signature",
 }
 
 
-def verify(path: str, signature: bytes, key: bytes) -> str:
-    """Return the fingerprint of the key that signed a file. key holds public keys, binary or ASCII-armored."""
+class Signer(NamedTuple):
+    fingerprint: str = ""
+    expired: str = ""  # a message, if the key has expired since it signed
+
+
+def verify(path: str, signature: bytes, key: bytes) -> Signer:
+    """Return the key that signed a file. key holds public keys, binary or ASCII-armored."""
     with tempfile.TemporaryDirectory(prefix="dbfleet-") as home:
         Path(home, "key.gpg").write_bytes(b"".join(map(_decoded, _ARMOR.findall(key))) or key)
         Path(home, "signature").write_bytes(signature)
@@ -47,13 +54,32 @@ def verify(path: str, signature: bytes, key: bytes) -> str:
         except FileNotFoundError:
             raise FleetError("Verifying a signature needs gpgv on the controller", remedy="Install GnuPG") from None
     status = {words[1]: words[2:] for words in map(str.split, result.stdout.splitlines()) if len(words) > 1}
-    problems = [text for name, text in _PROBLEMS.items() if name in status]
+    expired = _expired_since(path, result.stdout)
+    problems = [text for name, text in _PROBLEMS.items() if name in status and not (name == "EXPKEYSIG" and expired)]
+    remedy = "Check signature and signing_key against the vendor's, and download the package again"
+    if stale := status.get("NO_PUBKEY") or status.get("EXPKEYSIG"):
+        remedy = (
+            f"Set signing_key to the vendor's current key file, in which the key or subkey {stale[0]} must be valid"
+        )
     if result.returncode or problems or "VALIDSIG" not in status:
         raise FleetError(
             f"The signature of {path} is not valid: {problems[0] if problems else ' '.join(result.stderr.split())}",
-            remedy="Check signature and signing_key against the vendor's, and download the package again",
+            remedy=remedy,
         )
-    return status["VALIDSIG"][-1]
+    return Signer(status["VALIDSIG"][-1], expired)
+
+
+def _expired_since(path: str, status: str) -> str:
+    """Return a message if each expired key was valid when it signed. The last KEYEXPIRED before SIG_ID is the signer's."""
+    message = ""
+    for one in (part for part in status.split("[GNUPG:] NEWSIG") if "[GNUPG:] EXPKEYSIG" in part):
+        ends = re.findall(r"(?m)^\S+ KEYEXPIRED (\d+)", one.partition("[GNUPG:] SIG_ID")[0])
+        valid = re.search(r"(?m)^\S+ VALIDSIG (\S+) (\S+) (\d+)", one)
+        if not (ends and valid and int(valid[3]) < int(ends[-1])):
+            return ""
+        day = time.strftime("%Y-%m-%d", time.gmtime(int(ends[-1])))
+        message = f"{path} has a correct signature of {valid[2]}, but its key {valid[1]} expired on {day}"
+    return message
 
 
 def _decoded(body: bytes) -> bytes:

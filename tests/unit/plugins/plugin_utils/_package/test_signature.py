@@ -6,12 +6,14 @@
 
 from __future__ import annotations
 
+import re
 import shutil
 import subprocess
 
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocking_findings, of_signatures
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.signature import verify
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action import test_fleet_package as task
 
@@ -29,7 +31,6 @@ def gpg(tmp_path_factory):
 
     for name in ("vendor", "stranger"):
         call("--quick-generate-key", name, "ed25519", "sign")
-    call("--faked-system-time", "20200101T000000!", "--quick-generate-key", "expired", "ed25519", "sign", "1y")
     yield call
     subprocess.run(["gpgconf", "--homedir", directory, "--kill", "all"], check=True)
 
@@ -52,9 +53,37 @@ def test_what_is_refused(gpg, tmp_path):
     cases = {
         "was changed": (tmp_path / "changed", signed(gpg, "vendor")),
         "another key": (REAL, signed(gpg, "stranger")),
-        "has expired": (REAL, signed(gpg, "expired", "--faked-system-time", "20200102T000000!")),
         "not an OpenPGP signature": (REAL, b"<html>404</html>"),
     }
     for problem, (path, signature) in cases.items():
         with pytest.raises(FleetError, match=problem):
-            verify(str(path), signature, gpg("--export", "vendor", "expired"))
+            verify(str(path), signature, gpg("--export", "vendor"))
+
+
+def test_a_subkey_that_has_expired(gpg, tmp_path):
+    def on(day):
+        return "--faked-system-time", f"{day}T000000!"
+
+    gpg(*on(20200101), "--quick-generate-key", "rotating", "ed25519", "cert", "never")
+    primary = re.search("[0-9A-F]{40}", gpg("--list-keys", "rotating").decode())[0]
+    for lifetime in ("1d", "1y"):
+        gpg(*on(20200101), "--quick-add-key", primary, "ed25519", "sign", lifetime)
+    subkey = re.findall("fpr:+([0-9A-F]{40})", gpg("--with-colons", "--list-keys", primary).decode())[-1]
+    in_time = signed(gpg, primary, *on(20200601))
+    gpg(*on(20200701), "--quick-add-key", primary, "ed25519", "sign", "3y")
+    key = gpg("--export", primary)
+    (tmp_path / "key").write_bytes(key)
+    (tmp_path / "asc").write_bytes(in_time)
+    package = {"file": str(REAL), "signing_key": str(tmp_path / "key"), "signature": str(tmp_path / "asc")}
+    assert "expired on 2020-12-31" in task.run(package)["msg"]
+    found = of_signatures([task.run(package, allow_expired_key=True)])
+    assert blocking_findings(found, []) and not blocking_findings(
+        found, re.findall(r"add (\S+) to", found[0]["remedy"])
+    )
+
+    gpg(*on(20200801), "--quick-set-expire", primary, "never", subkey)
+    late = signed(gpg, subkey + "!", *on(20220101))
+    for signature in (late, late + in_time):
+        with pytest.raises(FleetError, match="after its key had expired.*current key file"):
+            verify(str(REAL), signature, key)
+    assert {verify(str(REAL), one, gpg("--export", primary)) for one in (in_time, late)} == {(primary, "")}

@@ -1,0 +1,66 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Names the signing key that rpm or apt lacks, as after a vendor has replaced its subkey, and says how to install it."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import re
+import shutil
+import tempfile
+
+from ansible.module_utils.common.text.converters import to_native
+
+try:
+    from typing import Any, Callable, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+APT_SETTINGS = """
+#clear APT::Update;
+#clear Acquire::IndexTargets;
+Dir::State::lists "{0}";
+Dir::Cache "{0}";
+Acquire::Retries "0";
+Acquire::http::Timeout "20";
+Acquire::https::Timeout "20";
+"""
+"""With these, apt-get update fetches only the release files, into another directory, and runs no hooks."""
+APT_ERROR = re.compile(r"(?m)^[WE]: .*?(?:GPG error|verification failed): (\S+) .*?(?:NO_PUBKEY|EXPKEYSIG|Missing key|key) ([0-9A-F]{16,})")
+
+
+def rpm_remedy(output, run):
+    # type: (str, Callable[[List[str]], Any]) -> str
+    """Return the remedy if rpm's output reports a missing key, else "". Importing a key that rpm has does not add its new subkeys."""
+    missing = re.search(r"(\w+): NOKEY", output)
+    if not missing:
+        return ""
+    remedy = "import the vendor's current key file, which must have the key or subkey {0} (rpm --import FILE)".format(missing.group(1))
+    keys = run(["rpm", "-q", "gpg-pubkey", "--qf", "rpm -e %{NAME}-%{VERSION}-%{RELEASE} for %{SUMMARY}\n"])
+    if keys.rc:
+        return remedy
+    removals = "; ".join(to_native(keys.out).splitlines())
+    return "{0}. rpm does not update a key, so if one of these is that vendor's, remove it first: {1}".format(remedy, removals)
+
+
+def apt_remedy(run):
+    # type: (Callable[[List[str]], Any]) -> str
+    """Return the remedy if apt cannot refresh a repository for lack of a valid key, else "". The node's lists stay as they are."""
+    directory = tempfile.mkdtemp(prefix="dbfleet-")
+    try:
+        os.chmod(directory, 0o755)  # for apt's download user
+        os.mkdir(os.path.join(directory, "partial"))
+        with open(os.path.join(directory, "apt.conf"), "w") as settings:
+            settings.write(APT_SETTINGS.format(directory))
+        errors = APT_ERROR.findall(to_native(run(["apt-get", "-q", "-c", settings.name, "update"]).err))
+    finally:
+        shutil.rmtree(directory)
+    keys = ", ".join("{0} of {1}".format(key, re.sub(r"//[^/]*@", "//", url)) for url, key in sorted(set(errors)))
+    return keys and (
+        "apt lacks a valid signing key {0}. Save the vendor's current key in the file that signed-by names for that source, or else in"
+        " /etc/apt/trusted.gpg.d".format(keys)
+    )
