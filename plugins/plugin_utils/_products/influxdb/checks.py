@@ -25,6 +25,7 @@ from .check_runner import (
 )
 from .records import InfluxNode
 from .storage_checks import STORAGE_CHECKS
+from .tls_files import mode_remedy
 
 BACKUP_KINDS: Mapping[str, Release] = {
     "metadata": (0, 10),
@@ -291,9 +292,9 @@ def _tls_modes(node: InfluxNode, target: Target) -> str | None:
 
 
 def _tls_remedy(node: InfluxNode, target: Target) -> str:
-    user = node["service"]["user"]
-    commands = [f"chown {user} {path} && chmod {limit:o} {path}" for path, (_mode, limit) in _too_open(node).items()]
-    return f"{' && '.join(commands)}; or set https-insecure-certificate = true in [http], which turns this check off"
+    user, config = node["service"]["user"], node["config_path"]
+    steps = [mode_remedy(path, limit, user, config) for path, (_mode, limit) in _too_open(node).items()]
+    return f"{'; '.join(steps)}; or set https-insecure-certificate = true in [http], which turns this check off"
 
 
 CHECKS = (

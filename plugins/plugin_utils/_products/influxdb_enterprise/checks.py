@@ -18,6 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Fa
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
 
 from ..influxdb.records import EnterpriseNode
+from ..influxdb.tls_files import mode_remedy
 from .node import (
     DATA,
     member_in,
@@ -170,9 +171,8 @@ def tls_file_findings(node: EnterpriseNode, target: str, result: Facts) -> list[
         limit = node["settings"].get("tls_limits", {path: 0o600}).get(path, 0o777)
         if int(mode, 8) & 0o777 & ~limit:
             message = f"{path} has mode {mode}, and {target} does not start with one above {limit:04o}"
-            remedy = (
-                f"chmod {limit:04o} {path} and give it to the service's user, or set https-insecure-certificate = true"
-            )
+            user, config = node.get("service", {}).get("user"), node.get("config_path", path)
+            remedy = f"{mode_remedy(path, limit, user, config)}; or set https-insecure-certificate = true"
             found.append(finding("key-readable", "error", message, remedy))
     return found
 

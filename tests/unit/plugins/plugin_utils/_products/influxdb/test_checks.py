@@ -412,9 +412,9 @@ def test_a_second_server_beside_the_service_is_not_our_business() -> None:
 @pytest.mark.parametrize(
     ("target", "modes", "settings", "remedy"),
     [
-        ("1.12.4", ("0644", "0640"), {}, "chown influxdb /key && chmod 600 /key; or set https-insecure-certificate"),
-        ("1.12.4", ("0664", "0400"), {}, "chmod 644 /cert;"),
-        ("1.12.4", ("0644", "0644"), {"key": "/cert"}, "chmod 600 /cert;"),
+        ("1.12.4", ("0644", "0640"), {}, "install -o influxdb -m 600 /key /etc/influxdb/private-key"),
+        ("1.12.4", ("0664", "0400"), {}, "chmod a-x,go-w /cert; or set https-insecure-certificate"),
+        ("1.12.4", ("0644", "0644"), {"key": "/cert"}, "-m 600 /cert "),
         ("1.12.4", ("0644", "0600"), {}, ""),
         ("1.12.4", ("0644", "0640"), {"ignores_modes": True}, ""),
         ("1.11.8", ("0644", "0640"), {}, ""),
