@@ -142,6 +142,10 @@ runtime:
   description: The variables for the Go runtime in the service's environment files, such as C(GOMAXPROCS).
   type: dict
   returned: with O(source)
+overrides:
+  description: The variables of drop-ins and of systemd that would configure 2.x, each with its C(source) and the C(digest) of its value.
+  type: dict
+  returned: with O(source)
 obstacle:
   description: Why the paths of 2.x cannot be used, or empty.
   type: str

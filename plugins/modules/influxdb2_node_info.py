@@ -74,6 +74,7 @@ v2:
     - Empty unless C(influxdb2) is installed. Only C(msg) if its settings cannot be read.
     - Otherwise C(settings), C(config_path), C(has_config), C(shards) as M(dbfleet.upgrade.influxdb_shard_info) returns them, and
       C(server) with the C(version) or with C(msg) and C(reason).
+    - If the configuration is newer than the process, C(server.pending) names the settings that a restart would change.
     - C(other_bolt) is true if the running server has another bolt file open than its next start would take.
     - C(wrote) is the version that last wrote the data and its directory, if the server is empty or down and the files show it.
   type: dict

@@ -41,7 +41,7 @@ ODD = {
 REFUSED = {
     "its unit is masked": "systemctl mask influxdb",
     "would start as daemon": f"printf '[Service]\\nUser=daemon\\n' | {{ {DROP_IN.format(name='late')}; }}; systemctl daemon-reload",
-    "/etc/influxdb/influxdb.conf was changed since": "sleep 3; echo '# later' >> /etc/influxdb/influxdb.conf",
+    "max-row-limit: 0 -> 7": "sleep 3; sed -i '/^.http.$/a max-row-limit = 7' /etc/influxdb/influxdb.conf",
     "shards-elsewhere": "mv /var/lib/influxdb/data /var/lib/influxdb/data.old; mkdir /var/lib/influxdb/data;"
     " chown influxdb: /var/lib/influxdb/data",
     "/srv/types.db: no such file": "rm /srv/types.db",

@@ -12,7 +12,13 @@ import collections
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution, procfs, restart, service_info
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import (
+    execution,
+    procfs,
+    restart,
+    unit_environment,
+    unit_files,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 
@@ -22,7 +28,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 Start = collections.namedtuple("Start", ["arguments", "environment", "directory"])
 
-PROPERTIES = "ExecStart,Environment,EnvironmentFiles,EnvironmentFile,WorkingDirectory"
+PROPERTIES = unit_environment.PROPERTIES + ",ExecStart,WorkingDirectory"
 WITH_VALUE = ("-f", "-C", "-L", "-n", "-N", "-m")
 FLAGS = ("-dr", "-dW", "-W", "-Ws")
 """Only these options affect parsing. Others would silence the check or address the running process (-q, -sf, -x)."""
@@ -33,10 +39,8 @@ SECRET = re.compile("pass|pw|secret|token|key|auth|cred", re.IGNORECASE)
 def service_start(service, program, pid, run=run_command):
     # type: (str, str, Optional[int], Callable[..., Any]) -> Start
     """Return how the service will next start HAProxy. A script cannot be predicted, so its running process is used instead."""
-    shown = service_info.properties(run(["systemctl", "show", service, "--property", PROPERTIES]).out)
-    unit = {key: values[0] for key, values in shown.items()}
-    command = restart.start_command(unit)
-    direct = bool(command) and os.path.basename(command[0]).startswith(os.path.basename(program))
+    unit = unit_files.after_reload(unit_files.properties(run(["systemctl", "show", service, "--property", PROPERTIES]).out))
+    direct = os.path.basename(restart.start_command(unit)[0]).startswith(os.path.basename(program))
     running = [] if direct or not pid else procfs.command_line(pid)
     if running:
         found = procfs.try_inspect(pid, "environ", procfs.variables) or {}
@@ -44,16 +48,14 @@ def service_start(service, program, pid, run=run_command):
         return Start(running[1:], environment, environment.get("PWD", "/"))
     if not direct:
         return Start([], script_environment(service), "/")
-    stated = run(["systemctl", "show-environment"]).out + " " + unit.get("Environment", "")
-    environment = restart.environment(stated, service_info.unit_environment_files(shown, ""))
-    return Start(restart.start_arguments(unit, environment), environment, unit.get("WorkingDirectory", "/").lstrip("!-"))
+    environment = unit_environment.of_unit(unit, run, inherited=unit_environment.of_manager(run))
+    return Start(restart.start_arguments(unit, environment), environment, unit_files.value(unit, "WorkingDirectory").lstrip("!-") or "/")
 
 
 def script_environment(service, root=""):
     # type: (str, str) -> Dict[str, str]
     """Return the variables in the files that init scripts source."""
-    found = restart.environment("", [root + directory + service for directory in ("/etc/default/", "/etc/sysconfig/")])
-    return {re.sub(r"^export\s+", "", name): value for name, value in found.items()}
+    return unit_files.script_variables([root + directory + service for directory in ("/etc/default/", "/etc/sysconfig/")])
 
 
 def check_arguments(arguments, config):

@@ -14,151 +14,163 @@ __metaclass__ = type
 import glob
 import os
 import re
-import shlex
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, unit_environment, unit_files
 
 try:
-    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-VARIABLE = re.compile(r"\$(?:\{(\w+)\}|(\w+))")
-UNIT_DIRECTORIES = [parent + "/systemd/system" for parent in ("/etc", "/run", "/usr/local/lib", "/lib", "/usr/lib")]
-"""In order of precedence (systemd.unit(5))."""
+VARIABLE = re.compile(r"\$(\$)|\$\{(\w+)\}")
 CLOCK_SLACK = 2.0
 """Seconds. The boot time, and so a process's start time, has a resolution of one second."""
+EDITED = "{0} was changed since"
+"""The difference for a configuration file. Only the product can tell whether a setting differs."""
+COMPARED_WITH_PROCESS = ("User", "Group", "Environment", "EnvironmentFile", "UnsetEnvironment", "LimitNOFILE")
+SUPERVISION = ("Restart", "Timeout", "StartLimit", "Kill", "Send", "Standard", "Syslog", "SuccessExit", "ExecReload", "X-")
+"""Prefixes of the directives that do not affect how the server runs."""
+SPELLINGS = {"true": "yes", "on": "yes", "1": "yes", "false": "no", "off": "no", "0": "no", "18446744073709551615": "infinity"}
 
 
 def start_blockers(shown, root=""):
-    # type: (Dict[str, str], str) -> List[str]
+    # type: (Dict[str, List[str]], str) -> List[str]
     """Return the reasons why the service cannot start. shown: the unit's properties."""
-    executable = _executable(shown)
-    found = []
-    if any(shown.get(name, "").startswith("masked") for name in ("LoadState", "UnitFileState")):
+    unit, found = unit_files.after_reload(shown, root), []
+    if any(unit_files.value(shown, name).startswith("masked") for name in ("LoadState", "UnitFileState")):
         found.append("its unit is masked")
-    if executable and not os.access(root + executable, os.X_OK):
-        found.append("its start command {0} does not exist or is not executable".format(executable))
+    program = start_command(unit)[0]
+    is_on_host = program.startswith("/") and "%" not in program and not (unit.get("RootDirectory") or unit.get("RootImage"))
+    if is_on_host and not os.access(root + program, os.X_OK):
+        found.append("its start command {0} does not exist or is not executable".format(program))
+    required = [path for path in unit_files.file_patterns(unit) if path.startswith("/") and "%" not in path]
+    return found + ["its environment file {0} does not exist".format(path) for path in required if not glob.glob(root + path)]
+
+
+def differences(shown, process, run, root=""):
+    # type: (Dict[str, List[str]], Dict[str, Any], Callable[[List[str]], Any], str) -> List[str]
+    """Return how the next start would differ from the running process.
+
+    A launcher script may change what systemd gives it, so a mismatch behind one counts only if a file was written since the start.
+    """
+    proc, unit = root + "/proc", unit_files.after_reload(shown, root)
+    args, program = procfs.command_line(process["pid"], proc), start_command(unit)[0]
+    is_direct = _is_server(root + program, root + process["exe"])
+    then, found = unit_environment.of_unit(unit, run, root), list(_user(unit, shown, process, is_direct))
+    if unit is not shown:
+        then = dict(dict.fromkeys(unit_environment.of_unit(shown, run, root), ""), **then)
+        found += _unloaded(unit, unit_files.properties(run(["systemctl", "show", unit_files.value(shown, "Id")]).out))
+    if is_direct and args:
+        found += _arguments(start_arguments(unit, then), args, process["exe"])
+    now = procfs.try_inspect(process["pid"], "environ", procfs.variables, proc) or {}
+    was_written = unit is not shown or _was_written(shown, process, root)
+    if was_written or is_direct:
+        found += _variables(then, now, is_direct and was_written)
+        found += _limit(unit_files.value(unit, "LimitNOFILE"), procfs.read_text("{0}/{1}/limits".format(proc, process["pid"])))
+    configs = re.findall(r"\0--?config[=\0](/[^\0]*)", "\0".join(args))
+    return found + [EDITED.format(path) for path in configs if is_newer(path, process["started"])]
+
+
+def is_newer(path, started):
+    # type: (str, Optional[float]) -> bool
+    """Return whether a file was modified after a process started. A copy can have a modification time in the future."""
+    return started is not None and os.path.isfile(path) and min(os.path.getmtime(path), os.path.getctime(path)) > started + CLOCK_SLACK
+
+
+def start_command(unit):
+    # type: (Dict[str, List[str]]) -> List[str]
+    return (unit_files.commands(unit) or [[""]])[0]
+
+
+def start_arguments(unit, variables):
+    # type: (Dict[str, List[str]], Dict[str, str]) -> List[str]
+    """Return the arguments of the start command. $NAME is expanded only as a whole word, and then split (systemd.service(5))."""
+    found = []  # type: List[str]
+    for word in start_command(unit)[1:]:
+        if re.match(r"\$\w+$", word):
+            found += unit_files.words(variables.get(word[1:], ""))
+        else:
+            found.append(VARIABLE.sub(lambda match: match.group(1) or variables.get(match.group(2), ""), word))
     return found
 
 
-def drop_ins(shown, root=""):
-    # type: (Dict[str, str], str) -> Dict[str, str]
-    """Return the drop-ins that the unit has after a reload, by file name."""
-    patterns = [os.path.join(root + one, shown.get("Id", "") + ".d", "*.conf") for one in reversed(UNIT_DIRECTORIES)]
-    paths = [root + path for path in shown.get("DropInPaths", "").split()] + [path for one in patterns for path in glob.glob(one)]
-    return {os.path.basename(path): path for path in paths if os.path.exists(path)}
-
-
-def is_stale(shown, root=""):
-    # type: (Dict[str, str], str) -> bool
-    """NeedDaemonReload misses the drop-ins in a new directory."""
-    known = [os.path.basename(path) for path in shown.get("DropInPaths", "").split()]
-    new = [path for name, path in drop_ins(shown, root).items() if name not in known and os.path.getsize(path)]
-    return shown.get("NeedDaemonReload") == "yes" or bool(new)
-
-
-def differences(shown, files, process, proc="/proc", root=""):
-    # type: (Dict[str, str], List[str], Dict[str, Any], str, str) -> List[str]
-    """Return how the next start would differ from the running process. files: the environment files."""
-    if is_stale(shown, root):
-        return ["its unit or a drop-in was changed since the last systemctl daemon-reload"]
-    args = procfs.command_line(process["pid"], proc)
-    then = environment(shown.get("Environment", ""), files)
-    found = list(_user(shown, process))
-    found += _arguments(shown, then, args, process["exe"])
-    found += _variables(then, procfs.try_inspect(process["pid"], "environ", procfs.variables, proc) or {})
-    found += _limit(shown.get("LimitNOFILE", ""), procfs.read_text("{0}/{1}/limits".format(proc, process["pid"])))
-    return found + ["{0} was changed since".format(path) for path in _newer(args, process["started"])]
-
-
-def environment(stated, files):
-    # type: (str, List[str]) -> Dict[str, str]
-    """Return the variables that the unit gives to its process: those of Environment=, then those of its files (systemd.exec(5))."""
-    found = dict(entry.partition("=")[::2] for entry in _split(stated))
-    for path in files:
-        lines = [line.strip() for line in procfs.read_text(path).splitlines()]
-        for name, equals, value in (line.partition("=") for line in lines if not line.startswith(("#", ";"))):
-            if equals:
-                found[name.strip()] = _unquoted(value.strip())
-    return found
-
-
-def _unquoted(value):
-    # type: (str) -> str
-    return value[1:-1] if len(value) > 1 and value[0] == value[-1] and value[0] in "\"'" else value
-
-
-def _split(text):
-    # type: (str) -> List[str]
+def _is_server(program, exe):
+    # type: (str, str) -> bool
+    """A launcher can have the server's name."""
+    if os.path.realpath(program) == os.path.realpath(exe):
+        return True
     try:
-        return shlex.split(text)
-    except ValueError:  # an unbalanced quote
-        return text.split()
+        with open(program, "rb") as stream:
+            is_script = stream.read(2) == b"#!"
+    except EnvironmentError:
+        is_script = False
+    return not is_script and os.path.basename(program) == os.path.basename(exe)
 
 
-def start_command(shown):
-    # type: (Dict[str, str]) -> List[str]
-    """Return the start command in { path=... ; argv[]=... ; ... }."""
-    match = re.search(r"argv\[\]=(.*?) ;", shown.get("ExecStart", "") + " ;")
-    return match.group(1).split() if match else []
+def _was_written(shown, process, root):
+    # type: (Dict[str, List[str]], Dict[str, Any], str) -> bool
+    """Return whether a file of the unit was written, moved or removed since the start."""
+    exact = None if root else procfs.process(process["pid"])
+    started = exact.started + 0.02 if exact else process["started"] or 0  # two clock ticks
+    paths = unit_files.fragment(shown, root) + unit_files.drop_ins(shown, root) + unit_files.environment_files(shown, root)
+    paths += [os.path.join(root + one, unit_files.value(shown, "Id") + ".d") for one in unit_files.DIRECTORIES]
+    return any(os.path.getctime(path) > started for path in paths if os.path.exists(path))
 
 
-def start_arguments(shown, variables):
-    # type: (Dict[str, str], Dict[str, str]) -> List[str]
-    """Return the arguments of the start command with its variables expanded."""
-    return _split(VARIABLE.sub(lambda match: variables.get(match.group(1) or match.group(2), ""), " ".join(start_command(shown)[1:])))
+def _unloaded(unit, loaded):
+    # type: (Dict[str, List[str]], Dict[str, List[str]]) -> List[str]
+    """Name the other directives on disk that are not among the loaded properties."""
+    keys = [key for key in sorted(unit) if key not in COMPARED_WITH_PROCESS and not key.startswith(SUPERVISION)]
+    names = [key for key in keys if _normalized(unit, key) != _normalized(loaded, key)]
+    return ["{0} in its unit may change with systemctl daemon-reload".format(", ".join(names))] if names else []
 
 
-def _executable(shown):
-    # type: (Dict[str, str]) -> str
-    words = start_command(shown)
-    return words[0].lstrip("@-:+!") if words else ""
+def _normalized(unit, key):
+    # type: (Dict[str, List[str]], str) -> Any
+    if key.startswith("Exec"):
+        return unit_files.commands(unit, key)
+    text = " ".join(unit.get(key, [])) if key.endswith(("Paths", "Groups")) else unit_files.value(unit, key)
+    text = re.sub(r"^(\d+)([KMGT])$", lambda size: str(int(size.group(1)) * 1024 ** " KMGT".index(size.group(2))), text)
+    return {SPELLINGS.get(word, word).lstrip("0") for word in unit_files.words(text.lower().replace("/var/run/", "/run/"))}
 
 
-def _user(shown, process):
-    # type: (Dict[str, str], Dict[str, Any]) -> Iterator[str]
+def _user(unit, shown, process, is_direct):
+    # type: (Dict[str, List[str]], Dict[str, List[str]], Dict[str, Any], bool) -> Iterator[str]
+    if not is_direct and all(unit_files.value(one, "User") in ("", "root", "0") for one in (unit, shown)):
+        return  # the launcher may drop its privileges
     for key, name, named in (("User", "user", procfs.user_name), ("Group", "group", procfs.group_name)):
-        wanted = shown.get(key) or process[name]
+        wanted = unit_files.value(unit, key) or ("root" if key == "User" and shown.get(key) else process[name])
         if process[name] not in (wanted, named(int(wanted)) if wanted.isdigit() else wanted):
             yield "it runs as {0} {1}, and would start as {2}".format(name, process[name], wanted)
 
 
-def _arguments(shown, then, args, exe):
-    # type: (Dict[str, str], Dict[str, str], List[str], str) -> List[str]
-    """Compare the command lines, unless a wrapper script starts the server."""
-    names = [os.path.basename(word) for word in args]
-    name = os.path.basename(exe)
-    if not args or os.path.basename(_executable(shown)) != name:
-        return []
-    wanted, running = start_arguments(shown, then), args[names.index(name) + 1 if name in names else 1 :]
-    if wanted == running:
+def _arguments(wanted, args, exe):
+    # type: (List[str], List[str], str) -> List[str]
+    names, name = [os.path.basename(word) for word in args], os.path.basename(exe)
+    running = args[names.index(name) + 1 if name in names else 1 :]
+    if " ".join(wanted).split() == " ".join(running).split():
         return []
     reported = [" ".join(procfs.mask_args(words)) or "no arguments" for words in (running, wanted)]
     return ["it runs with {0}, and would start with {1}".format(*reported)]
 
 
-def _variables(then, now):
-    # type: (Dict[str, str], Dict[str, str]) -> List[str]
-    """Compare the environment if it is readable. Values may be secret, so only those of switches are reported."""
-    changed = [name for name in sorted(then) if now and now.get(name, "") != then[name]]
+def _variables(then, now, is_exact):
+    # type: (Dict[str, str], Dict[str, str], bool) -> List[str]
+    """Compare the environment if it is readable. Values may be secret, so only those of switches are reported.
+
+    Unless is_exact, a value may have been extended: by a launcher, or by the words that an old systemctl shows without quotes.
+    """
+    pattern = r"\A{0}\Z" if is_exact else r"(?:\A|[\s:,;]){0}(?:\Z|[\s:,;])"
+    changed = [name for name in sorted(then) if now and not re.search(pattern.format(re.escape(then[name])), now.get(name, ""))]
     switches = [name for name in changed if then[name].lower() in ("true", "false")]
     others = [name for name in changed if name not in switches]
     found = ["{0} would become {1}".format(name, then[name]) for name in switches]
     return found + (["{0} would change".format(", ".join(others))] if others else [])
 
 
-def _limit(wanted, limits):
+def _limit(stated, limits):
     # type: (str, str) -> List[str]
-    match = re.search(r"^Max open files\s+(\d+)", limits, re.MULTILINE)
+    match, wanted = re.search(r"^Max open files\s+(\d+)", limits, re.MULTILINE), stated.rpartition(":")[2]
     if not match or not wanted.isdigit() or int(wanted) >= int(match.group(1)):
         return []
     return ["its open file limit is {0}, and would be {1}".format(match.group(1), wanted)]
-
-
-def _newer(args, started):
-    # type: (List[str], Optional[float]) -> List[str]
-    """Return the files among the arguments, such as the configuration, that were changed after the start."""
-    paths = [word.rpartition("=")[2] for word in args[1:]]
-    files = [path for path in paths if path.startswith("/") and os.path.isfile(path)]
-    return [path for path in files if started is not None and os.stat(path).st_mtime > started + CLOCK_SLACK]

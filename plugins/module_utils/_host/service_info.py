@@ -13,16 +13,16 @@ import os
 import pwd
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, restart
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, restart, unit_environment, unit_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.unit_files import properties
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-UNIT_PROPERTIES = (
-    "Id,LoadState,ActiveState,SubState,UnitFileState,MainPID,User,Group,ExecStart,EnvironmentFiles,EnvironmentFile,"
-    "FragmentPath,DropInPaths,SourcePath,NeedDaemonReload,Environment,LimitNOFILE"
+UNIT_PROPERTIES = unit_environment.PROPERTIES + (
+    ",LoadState,ActiveState,SubState,UnitFileState,MainPID,User,Group,ExecStart,LimitNOFILE,RootDirectory,RootImage"
 )
 RUNIT = "/etc/sv/"
 NO_SERVICE = {
@@ -59,22 +59,11 @@ def service(name, init, processes, run, root=""):
     if init != "systemd":
         return by_script
     response = run(["systemctl", "show", name + ".service", "--property", UNIT_PROPERTIES])
-    return systemd_service(name, properties(response.out), processes, by_script, root)
+    return systemd_service(name, properties(response.out), processes, by_script, run, root)
 
 
-def properties(text):
-    # type: (str) -> Dict[str, List[str]]
-    """Parse systemctl show into lists of values by property, because some properties repeat."""
-    found = {}  # type: Dict[str, List[str]]
-    for line in text.splitlines():
-        key, _equals, value = line.partition("=")
-        if value:
-            found.setdefault(key, []).append(value)
-    return found
-
-
-def systemd_service(name, shown, processes, by_script, root=""):
-    # type: (str, Dict[str, List[str]], List[Dict[str, Any]], Dict[str, Any], str) -> Dict[str, Any]
+def systemd_service(name, shown, processes, by_script, run, root=""):
+    # type: (str, Dict[str, List[str]], List[Dict[str, Any]], Dict[str, Any], Callable[[List[str]], Any], str) -> Dict[str, Any]
     """Describe a service from its unit's properties. A unit generated from an init script is treated as that script."""
     first = {key: values[0] for key, values in shown.items()}
     generated = by_script["exists"] and "SourcePath" in first
@@ -83,7 +72,7 @@ def systemd_service(name, shown, processes, by_script, root=""):
     main = int(first.get("MainPID", 0)) or _unit_process(first["Id"], processes, root)
     user = first.get("User") or by_script["user"] or _process_value(processes, main, "user")
     files = [first.get("FragmentPath", "")] + first.get("DropInPaths", "").split()
-    environment_files = by_script["environment_files"] if generated else unit_environment_files(shown, root)
+    environment_files = [path[len(root) :] for path in unit_files.environment_files(shown, root)]
     served = [process for process in processes if process["pid"] == main and not generated]
     return {
         "name": name,
@@ -96,12 +85,12 @@ def systemd_service(name, shown, processes, by_script, root=""):
         "user": user,
         "group": first.get("Group") or by_script["group"] or _process_value(processes, main, "group") or primary_group(user),
         "exec": _command(shown.get("ExecStart", [])) if not generated else None,
-        "environment_files": environment_files,
+        "environment_files": by_script["environment_files"] if generated else environment_files,
         "unit_files": [path for path in files if path and "/systemd/generator" not in path],
         "scripts": by_script["scripts"],
         "restart": {
-            "prevented": [] if generated else restart.start_blockers(first, root),
-            "differs": [text for one in served for text in restart.differences(first, environment_files, one, root + "/proc", root)],
+            "prevented": [] if generated else restart.start_blockers(shown, root),
+            "differs": [text for one in served for text in restart.differences(shown, one, run, root)],
         },
     }
 
@@ -206,14 +195,6 @@ def _command(values):
     """Return the command line in { path=... ; argv[]=... ; ... }."""
     match = re.search(r"argv\[\]=(.*?) ;", values[0] + " ;") if values else None
     return " ".join(procfs.mask_args(match.group(1).split(" "))) if match else None
-
-
-def unit_environment_files(shown, root):
-    # type: (Dict[str, List[str]], str) -> List[str]
-    """Return the environment files that exist. systemd before 240 shows them under the singular name; they may be patterns."""
-    values = shown.get("EnvironmentFiles", []) + shown.get("EnvironmentFile", [])
-    patterns = [re.sub(r" \(ignore_errors=\w+\)$", "", value) for value in values]
-    return [path[len(root) :] for pattern in patterns for path in sorted(glob.glob(root + pattern))]
 
 
 def _script_process(name, text, processes, run, root):

@@ -27,7 +27,6 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import (
     execution,
     files,
     links,
-    restart,
     unit_environment,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
@@ -64,7 +63,7 @@ PAUSE = 0.02
 def service_environment(params):
     # type: (Dict[str, Any]) -> Dict[str, str]
     """Return the variables of the service's next start. Without systemd, only its environment files count."""
-    return dict(restart.environment("", params["environment_files"]), **unit_environment.at_next_start(params["service"], run_command))
+    return unit_environment.at_next_start(params["service"], run_command, files=params["environment_files"])
 
 
 def input_sections(most):

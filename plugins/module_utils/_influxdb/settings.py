@@ -113,12 +113,29 @@ def tables(text):
 def apply_diagnostics(settings, rows):
     # type: (Dict[str, str], Any) -> None
     """Prefer what the running server reports: the file may have changed since its start. It reports only some settings."""
+    for name, value in reported(rows).items():
+        if name in settings and not name.startswith("[[") and not same(value, settings[name]):
+            settings[name] = value
+
+
+def reported(rows):
+    # type: (Any) -> Dict[str, str]
+    """Return the settings in the rows of SHOW DIAGNOSTICS."""
+    found, counts = {}, dict.fromkeys(INPUTS, 0)  # type: Dict[str, str], Dict[str, int]
     for row in [one for one in rows if re.match(r"config(-|$)", one["_name"] or "")]:
         section = DIAGNOSTICS.get(row["_name"][7:], row["_name"][7:])
-        for key, value in row.items():
-            name = to_native("[{0}] {1}".format(section, key) if section else key)
-            if name in settings and value is not None and not same(value, settings[name]):
-                settings[name] = str(value).lower() if isinstance(value, bool) else to_native(value, nonstring="simplerepr")
+        prefix = "[{0}] ".format(section) if section else ""
+        if section in INPUTS and row.get("enabled"):
+            counts[section] += 1
+            prefix = "[[{0}]] {1}: ".format(section, counts[section])
+        found.update((to_native(prefix + key), text_of(value)) for key, value in row.items() if value is not None)
+    return found
+
+
+def text_of(value):
+    # type: (Any) -> str
+    """Return a JSON value as influxd prints it."""
+    return str(value).lower() if isinstance(value, bool) else str(to_native(value, nonstring="simplerepr"))
 
 
 def ports(settings):

@@ -15,7 +15,7 @@ import re
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, restart, unit_environment
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, unit_environment
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 
 try:
@@ -29,6 +29,11 @@ CONFIG_NAMES = ("config.json", "config.toml", "config.yaml", "config.yml")
 """The server takes the first of these that a configuration directory has."""
 START_SCRIPT = "influxd-systemd-start.sh"
 PATHS = ("bolt-path", "sqlite-path", "engine-path", "tls-cert", "tls-key")
+SETTING_VARIABLE = re.compile(
+    PREFIX + "(ASSETS|BOLT|CONFIG|E2E|ENGINE|FEATURE|FLUX|HARDENING|HTTP|INFLUXQL|INSTANCE|LOG|METRICS|NATS|NO|OVERWRITE|PID|PPROF|QUERY"
+    "|REPORTING|SECRET|SESSION|SQLITE|STORAGE|STORE|STRONG|TEMPLATE|TESTING|TLS|TRACING|UI|USE|VAULT)(_|$)"
+)
+"""Matches the variables of settings by their first word, while no binary is at hand. Others, such as INFLUXD_OPTS, have no effect."""
 _LINE = re.compile(r"""([\w-]+): *(?:"(.*)"|'(.*)'|(.*))$""")
 
 
@@ -52,7 +57,7 @@ def next_environment(service):
     # type: (Dict[str, Any]) -> Dict[str, str]
     """Return the same for the service's next start. A variable that the unit lacks is gone, unless a custom script may set it."""
     command = (service["exec"] or "").split()
-    stated = dict(restart.environment("", service["environment_files"]), **unit_environment.at_next_start(service["name"], run_command))
+    stated = unit_environment.at_next_start(service["name"], run_command, files=service["environment_files"])
     if not service["pid"]:
         return _complete(stated, command, os.sep)
     now = running_environment(service["pid"])

@@ -12,7 +12,7 @@ import os
 import re
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, restart
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, restart, unit_environment
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
@@ -24,12 +24,13 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2.downgrade import Downgrade
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import conversion
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change.last_writer import last_writer
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import snapshot
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import pending, snapshot
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api2 import Api2
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.catalog import Catalog
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.manager import Dpkg
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import digest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
 
 try:
@@ -60,7 +61,8 @@ def describe_server(params, service):
     try:
         environment = settings.next_environment(service)
         candidates = settings.config_files(environment)
-        found = settings.summary(settings.read(params["program"], environment, account_for(params["program"], service)))
+        values = settings.read(params["program"], environment, account_for(params["program"], service))
+        found = settings.summary(values)
     except (FleetError, EnvironmentError) as error:
         return {"msg": str(error)}
     present = [path for path in candidates if os.path.isfile(path)]
@@ -71,7 +73,9 @@ def describe_server(params, service):
         result["shards"] = survey(dict(directories, user=service["user"], group=None, process=service["pid"]))
     except FleetError as error:
         result["shards"] = {"msg": str(error)}
-    server = _query(params, found)
+    server, process = _query(params, found), service["pid"] and procfs.process(service["pid"])
+    if "version" in server and process and not process.replaced and restart.is_newer(result["config_path"], process.started):
+        server["pending"] = pending.of_v2(Api2(_connection(params, found)), values, environment["PWD"])
     return dict(result, server=server, wrote=last_writer(server, found["bolt_path"]))
 
 
@@ -82,14 +86,20 @@ def _other_bolt(pid, path):
     return opened is not None and os.path.realpath(os_path(path)) not in opened.values()
 
 
-def _query(params, found):
+def _connection(params, found):
     # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
     http = found["http"]
     url = "{0}://{1}".format("https" if http["https"] else "http", http["address"])
     certificate = http["certificate"] if http["https"] else None
-    version = Probe(url + "/ping", certificate=certificate).request(params["timeout"]).version
+    return dict(params, url=url, certificate=certificate, username=None, password=None, bolt_path=found["bolt_path"])
+
+
+def _query(params, found):
+    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    options = _connection(params, found)
+    version = Probe(options["url"] + "/ping", certificate=options["certificate"]).request(params["timeout"]).version
     try:
-        api = Api2(dict(params, url=url, certificate=certificate, username=None, password=None, bolt_path=found["bolt_path"]))
+        api = Api2(options)
         if api.version >= [2]:
             api.require_operator()
     except FleetError as error:
@@ -121,12 +131,18 @@ def before_conversion(params):
         obstacle = conversion.obstacle(old, new) or _unwritable(new, account_for(params["source"]["program"], observer.service))
     except FleetError as error:
         obstacle = problem_of(error)
-    variables = restart.environment("", observer.service["environment_files"])
+    variables = unit_environment.of_files(observer.service["environment_files"], run_command)
+    kept = unit_environment.with_another_unit(observer.service["name"], run_command, [settings.CONFIG_PATH])
     return {
         "observation": {kind: observed[kind] for kind in ("settings", "defaults", "anonymous", "administrators", "jobs")},
         "grants": metastore.grants(stored),
         "without_policy": [one["name"] for one in stored["databases"] if not one["retention_policies"]],
         "runtime": {name: value for name, value in variables.items() if re.match("GO[A-Z]+$", name)},
+        "overrides": {
+            name: {"digest": digest(value), "source": source}
+            for name, (value, source) in kept.items()
+            if value and settings.SETTING_VARIABLE.match(name)
+        },
         "obstacle": obstacle,
         "disk": conversion.disk_space(old, new),
     }

@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import nam
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import PING, QUERY
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import settings as v2_settings
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2.translation import dropped, translate
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import digest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.rule import ALLOWED, REFUSED
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
@@ -96,6 +97,19 @@ def start_findings(custom_start_files: Sequence[str], version: str) -> list[Find
     )
     remedy = "use the packaged unit; keep your other settings in a drop-in without ExecStart, Type and PIDFile, and restart the service"
     return [finding("service-customized", "error", message, remedy)] if custom_start_files else []
+
+
+def override_findings(overrides: Facts, values: Facts) -> list[Finding]:
+    """Return an error if variables would give 2.x other settings than the converted ones, which are values."""
+    planned = {
+        v2_settings.variable(key): digest(value) for key, value in {**values, "config-path": CONFIG_PATH}.items()
+    }
+    names = [
+        f"{name} in {one['source']}" for name, one in sorted(overrides.items()) if one["digest"] != planned.get(name)
+    ]
+    message = f"1.x ignores these variables, but they would override the converted configuration: {', '.join(names)}"
+    remedy = "remove them and run systemctl daemon-reload; no restart is needed. Set them again after the conversion"
+    return [finding("service-customized", "error", message, remedy)] if names else []
 
 
 def replaced_findings(present: str, generated: str) -> list[Finding]:

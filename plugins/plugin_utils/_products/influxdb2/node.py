@@ -25,6 +25,7 @@ class Node2(InfluxNode, total=False):
     has_config: bool
     other_bolt: bool
     wrote: list[str] | None  # the version that last wrote the data and its place, if the server does not serve it
+    pending: list[str]  # the settings that a restart would change
 
 
 def described(found: Facts, backup_kind: str) -> Node2:
@@ -51,6 +52,7 @@ def described(found: Facts, backup_kind: str) -> Node2:
         "wrote": v2.get("wrote"),
         "has_config": v2.get("has_config", True),
         "other_bolt": v2.get("other_bolt", False),
+        "pending": server.get("pending", []),
     }
 
 

@@ -22,6 +22,7 @@ from ..verification import (
     restore_findings,
 )
 from . import data
+from .edits import compare_edited_config
 from .service import carry_back_config, observe_service
 from .trial import plan_trial
 
@@ -29,6 +30,7 @@ from .trial import plan_trial
 def preflight(db: InfluxDB) -> None:
     fleet = db.fleet
     upgrades = fleet.direction == "upgrade"
+    compare_edited_config(db)
     if upgrades and not fleet.is_at_target(db.node["version"]):
         _check_upgrade(db)
     elif upgrades or (fleet.direction == "rollback" and fleet.recovery["last"]):

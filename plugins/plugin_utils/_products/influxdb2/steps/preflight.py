@@ -22,6 +22,7 @@ from ...influxdb.checks import check
 from ...influxdb.preflight import resumable, rollback_source
 from ...influxdb.settings import settings as v1_settings
 from ...influxdb.steps import data
+from ...influxdb.steps.edits import compare_edited_config
 from ...influxdb.steps.service import observe_service, service_options
 from ...influxdb.steps.trial import plan_trial
 from ...influxdb.summaries import config_summary
@@ -37,6 +38,7 @@ HASHING = {"kind": "settings", "name": "use-hashed-tokens"}
 
 
 def preflight(db: InfluxDB2) -> None:
+    compare_edited_config(db)
     fleet, node = db.fleet, db.node
     if fleet.direction != "upgrade":
         _check_rollback(db)
@@ -80,7 +82,7 @@ def _check_upgrade(db: InfluxDB2) -> None:
     subjects = ("package", "ownership", "rollback", *(() if db.is_v2 else V1_SUBJECTS))
     fleet.findings = [
         *of_repositories(db.candidate),
-        *of_restart(node["service"]),
+        *of_restart(node["service"], node.get("pending", ())),
         *_health(db),
         *check(known, fleet.target_version, subjects),
         *checks.option_findings(db.backup, db.verify_method),
@@ -176,6 +178,7 @@ def plan_conversion(db: InfluxDB2) -> Facts:
     }
     db.staged_files = conversion.files(values, found["runtime"])
     fleet.findings += conversion.place_findings(found, paths)
+    fleet.findings += conversion.override_findings(found["overrides"], values)
     return found
 
 
@@ -195,7 +198,10 @@ def _check_rollback(db: InfluxDB2) -> None:
         fleet.findings = check(node, node["version"], ("config",)) if change else []
         return
     if not node["resume"]:
-        fleet.findings = [*of_restart(node["service"]), *check(node, node["version"], ("process",))]
+        fleet.findings = [
+            *of_restart(node["service"], node.get("pending", ())),
+            *check(node, node["version"], ("process",)),
+        ]
     edited = _check_losses(db, change).get("edited", []) if db.is_v2 else []
     if db.rollback_is_staged and db.is_v2:
         _check_finished(db, change, edited)

@@ -10,6 +10,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packa
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import rollback_package_findings
 
 from ...influxdb.steps import data
+from ...influxdb.steps.edits import compare_edited_config
 from .. import checks
 from ..balancers import balancer_findings
 from ..indexes import index_findings
@@ -29,6 +30,7 @@ def check_instances(db: ClusterNode) -> None:
 
 
 def preflight(db: ClusterNode) -> None:
+    compare_edited_config(db, f"influxdb_{db.node['kind']}")
     fleet, node = db.fleet, db.node
     upgrades, rolls_back = fleet.direction == "upgrade", fleet.direction == "rollback"
     has_upgrade = upgrades and ("revision" in fleet.node or not runs(node, fleet.target_version))

@@ -11,6 +11,8 @@ import re
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 from ...influxdb.node import config_path
+from ...influxdb.scope import InfluxDB
+from ...influxdb.steps.edits import compare_edited_config
 from ...influxdb_enterprise.rebalancing import meta_nodes
 from .. import join_checks
 from ..checks import migration_findings
@@ -26,6 +28,8 @@ def preflight(db: ToEnterprise) -> None:
     if fleet.direction == "upgrade" and not is_moved:
         _check_migration(db)
         db.checks_join = db.joins and not db.join and not fleet.has_errors
+        if db.checks_join:
+            compare_edited_config(InfluxDB(db.host))
         if db.join:
             fleet.findings = join_checks.resume_findings(fleet.findings, db.join, db.move, db.replication)
     elif db.join and (fleet.direction == "rollback" or (fleet.direction == "recover" and not is_moved)):

@@ -12,9 +12,12 @@ import os
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 
 COMMAND = "{{ path=/usr/bin/influxd ; argv[]=/usr/bin/influxd {0} ; ignore_errors=no ; start_time=[n/a] ; pid=7 }}"
+LAUNCHER = "{ path=/start.sh ; argv[]=/start.sh ; ignore_errors=no }"
 UNIT = {
+    "Id": "db.service",
     "LoadState": "loaded",
     "UnitFileState": "enabled",
     "NeedDaemonReload": "no",
@@ -34,8 +37,8 @@ def proc(tmp_path):
 
 class Proc(object):
     def __init__(self, folder):
-        self.folder = str(folder)
-        os.mkdir(os.path.join(self.folder, "7"))
+        self.root, self.folder = str(folder), str(folder / "proc")
+        os.makedirs(os.path.join(self.folder, "7"))
         self.put("7/cmdline", "\0".join(ARGS) + "\0")
         self.put("7/environ", "PATH=/usr/bin\0LANG=C\0")
         self.put("7/limits", "Limit   Soft Limit   Hard Limit   Units\nMax open files            65536                65536     files\n")
@@ -47,7 +50,13 @@ class Proc(object):
         return path
 
     def differs(self, unit=None, files=(), process=None):
-        return restart.differences(dict(UNIT, **(unit or {})), list(files), dict(PROCESS, **(process or {})), self.folder)
+        shown = dict(listed(dict(UNIT, **(unit or {}))), EnvironmentFiles=[path[len(self.root) :] for path in files])
+        text = "".join("{0}={1}\n".format(key, value) for key in shown for value in shown[key])
+        return restart.differences(shown, dict(PROCESS, **(process or {})), lambda _argv: Result(0, text, ""), self.root)
+
+
+def listed(unit):
+    return {key: [value] for key, value in unit.items() if value}
 
 
 def test_a_service_that_would_start_as_it_runs(proc):
@@ -63,7 +72,6 @@ def test_a_service_that_would_start_as_it_runs(proc):
         ({"User": "tsdb"}, "runs as user influxdb, and would start as tsdb"),
         ({"Group": "tsdb"}, "runs as group influxdb, and would start as tsdb"),
         ({"LimitNOFILE": "1024"}, "limit is 65536, and would be 1024"),
-        ({"NeedDaemonReload": "yes"}, "daemon-reload"),
         ({"Environment": "INFLUXDB_DATA_DIR=/srv \"INFLUXDB_X=a b\""}, "INFLUXDB_DATA_DIR, INFLUXDB_X would change"),
     ],
 )
@@ -109,8 +117,56 @@ def test_a_configuration_that_was_changed_since_the_start(proc):
 
 
 def test_start_blockers(tmp_path):
-    assert restart.start_blockers({"LoadState": "masked"}) == ["its unit is masked"]
-    assert restart.start_blockers(dict(UNIT, UnitFileState="masked-runtime"), str(tmp_path)) == [
+    assert restart.start_blockers({"LoadState": ["masked"]}) == ["its unit is masked"]
+    assert restart.start_blockers(listed(dict(UNIT, UnitFileState="masked-runtime")), str(tmp_path)) == [
         "its unit is masked",
         "its start command /usr/bin/influxd does not exist or is not executable",
     ]
+    assert restart.start_blockers({"EnvironmentFiles": ["/none (ignore_errors=no)"]}) == ["its environment file /none does not exist"]
+
+
+@pytest.mark.parametrize(
+    "unit",
+    [
+        {"ExecStart": "{ path=sh ; argv[]=sh -c x ; pid=1 }"},
+        {"ExecStart": "{ path=/bin/sh ; argv[]=another-name ; pid=1 }"},
+        {"ExecStart": LAUNCHER, "RootDirectory": "/srv"},
+        {"EnvironmentFiles": "/none (ignore_errors=yes)"},
+    ],
+)
+def test_units_that_can_start(unit):
+    assert restart.start_blockers(listed(unit)) == []
+
+
+@pytest.mark.parametrize(
+    ("running", "is_edited", "expected"),
+    [("a=1,b=2", True, []), ("x:a=1", True, []), ("other", False, []), ("a=10", True, ["GODEBUG would change"])],
+)
+def test_a_launcher_may_change_a_variable(proc, running, is_edited, expected):
+    path = proc.put("default", "GODEBUG=a=1\nexport GOGC=50\n")
+    proc.put("7/environ", "GODEBUG=" + running)
+    assert proc.differs({"ExecStart": LAUNCHER}, [path], {"started": os.path.getctime(path) + (-1 if is_edited else 1)}) == expected
+
+
+def test_a_launcher_may_drop_privileges_and_raise_the_limit(proc):
+    assert proc.differs({"ExecStart": LAUNCHER, "User": "root", "LimitNOFILE": "1024"}) == []
+
+
+@pytest.mark.parametrize("flag", ["-pidfile\0", "--bolt-path=", "-couch_ini\0"])
+def test_files_that_the_server_writes(proc, flag):
+    proc.put("7/cmdline", "influxd\0" + flag + proc.put("written", ""))
+    assert proc.differs({"ExecStart": LAUNCHER}) == []
+
+
+@pytest.mark.parametrize(
+    ("line", "expected"),
+    [
+        ("# a comment", []),
+        ("PrivateTmp=false", ["PrivateTmp in its unit may change with systemctl daemon-reload"]),
+        ("Environment=A=1", ["A would change"]),
+        ("User=", ["it runs as user influxdb, and would start as root"]),
+    ],
+)
+def test_a_unit_that_was_not_reloaded(proc, line, expected):
+    proc.put("unit", "[Service]\nUser=influxdb\nPrivateTmp=true\nExecStart={0} $INFLUXD_OPTS\n{1}\n".format(" ".join(ARGS), line))
+    assert proc.differs({"NeedDaemonReload": "yes", "FragmentPath": "/proc/unit", "PrivateTmp": "yes"}) == expected

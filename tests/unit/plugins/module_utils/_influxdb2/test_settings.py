@@ -25,7 +25,7 @@ def start(monkeypatch, tmpdir):
     def environment(arguments=(), running=(), stated="", command="/usr/bin/influxd", pid=7):
         monkeypatch.setattr(settings.procfs, "inspect", lambda _pid, name, _read: {"environ": dict(running), "cwd": "/home"}[name])
         monkeypatch.setattr(settings.procfs, "command_line", lambda _pid: ["influxd"] + list(arguments))
-        monkeypatch.setattr(settings.unit_environment, "at_next_start", lambda _name, _run: {})
+        monkeypatch.setattr(settings, "run_command", lambda _argv: Result(127, "", ""))
         tmpdir.join("default").write(stated)
         return settings.next_environment({"name": "influxdb", "exec": command, "pid": pid, "environment_files": [str(tmpdir / "default")]})
 

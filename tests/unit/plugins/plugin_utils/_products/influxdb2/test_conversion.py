@@ -5,6 +5,7 @@
 import pytest
 import tomllib
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import digest
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import without_package
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb2 import conversion
 
@@ -17,7 +18,15 @@ OBSERVATION = {
     "jobs": [],
 }
 DISK = {"links": True, "needed": 1, "free": 2}
-FOUND = {"observation": OBSERVATION, "grants": {}, "without_policy": [], "runtime": {}, "obstacle": "", "disk": DISK}
+FOUND = {
+    "observation": OBSERVATION,
+    "grants": {},
+    "without_policy": [],
+    "runtime": {},
+    "overrides": {},
+    "obstacle": "",
+    "disk": DISK,
+}
 
 
 def observed(**kinds):
@@ -120,3 +129,10 @@ def test_only_the_conflict_with_the_package_that_the_swap_removes_is_excused(nee
     left = without_package(found, "influxdb")
     assert [one["relation"] for one in left["unmet"]] == relations[2:]
     assert [one["name"] for one in left["displaced"]] == displaced
+
+
+@pytest.mark.parametrize(("value", "expected"), [(":8086", []), (":9999", [True])])
+def test_a_variable_that_overrides_the_converted_configuration(value, expected):
+    overrides = {"INFLUXD_HTTP_BIND_ADDRESS": {"digest": digest(value), "source": "/site.conf"}}
+    found = conversion.override_findings(overrides, {"http-bind-address": ":8086"})
+    assert ["INFLUXD_HTTP_BIND_ADDRESS in /site.conf" in one["message"] for one in found] == expected

@@ -1,0 +1,99 @@
+#!/usr/bin/python
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: influxdb_restart_info
+short_description: (internal) Compare the configuration file of InfluxDB with the running server
+version_added: 0.3.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - For 0.10 to 1.x. Compares the settings that the server reports, its ports, and its access without credentials. Secrets are masked.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
+attributes:
+  check_mode:
+    support: full
+    description: Changes nothing.
+options:
+  product:
+    description: A single server, or the kind of a cluster's node.
+    type: str
+    choices: [influxdb, influxdb_data, influxdb_meta]
+    default: influxdb
+  service:
+    description: The name of the service.
+    type: str
+    required: true
+  program:
+    description: The path of the server's binary.
+    type: str
+    required: true
+  config:
+    description: The server's configuration file.
+    type: path
+    required: true
+  url:
+    description: The server's HTTP API as seen from the node itself.
+    type: str
+    required: true
+  certificate:
+    description: For HTTPS, the PEM file on the node with the server's own certificate. The server must present exactly that certificate.
+    type: path
+  username:
+    description: An administrator, if authentication is enabled.
+    type: str
+  password:
+    description: The password of O(username).
+    type: str
+  timeout:
+    description: Seconds to wait for a response.
+    type: int
+    default: 30
+"""
+
+EXAMPLES = r"""
+- name: Find the edits that wait for a restart
+  dbfleet.upgrade.influxdb_restart_info:
+    service: influxdb
+    program: /usr/bin/influxd
+    config: /etc/influxdb/influxdb.conf
+    url: http://127.0.0.1:8086
+"""
+
+RETURN = r"""
+differs:
+  description: A message for each setting that a restart would change, and for those that matter and cannot be compared.
+  returned: success
+  type: list
+  elements: str
+"""
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import pending
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ARGUMENTS = {
+    "product": {"type": "str", "choices": ["influxdb", "influxdb_data", "influxdb_meta"], "default": "influxdb"},
+    "service": {"type": "str", "required": True},
+    "program": {"type": "str", "required": True},
+    "config": {"type": "path", "required": True},
+    "url": {"type": "str", "required": True},
+    "certificate": {"type": "path"},
+    "username": {"type": "str"},
+    "password": {"type": "str", "no_log": True},
+    "timeout": {"type": "int", "default": 30},
+}  # type: Dict[str, Dict[str, Any]]
+
+if __name__ == "__main__":
+    run_module(lambda params, _check_mode: {"changed": False, "differs": pending.of_v1(params)}, ARGUMENTS)

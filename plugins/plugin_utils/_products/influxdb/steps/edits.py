@@ -1,0 +1,33 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds out whether a configuration file that is newer than its server has other settings."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.restart import EDITED
+
+from ..scope import InfluxServer
+
+
+def compare_edited_config(db: InfluxServer, product: str = "influxdb") -> None:
+    """Replace the file among the node's restart differences with the settings that differ, if any."""
+    node, service = db.node, db.node["service"]
+    differs = service.get("restart", {}).get("differs")
+    if not differs or not node["settings"] or (edited := EDITED.format(node["config_path"])) not in differs:
+        return
+    found = db.host.attempt(
+        "influxdb_restart_info",
+        product=product,
+        service=service["name"],
+        program=next(one["exe"] for one in node["processes"] if one["pid"] == service["pid"]),
+        config=node["config_path"],
+        **db.local_options,
+    )
+    settings = (
+        found["differs"] if "differs" in found else [f"its settings cannot be compared: {problem_of(found['msg'])}"]
+    )
+    differs = [one for one in differs if one != edited] + ([f"{edited} ({'; '.join(settings)})"] if settings else [])
+    db.node = {**node, "service": {**service, "restart": {**service["restart"], "differs": differs}}}
