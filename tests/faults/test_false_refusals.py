@@ -66,7 +66,7 @@ def test_only_an_edit_with_an_effect_is_refused(fleet):
         )
         + f"chmod +x /usr/local/bin/influxd; {RESTART}; sed -i '/^.http.$/a max-row-limit = 7' {CONFIG}",
     )
-    assert findings(one.run("--check"))["restart-differs"].endswith("([http] max-row-limit: 0 -> 7)")
+    assert findings(one.run())["restart-differs"].endswith("([http] max-row-limit: 0 -> 7)")
     one.sh(NODE, f"{RESTART}; echo '# later' | tee -a {CONFIG} {DROP_IN} /etc/default/influxdb")
     run = one.run()
     assert run.code == 0, run.text

@@ -25,7 +25,7 @@ DIRECTORIES = [parent + "/systemd/system" for parent in ("/etc", "/run", "/usr/l
 """In order of precedence."""
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*\Z")
 _QUOTED = r"""(?:'([^']*)'?|"((?:[^"\\]|\\.)*)"?)[ \t]*"""
-_ASSIGNMENT = r"(?P<name>[^ \t\r\n][^=\r\n]*)(?:=[ \t]*(?P<quoted>(?:" + _QUOTED + r")*)(?P<bare>(?:[^\\\r\n]|\\.)*))?"
+_ASSIGNMENT = r"(?P<name>[^ \t\r\n][^=\r\n]*)(?:=[ \t]*(?P<quoted>(?:" + _QUOTED + r")*)(?P<bare>(?:[^\\\r\n]|\\.?)*))?"
 _IN_QUOTES = r""""((?:[^"\\]|\\.)*)"|\$?'((?:[^'\\]|\\.)*)'"""
 _CONTROLS = dict(zip("abfnrtvs", "\a\b\f\n\r\t\v "))
 COMMENTS_END_SINCE = 254
@@ -41,7 +41,7 @@ def file_variables(paths, version):
         if match.group("bare") is not None and _NAME.match(match.group("name").rstrip(" \t")):
             quoted = re.findall(_QUOTED, match.group("quoted"), re.DOTALL)
             parts = [single + re.sub(r'\\\n|\\(["\\`$])', _captured, double) for single, double in quoted]
-            found[match.group("name").rstrip()] = "".join(parts) + re.sub(r"\\[\r\n]|\\(.)|[ \t]+\Z", _captured, match.group("bare"))
+            found[match.group("name").rstrip()] = "".join(parts) + re.sub(r"\\[\r\n]|\\(.?)|[ \t]+\Z", _captured, match.group("bare"))
     return found
 
 

@@ -84,6 +84,6 @@ def test_a_subkey_that_has_expired(gpg, tmp_path):
     gpg(*on(20200801), "--quick-set-expire", primary, "never", subkey)
     late = signed(gpg, subkey + "!", *on(20220101))
     for signature in (late, late + in_time):
-        with pytest.raises(FleetError, match="after its key had expired.*current key file"):
+        with pytest.raises(FleetError, match=r"after its key had expired.*current key file"):
             verify(str(REAL), signature, key)
     assert {verify(str(REAL), one, gpg("--export", primary)) for one in (in_time, late)} == {(primary, "")}
