@@ -48,10 +48,15 @@ def read(path):
 def _text(source):
     # type: (Any) -> str
     source.seek(0)
-    return source.read() if sys.version_info[0] == 2 else source.read().decode("utf-8", "surrogateescape")
+    return decode(source.read())
 
 
-def _bytes(text):
+def decode(content):
+    # type: (Any) -> str
+    return content if sys.version_info[0] == 2 else content.decode("utf-8", "surrogateescape")
+
+
+def encode(text):
     # type: (Any) -> bytes
     return text if isinstance(text, bytes) else text.encode("utf-8", "surrogateescape")
 
@@ -126,7 +131,7 @@ def _replace(path, text, is_unchanged):
 
 def _write(target, text):
     # type: (Any, str) -> None
-    target.write(_bytes(text))
+    target.write(encode(text))
     target.truncate()
     target.flush()
     os.fsync(target.fileno())
@@ -137,5 +142,5 @@ def create(path, text):
     """Write a file without secrets, readable by the server's user whatever the umask."""
     directory = os.path.dirname(path)
     links.make_dirs(directory, 0o755)
-    files.write_file(io.BytesIO(_bytes(text)), path, (-1, -1, 0o644))
+    files.write_file(io.BytesIO(encode(text)), path, (-1, -1, 0o644))
     files.sync_path(directory)

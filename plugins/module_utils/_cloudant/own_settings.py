@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import base64
 import functools
 import os
 import re
@@ -99,7 +100,7 @@ class OwnSettings(object):
         changed = self._set_formats(self.needs_formats(source, version, members), apply)
         last = self._paths[-1] if self._paths else os.path.join(self._etc, "local.ini")
         if apply:
-            self._remember_flag(last)
+            self._remember_flag(last, version)
             damage.rule_out(os.path.join(self._state_dir, "backup", "couchdb-{0}-{1}".format(source, version)), self._paths)
         for path in self._paths:
             changed += self._edit(path, functools.partial(_prepared, version, path == last), apply)
@@ -123,11 +124,12 @@ class OwnSettings(object):
         formats = [self.formats_file] if os.path.exists(self.formats_file) else []
         return [os.path.join(self._etc, name) for name in sorted(names)] + formats
 
-    def _remember_flag(self, path):
-        # type: (str) -> None
-        record, text = store.read_json(self._record), _unmarked(live_file.read(path))
+    def _remember_flag(self, path, version):
+        # type: (str, str) -> None
+        record, text = store.read_json(self._record), _readable(live_file.read(path), version)
         if path not in record:
             record[path] = {"values": ini.values(text, config.IN_MAINTENANCE), "section": ini.has_section(text, "couchdb")}
+            record[path]["content"] = base64.b64encode(live_file.encode(text)).decode("ascii")
             store.make_dir(self._state_dir)
             store.write_json(self._record, record, durable=True)
 
@@ -190,9 +192,20 @@ def _unmarked(text):
 
 def _settled(former, text):
     # type: (Optional[Dict[str, Any]], str) -> str
-    """Restore the flag's lines as they were recorded, and remove the section if it was added only for the flag."""
+    """Restore the recorded bytes. If another line has changed, restore only the flag, and remove a section that was added for it."""
     if not former:
         return _unmarked(text)
+    recorded = live_file.decode(base64.b64decode(former["content"])) if "content" in former else None
+    if recorded is not None and _other_lines(recorded) == _other_lines(text):
+        return recorded
     lines = ini.scan(ini.assign(_unmarked(text), config.IN_MAINTENANCE, former["values"]))
     added = [number for number, line in enumerate(lines) if line.is_header and line.section == "couchdb" and not former["section"]]
     return ini.without_headers(lines, added)
+
+
+def _other_lines(text):
+    # type: (str) -> List[Tuple[str, str]]
+    """Return what setting the flag leaves alone. CouchDB's writer changes line endings and empty lines, and may repeat the header."""
+    flag = config.IN_MAINTENANCE
+    lines = [(line.section, line.text.rstrip("\r\n")) for line in ini.scan(text) if (line.section, line.key) != flag]
+    return [line for line in lines if line[1] not in ("", "[{0}]".format(flag[0]))]

@@ -88,6 +88,10 @@ def node(tmp_path):
         b"[couchdb]\r\nmaintenance_mode=false ; ours\r\n",
         b"[couchdb]\nmaintenance_mode = nolb\n[log]\n[couchdb]\nmaintenance_mode = false\n",
         b"[couchdb]\n[log]\n",
+        b"[admins]\na = b",
+        b"[couchdb]\r\nuuid = 1 \t",
+        b"[admins]\na = b\n\n  ",
+        b"[couchdb]\r\nmaintenance_mode =\r\n; last",
         b"",
     ],
 )
