@@ -28,9 +28,10 @@ options:
     description:
       - V(predicted) returns findings for what would change with O(target).
       - V(recorded) saves the baseline in O(backup_dir). The baseline of a restart that was never verified is kept.
+      - V(reopened) marks the baseline as unverified again, before another restart. The service need not respond.
       - V(compared) compares the service with the baseline.
     type: str
-    choices: [predicted, recorded, compared]
+    choices: [predicted, recorded, reopened, compared]
     required: true
   product:
     description:
@@ -181,7 +182,7 @@ OBSERVERS = {
 }
 TARGET = {"version": {"type": "str"}, "package": {"type": "path"}, "config": {"type": "path"}, "defaults": {"type": "str"}}
 ARGUMENTS = {
-    "state": {"type": "str", "choices": ["predicted", "recorded", "compared"], "required": True},
+    "state": {"type": "str", "choices": ["predicted", "recorded", "reopened", "compared"], "required": True},
     "product": {"type": "str", "choices": sorted(OBSERVERS), "default": "other"},
     "service": {"type": "str", "required": True},
     "program": {"type": "str", "required": True},
@@ -201,6 +202,7 @@ ARGUMENTS = {
 REQUIRED = [
     ("state", "predicted", ["target"]),
     ("state", "recorded", ["backup_dir"]),
+    ("state", "reopened", ["backup_dir"]),
     ("state", "compared", ["backup_dir"]),
     ("product", "cloudant", ["url", "config"]),
     ("product", "couchdb", ["url", "config"]),

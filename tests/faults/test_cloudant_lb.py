@@ -26,7 +26,11 @@ def package(version: str, folder: str = ".") -> dict[str, str]:
 
 @pytest.fixture
 def pair(fleet: Callable[..., Fleet]) -> Fleet:
-    """Two balancers in front of one database node, set up for an upgrade to the later version."""
+    return start(fleet)
+
+
+def start(fleet: Callable[..., Fleet]) -> Fleet:
+    """Start two balancers in front of one database node, set up for an upgrade to the later version."""
     return fleet(
         *["--product", "couchdb", "--balancers", "2", "--data", "none"],
         fleet_target_version="2.6.13",
@@ -91,6 +95,21 @@ def test_a_rollback_after_a_failed_hook_fails_over_first(pair: Fleet, tmp_path: 
     assert prober.downtime < 5, prober.outages
     assert is_untouched(pair, "lb1") and is_untouched(pair, "lb2") and holds(pair, "lb1")
     assert pair.sh("lb1", f"{OUT}; ls /var/lib/dbfleet/lock 2>/dev/null || true") == ""
+
+
+def test_a_rollback_that_is_killed_after_its_swap_is_still_compared(pair: Fleet, tmp_path: Path) -> None:
+    (tmp_path / "hook.yml").write_text("- fail:")
+    run = pair.start(playbook="cloudant_lb", fleet_hook_after_node=str(tmp_path / "hook.yml"))
+    kill_at(run, task("cloudant_lb", "Verify the restored version"))
+    config = "/etc/haproxy/haproxy.cfg"  # only the process has the open page, so it is no operator's edit
+    pair.sh("lb1", f"sed -i.own '/stats auth/d' {config}; systemctl restart haproxy; mv {config}.own {config}")
+    refused = pair.run(playbook="recover", fleet_hosts="lb1")
+    assert refused.code != 0 and "access-anonymous" in refused.text, refused.text
+    assert running(pair, "lb1") == ["active", "inactive"]
+    pair.sh("lb1", "systemctl restart haproxy")
+    back = pair.run(playbook="recover", fleet_hosts="lb1")
+    assert back.code == 0 and "anonymous" in back.nodes["lb1"]["service"]["compared"], back.text
+    assert is_untouched(pair, "lb1") and holds(pair, "lb1")
 
 
 def test_a_configuration_that_the_new_version_refuses_stops_all_before_anything_is_touched(pair: Fleet) -> None:

@@ -61,6 +61,15 @@ def record(observer_class, params, check_mode):
     return {"changed": True}
 
 
+def reopen(_observer_class, params, check_mode):
+    # type: (Type[Observer], Dict[str, Any], bool) -> Dict[str, Any]
+    """Make another comparison with the same baseline due, without observing the service."""
+    baseline = _read(params)
+    if baseline.get("verified") and not check_mode:
+        _write(params, dict(baseline, verified=False))
+    return {"changed": bool(baseline.get("verified"))}
+
+
 def compare(observer_class, params, check_mode):
     # type: (Type[Observer], Dict[str, Any], bool) -> Dict[str, Any]
     """Return the comparison with the baseline. A difference counts if it persists."""
@@ -106,4 +115,4 @@ def _write(params, content):
     write_json(os.path.join(params["backup_dir"], NAME), content, durable=True)
 
 
-STATES = {"predicted": predict, "recorded": record, "compared": compare}
+STATES = {"predicted": predict, "recorded": record, "reopened": reopen, "compared": compare}

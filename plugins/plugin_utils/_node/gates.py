@@ -28,10 +28,14 @@ def fail_on(problem: str | None) -> None:
 
 
 def poll(host: Host, query: Callable[[], Result], error_of: Callable[[Result], str], retries: int) -> Result:
-    """Repeat a query every second while its result has an error, and return the last result."""
+    """Repeat a query every second while its result has an error, and return the last result.
+
+    Queries that time out must not multiply the wait, so it ends after twice as many seconds as retries.
+    """
     result = query()
+    deadline = time.monotonic() + 2 * retries
     for attempt in range(retries):
-        if not (error := error_of(result)):
+        if not (error := error_of(result)) or time.monotonic() > deadline:
             break
         if attempt % 10 == 2:
             Display().display(f"{host.name}  waiting: {problem_of(error)}")

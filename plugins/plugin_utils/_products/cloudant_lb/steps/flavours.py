@@ -89,6 +89,9 @@ class HAProxy(Flavour):
         """Unlike packages.swap_to_old, this never rolls forward: the peer serves until the balancer is fixed."""
         fleet = self.fleet
         packages.locate_rollback_package(fleet, self.lb.package)
+        # The upgrade's comparison may have passed. It must not stand for this one if the run is interrupted.
+        names = {"service": self.lb.service, "program": self.lb.program}
+        self.host.attempt("node_service", state="reopened", backup_dir=fleet.backup_dir, **names)
         options = {**packages.swap_options(fleet), **self._swap_options()}
         old = packages.swap_package(fleet.old_package)
         fleet.swap = swaps(fleet.swap, self.host.call("node_swap", **options, state="restored", rollback_package=old))

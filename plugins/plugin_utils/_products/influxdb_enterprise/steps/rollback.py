@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_together
@@ -33,6 +35,9 @@ def prepare_rollback(db: ClusterNode) -> None:
         data.save_rollback_baseline(db, may_query=not db.rewrites_metadata)
     if fleet.direction == "rollback" and not db.node["resume"]:
         observe_service(db, "recorded")
+    elif fleet.failure:  # the upgrade's comparison may have passed, and must not stand for this one
+        with suppress(FleetError):  # as on a full disk
+            observe_service(db, "reopened")
     db.stops_cluster = db.changes_at_once
     db.awaits_metadata = db.is_data_node and db.rewrites_metadata
 

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 import base64
+import json
 from unittest.mock import Mock
 
 import jinja2
@@ -11,6 +12,7 @@ import yaml
 from ansible.errors import AnsibleUndefinedVariable
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import baseline
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_lb.scope import Balancer
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_lb.steps import (
     change,
@@ -165,7 +167,7 @@ def test_unpacked_files_are_removed_when_the_old_version_rejects_the_configurati
 
 def test_a_rollback_is_never_reversed_and_keeps_the_notes():
     results = {"node_package": PACKAGE, "node_swap": {**SWAP, "outcome": "unchanged", "notes": ["note"]}}
-    lb, modules = balancer(results, direction="rollback", fleet_swap=SWAP)
+    lb, modules = balancer({**results, "node_service": {}}, direction="rollback", fleet_swap=SWAP)
     change.roll_back(lb)
     assert "roll_forward" not in modules.arguments("node_swap")[0] and lb.fleet.swap == {**SWAP, "notes": ["note"]}
 
@@ -337,3 +339,22 @@ def test_a_balancer_without_a_virtual_address_returns_to_service_at_once():
     failover.wait_for_failback(lb)
     failover.mark_in_service(lb)
     assert ([one["open"] for one in modules.arguments("node_record")], lb.is_out) == ([{"cloudant_lb": {}}], False)
+
+
+def test_the_comparison_is_due_again_before_a_rollback_swaps(tmp_path):
+    file = tmp_path / "backup/id/service.json"
+    file.parent.mkdir(parents=True)
+    file.write_text(json.dumps({"observation": {"time": 1}, "verified": True}))
+    results = {"node_package": PACKAGE, "node_swap": {"failed": True, "msg": "killed"}}
+    results["node_service"] = lambda call: baseline.STATES[call["state"]](None, call, False)
+    with pytest.raises(FleetError, match="killed"):
+        change.roll_back(balancer(results, fleet_failure=FAILURE, fleet_state_dir=str(tmp_path))[0])
+    assert json.loads(file.read_text()) == {"observation": {"time": 1}, "verified": False}
+
+
+def test_requests_that_time_out_do_not_multiply_the_wait(monkeypatch):
+    lb, modules = balancer({"http_info": {"status": -1, "msg": "timed out"}}, cloudant_lb_ready_timeout=60)
+    monkeypatch.setattr("time.monotonic", lambda: 50 * len(modules.calls))
+    with pytest.raises(FleetError, match="timed out"):
+        change.verify(lb)
+    assert len(modules.calls) == 4
