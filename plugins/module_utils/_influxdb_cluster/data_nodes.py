@@ -94,23 +94,26 @@ class DataNodes(object):
             return False
         return True
 
-    def with_sizes(self, shards):
-        # type: (List[Found]) -> List[Found]
-        """Fill in size and error from the owners' statistics where the meta nodes report neither. The state stays unknown (None)."""
+    def with_sizes(self, shards, optional=""):
+        # type: (List[Found], str) -> List[Found]
+        """Fill in size and error from the owners' statistics where the meta nodes report neither. The state stays unknown (None).
+
+        optional: an owner that counts as down whatever its error.
+        """
         unknown = [(shard["id"], owner) for shard in shards for owner in shard["owners"] if owner["size"] is None]
-        sizes = {address: self._sizes(address) for address in {owner["address"] for _number, owner in unknown}}
+        sizes = {address: self._sizes(address, address == optional) for address in {owner["address"] for _number, owner in unknown}}
         for number, owner in unknown:
             size = sizes[owner["address"]].get(number)
             owner.update(size=size or 0, error=owner["error"] or ("not found" if size is None else None))
         return shards
 
-    def _sizes(self, address):
-        # type: (str) -> Dict[int, int]
+    def _sizes(self, address, is_optional):
+        # type: (str, bool) -> Dict[int, int]
         """A node that is down has no shards, which is also how later meta nodes report it."""
         try:
             return {int(row["tags"]["id"]): row["values"].get("diskBytes", 0) for row in self.statistics(address, "shard")}
         except FleetError as error:
-            if error.facts["reason"] != "unreachable":
+            if error.facts["reason"] != "unreachable" and not is_optional:
                 raise
             return {}
 

@@ -38,14 +38,15 @@ def require_redundant(leader, nodes, address, numbers, accept=(), gone=False):
 
     gone: the user says that the node is down permanently. If the meta nodes cannot read it either, only the other replicas are read.
     """
-    shards, wanted = nodes.with_sizes(leader.shards()), set(numbers)
+    optional = address if gone and ACCEPT_PARTIAL in accept else ""
+    shards, wanted = nodes.with_sizes(leader.shards(), optional), set(numbers)
     leaving = [shard for shard in shards if shard["id"] in wanted]
     _refuse_last(address, [shard for shard in leaving if holders(shard) == [address]])
     pairs = {shard["id"]: [Pair(shard["id"], address, other) for other in _others(shard, address)] for shard in leaving}
     found = Comparison(nodes, shards).run([pair for shard in leaving for pair in pairs[shard["id"]]])
     deleted, unchecked = _without_files(nodes, address, leaving)
     # The comparison may have taken hours.
-    for shard in nodes.with_sizes(leader.shards()):
+    for shard in nodes.with_sizes(leader.shards(), optional):
         if shard["id"] in pairs:
             remaining = [pair for pair in pairs[shard["id"]] if pair.other in _others(shard, address)]
             _refuse_last(address, [] if remaining else [shard])

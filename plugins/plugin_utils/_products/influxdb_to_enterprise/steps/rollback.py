@@ -21,6 +21,11 @@ from ..scope import ToEnterprise, login
 from . import modules
 from .join import observe_service
 
+UNREAD = (
+    "The data node could not be read, so it left the cluster without a comparison of its replicas. Any writes that only it received"
+    " are in its directories, which are kept as PATH.dbfleet-newer-N."
+)
+
 
 def _carry_back_config(db: ToEnterprise, host: Host, users: list[Facts] | None = None) -> Result:
     """Read the progress of the join, and derive the server's configuration from the data node's."""
@@ -81,9 +86,21 @@ def _start_data_node(db: ToEnterprise) -> None:
 
 
 def compare_replicas(db: ToEnterprise) -> None:
+    """An automatic rollback also removes a node that cannot be read, provided that each of its shards has a readable replica."""
     if is_member(db.cluster_info, db.data_node["address"]):
         _start_data_node(db)  # so that its replicas can be read
     waived = [one for one in db.fleet.accept if one in ("replica-differs", ACCEPT_PARTIAL)]
+    db.notes = []
+    try:
+        _check_removal(db, waived)
+    except ModuleError:
+        if not db.fleet.failure or ACCEPT_PARTIAL in waived:
+            raise
+        _check_removal(db, [*waived, ACCEPT_PARTIAL])
+        db.notes = [UNREAD]
+
+
+def _check_removal(db: ToEnterprise, waived: list[str]) -> None:
     options = modules.member_options(db, "absent", force=ACCEPT_PARTIAL in waived, accept=waived)
     db.cluster_client.dry_run.call("influxdb_cluster_member", **options)
 
@@ -121,7 +138,7 @@ def verify_restored_data(db: ToEnterprise) -> None:
         state_dir=fleet.backup_dir_of(db.join["id"]),
         reconnect_timeout=fleet.reconnect_timeout,
     )["comparison"]
-    fleet.swap = {"outcome": "rolled_back", "downtime": db.rollback_downtime}
+    fleet.swap = {"outcome": "rolled_back", "downtime": db.rollback_downtime, "notes": db.notes}
 
 
 def verify_restored_service(db: ToEnterprise) -> None:

@@ -48,7 +48,7 @@ class Nodes(object):
     def listens(self, address):
         return address.endswith(":8088")
 
-    def with_sizes(self, shards):
+    def with_sizes(self, shards, optional=""):
         return shards
 
     def reader(self, address):

@@ -136,6 +136,14 @@ def test_the_replicas_are_compared_even_if_the_data_node_does_not_start(waived, 
     assert (call["dry_run"], call["force"], call["accept"]) == (True, force, waived)
 
 
+def test_an_automatic_rollback_removes_an_unreadable_data_node_and_says_so():
+    results = {"influxdb_join": FAILED, "influxdb_cluster_member": [FAILED, {}]}
+    db, modules = scope(results, fleet_failure={"status": "failed"})
+    rollback.compare_replicas(db)
+    assert [one["accept"] for one in modules.arguments("influxdb_cluster_member")] == [[], ["verification-partial"]]
+    assert db.notes == [rollback.UNREAD]
+
+
 def test_a_refused_removal_starts_the_data_node():
     db, modules = scope({"influxdb_join": {}}, ansible_failed_result=FAILED)
     with pytest.raises(FleetError, match=r"still a data node\. It broke"):
