@@ -29,6 +29,12 @@ Response = collections.namedtuple("Response", ["code", "text"])
 
 SERVER = "a node of CouchDB or Cloudant Local"
 RETRY_PAUSE = 0.5
+LOCKOUT = "CouchDB's authentication lockout rejects this user from this address, even with the right password"
+LOCKOUT_REMEDY = (
+    "correct or stop the client that sends a wrong password, which may be an earlier run; CouchDB logs 'Authentication failed for user'."
+    " Then run again once the lockout has ended, with a restart or after [chttpd_auth_lockout] max_lifetime (5 minutes by default)."
+    " Or run as an administrator that no other client uses"
+)
 
 
 class Transport(object):
@@ -120,6 +126,9 @@ def http_error(url, request, response):
     # type: (str, str, Response) -> FleetError
     error, words = _error(response.text)
     found = "{0} returned {1} for {2}: {3}".format(url, response.code, request, words)
+    if response.code == 403 and "temporarily locked" in words:
+        found = "{0} returned 403 for {1}: {2}".format(url, request, LOCKOUT)
+        return FleetError(found, remedy=LOCKOUT_REMEDY, reason="credentials", http_status=403)
     if response.code in (401, 403):
         expected, remedy = "the right of a server administrator", "set username and password to those of one"
         return FleetError(found, expected, remedy, reason="credentials", http_status=response.code)

@@ -49,6 +49,9 @@
         - name: Wait until the load balancers send no requests to the node
           dbfleet.upgrade.fleet_step: {step: cloudant_db.await_drain}
           when: cloudant_db_flavour == 'cloudant'
+      rescue:
+        - name: Continue only if a failed version must be replaced
+          dbfleet.upgrade.fleet_step: {step: cloudant_db.continue_undrained}
 
     - name: Add the unreplicated shards to the baseline
       dbfleet.upgrade.fleet_step: {step: cloudant_db.complete_baseline}

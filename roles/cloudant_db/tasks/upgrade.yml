@@ -19,6 +19,9 @@
 
     - name: Return the node to service
       ansible.builtin.include_tasks: rejoin.yml
+  rescue:
+    - name: Report the failure, and allow the rollback of a member that does not answer
+      dbfleet.upgrade.fleet_step: {step: cloudant_db.fail_upgrade}
   always:
     - name: Restore the package's debconf setup
       dbfleet.upgrade.fleet_step: {step: cloudant_db.restore_debconf}

@@ -15,6 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Fa
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 
 from .detection import DbNode
+from .lockout import with_lockout_named
 
 SINGLE = "shard-copy-single"
 IN_MAINTENANCE = "in-maintenance"
@@ -29,6 +30,10 @@ FIX_CLUSTER = "fix the cluster first; with two nodes down it loses its quorum"
 
 def of_cluster(cluster: Facts, excused: Sequence[str] = ()) -> list[Finding]:
     """Return findings for a result of cloudant_cluster_info. The excused nodes may be out of service."""
+    return with_lockout_named(_problems(cluster, excused))
+
+
+def _problems(cluster: Facts, excused: Sequence[str]) -> list[Finding]:
     if "problems" not in cluster:
         if 0 < len(cluster.get("nodes") or ()) <= len(excused):
             return []

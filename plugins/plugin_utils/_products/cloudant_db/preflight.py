@@ -16,6 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import s
 
 from .detection import DbNode
 from .health import of_cluster
+from .lockout import with_lockout_named
 
 
 def preflight(
@@ -36,7 +37,7 @@ def preflight(
         found.append(_other_target(node["resume"]))
     if not node["resume"] and not node["server"]:
         found.append(_api_unreachable(node))
-    found += of_cluster(cluster, excused)
+    found = with_lockout_named(found + of_cluster(cluster, excused))
     if len(node["nodes"]) == 1:
         found.append(_single_node())
     elif not balancers:

@@ -82,6 +82,7 @@ class CloudantDb(ProductScope):
     polling_since = Fact(0.0)
     checkpoints = Fact[list[Facts]]([])  # results of cloudant_copies_info in the latest poll
     missed_security = Fact[Result]({})  # the result of cloudant_security_sync in maintenance mode
+    restored = Fact(False)  # the rollback has the old version running
     rollback_error = Fact("")
     rolled_forward = Fact(False)
     stranded = Fact("")  # the Erlang name of a node without SSH access that may be in maintenance mode
@@ -148,6 +149,12 @@ class CloudantDb(ProductScope):
             gather=["version", "up", "name", "membership", "maintenance", "replication", "javascript"],
             **self.api_options,
         )
+        return self.response
+
+    def query_health(self) -> Result:
+        """Return only the version and /_up, which need no login unless the node has require_valid_user."""
+        options = {"host": self.endpoint["host"], "gather": ["version", "up"], **self.api_options}
+        self.response = self.api_client.attempt("cloudant_node_info", **options)
         return self.response
 
     def query_cluster(self, members: list[str] | None = None, databases: bool = True) -> Result:

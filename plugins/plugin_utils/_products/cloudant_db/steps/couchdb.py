@@ -15,7 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 
-from .. import compatibility, formats
+from .. import compatibility, formats, lockout
 from ..balancers import drain_findings, health_check_findings
 from ..configuration import configuration_findings, edited_default_findings, ready_probe
 from ..scope import CloudantDb
@@ -25,7 +25,7 @@ from .maintenance import DOWN, IN_MAINTENANCE, predict_service, prepare_config
 def check_maintenance(db: CloudantDb) -> None:
     fleet, node, files = db.fleet, db.node, db.config["files"]
     shards = _query_shards(db, only_unreplicated=True)
-    fleet.findings += configuration_findings(node, files, shards, db.etc_dir)
+    fleet.findings += lockout.with_lockout_named(configuration_findings(node, files, shards, db.etc_dir))
     if all("backends" in page for page in db.balancer_pages):
         drained = db.api_client.dry_run.attempt(
             "cloudant_maintenance",
@@ -40,13 +40,22 @@ def check_maintenance(db: CloudantDb) -> None:
             **db.api_options,
         )
         fleet.findings += drain_findings(drained)
-    if len(node["nodes"]) > 1:
-        tail = ["tail", "-c", "100000", db.log_file]
-        fleet.findings += health_check_findings(db.host.attempt("ansible.builtin.command", argv=tail))
+    _check_log(db)
     if "copies" in shards and db.checked_version != node["running"]:
         last = fleet.recovery["last"]
         predicted = predict_service(db, db.checked_version, fleet.backup_dir_of(last["id"] if last else ""))
         fleet.findings += predicted.get("findings", [])
+
+
+def _check_log(db: CloudantDb) -> None:
+    is_member, locks = len(db.node["nodes"]) > 1, lockout.locks(db.config["files"], db.checked_version)
+    if not is_member and not locks:
+        return
+    log = db.host.attempt("ansible.builtin.command", argv=["tail", "-c", "100000", db.log_file])
+    if is_member:
+        db.fleet.findings += health_check_findings(log)
+    if locks:
+        db.fleet.findings += lockout.failed_login_findings(log.get("stdout", ""), db.admin_user, db.checked_version)
 
 
 def check_upgrade(db: CloudantDb) -> None:
@@ -89,12 +98,30 @@ def install(db: CloudantDb) -> None:
         fleet.safe_state = DOWN
 
 
+def is_unusable(db: CloudantDb) -> bool:
+    """Return whether a member's new version does not answer the run, and the old one can take its place.
+
+    Such a member could never be verified. One that is back in service and only locks the run out is left alone.
+    """
+    if db.fleet.swap["outcome"] not in ("swapped", "unchanged") or _converts_data(db):
+        return False
+    result = db.response if db.query_node().get("failed") else _query_shards(db, only_unreplicated=True)
+    return bool(result.get("failed")) and not (db.returned_at and lockout.is_lockout(result["msg"]))
+
+
+def _converts_data(db: CloudantDb) -> bool:
+    return bool(formats.conversion_findings(db.fleet.plan_node["from"], db.fleet.plan_node["to"]))
+
+
 def undo(db: CloudantDb) -> None:
     if not db.swap_begun:
         return
     shards = _query_shards(db)
     if shards.get("copies", {}).get("shards") and (unreadable := formats.format_findings(db.record, shards)):
         raise FleetError(f"{'; '.join(blocker_messages(unreadable, []))}; or finish the upgrade")
+    if "copies" not in shards and db.fleet.swap.get("outcome") == "swapped" and _converts_data(db):
+        problem = f"data-format: The new version has started, and writes a format that {db.next_version} cannot read"
+        raise FleetError(problem, remedy="finish the upgrade")
     packages.locate_rollback_package(db.fleet, db.package)
     prepare_config(db)  # again, for the administrators' passwords that were set while the node was drained
     db.fleet.swap = db.host.call("node_swap", **_swap_options(db), **packages.rollback_options(db.fleet))

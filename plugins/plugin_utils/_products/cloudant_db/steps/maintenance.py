@@ -7,12 +7,17 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from functools import partial
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible.utils.display import Display
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, poll, require_no_blockers
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError, reason
 
 from ...cloudant.local import balancer_error
 from ..health import not_serving
@@ -33,14 +38,30 @@ NO_ROLLBACK = (
 )
 
 
+@contextmanager
+def _optional_in_rollback(db: CloudantDb) -> Iterator[None]:
+    """The rollback of a failed or unfinished change must not depend on the server's API. It falls back on the earlier baselines."""
+    try:
+        yield
+    except ModuleError as error:
+        if db.upgrading or not db.is_couchdb or not (db.fleet.failure or db.node["resume"]):
+            raise
+        _warn(db, str(error))
+
+
+def _warn(db: CloudantDb, error: str) -> None:
+    Display().display(f"{db.host.name}  the rollback continues after an error: {problem_of(error)}")
+
+
 def write_record(db: CloudantDb) -> None:
     """The record precedes every change, so that an interrupted run never leaves an unexplained maintenance flag."""
     node, change = db.node, db.fleet.plan_node
     db.query_node()
     if db.is_couchdb and len(node["nodes"]) > 1 and not node["resume"] and db.up_status == "ok":
         # If the replicas agree now, a difference after the restart is a change that this node missed.
-        security = db.api_client.dry_run.call("cloudant_security_sync", nodes=node["nodes"], wait=0, **db.api_options)
-        db.disputed = [one["database"] for one in security.get("differences", ())]
+        with _optional_in_rollback(db):
+            security = db.api_client.dry_run.call("cloudant_security_sync", nodes=node["nodes"], wait=0, **db.api_options)
+            db.disputed = [one["database"] for one in security.get("differences", ())]
     if not node["resume"] and not db.unverified:
         db.maintenance = {
             "id": change["backup_id"],
@@ -55,6 +76,13 @@ def write_record(db: CloudantDb) -> None:
 
 
 def prepare_restart(db: CloudantDb) -> None:
+    with _optional_in_rollback(db):
+        _record_baselines(db)
+    if db.is_couchdb:
+        prepare_config(db)
+
+
+def _record_baselines(db: CloudantDb) -> None:
     """A node that is already out of service, or already changed, keeps the baseline from before."""
     fleet = db.fleet
     if not not_serving(db.response, db.replaced_version):
@@ -64,8 +92,6 @@ def prepare_restart(db: CloudantDb) -> None:
         db.observe_service("recorded", fleet.backup_dir, announced=predicted.get("announced", []))
     if _needs_baseline(db):
         db.observe_data("recorded")
-    if db.is_couchdb:
-        prepare_config(db)
 
 
 def _needs_baseline(db: CloudantDb) -> bool:
@@ -110,6 +136,14 @@ def _set_debconf(db: CloudantDb, mode: str) -> Result:
     return db.host.call("ansible.builtin.debconf", name=db.package, question="couchdb/mode", value=mode, vtype="select")
 
 
+def continue_undrained(db: CloudantDb) -> None:
+    """The swap stops the server, and the old version starts in maintenance mode."""
+    error = reason(db.variables["ansible_failed_result"])
+    if not (db.fleet.failure and db.swap_begun):
+        raise FleetError(error)
+    _warn(db, error)
+
+
 def _await_balancers(db: CloudantDb, state: str) -> str:
     """Return the error of the first load balancer that does not show a state of maintenance mode in time, or ""."""
     error_of = partial(balancer_error, names=db.server_names, state=state)
@@ -130,8 +164,9 @@ def await_rotation(db: CloudantDb) -> None:
 
 
 def complete_baseline(db: CloudantDb) -> None:
-    if _needs_baseline(db) and not db.baseline["complete"]:
-        db.observe_data("recorded")
+    if _needs_baseline(db) and not db.baseline.get("complete"):
+        with _optional_in_rollback(db):
+            db.observe_data("recorded")
     if db.upgrading and not (db.is_couchdb and db.fleet.rollback == "auto"):
         db.fleet.safe_state = IN_MAINTENANCE if db.is_couchdb else NO_ROLLBACK
 
@@ -143,7 +178,7 @@ def cancel_maintenance(db: CloudantDb) -> None:
 
 def clear_state(db: CloudantDb) -> None:
     """Remove the traces of a change, if the node serves."""
-    response = db.query_node()
+    response = db.query_health()
     if db.up_status == "ok":
         settle_config(db, response["version"])
         clear_records(db)

@@ -19,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Fa
 from ...cloudant.copies import compared
 from ...cloudant.local import sync_error
 from ..health import exposes_shards, of_cluster, rejoin_errors
+from ..lockout import is_lockout
 from ..scope import CloudantDb
 from ..verification import difference_message, fingerprint, unaccepted
 from .maintenance import mark_unverified, settle_config
@@ -31,7 +32,10 @@ def await_cluster(db: CloudantDb) -> None:
     options = {"nodes": db.node["nodes"], "members": db.record["names"], "databases": False, **db.api_options}
 
     def error_of(cluster: Facts) -> str:
-        return "; ".join(rejoin_errors(cluster, db.next_version))
+        error = "; ".join(rejoin_errors(cluster, db.next_version))
+        if is_lockout(error):  # it outlasts the wait
+            raise FleetError(error)
+        return error
 
     cluster = poll(db.host, lambda: db.api_client.attempt("cloudant_cluster_info", **options), error_of, REJOIN_RETRIES)
     fail_on(error_of(cluster))
@@ -96,8 +100,11 @@ def compare_checkpoints(db: CloudantDb) -> None:
 
 def apply_missed_security(db: CloudantDb) -> None:
     applies = db.baseline["replicated"] and exposes_shards({"nodes": db.members[:1]})
-    disputed = [*db.disputed, *db.node["resume"].get("disputed", ())]
-    db.missed_security = _sync_security(db, 0, disputed) if applies else {}
+    db.missed_security = sync_missed_security(db) if applies else {}
+
+
+def sync_missed_security(db: CloudantDb) -> Result:
+    return _sync_security(db, 0, [*db.disputed, *db.node["resume"].get("disputed", ())])
 
 
 def _sync_security(db: CloudantDb, wait: int, disputed: list[str] | None = None) -> Result:

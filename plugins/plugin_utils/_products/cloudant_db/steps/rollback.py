@@ -6,13 +6,16 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import poll
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
 
 from ..health import not_serving
+from ..lockout import is_lockout
 from ..scope import CloudantDb
 from .flavours import FLAVOURS
-from .maintenance import DOWN, IN_MAINTENANCE, NO_ROLLBACK, clear_state
+from .maintenance import DOWN, IN_MAINTENANCE, NO_ROLLBACK, clear_state, mark_unverified, settle_config
+from .rejoin import sync_missed_security, sync_over_http
 from .upgrade import load_state
 
 
@@ -20,13 +23,14 @@ def prepare_rollback(db: CloudantDb) -> None:
     fleet = db.fleet
     db.upgrading, db.next_version = False, fleet.serving
     load_state(db)
-    response = db.query_node()
+    response = db.query_health()
     is_changed = db.swap_begun if db.is_couchdb else fleet.plan_node["one_way"]
     fleet.untouched = not (is_changed or db.unverified or not_serving(response, fleet.serving))
 
 
 def undo(db: CloudantDb) -> None:
     FLAVOURS[db.flavour].undo(db)
+    db.restored = True
 
 
 def record_failure(db: CloudantDb) -> None:
@@ -40,7 +44,33 @@ def add_failure(db: CloudantDb) -> None:
     db.rollback_error += f" {reason(db.variables['ansible_failed_result'])}"
 
 
+def _serve_unverified(db: CloudantDb) -> None:
+    """The old version locks the run out too, which says nothing against the node. Its baselines stay for recover."""
+    mark_unverified(db)
+    db.fleet.fingerprint = {"level": "copies", "differences": [], "skipped": ["everything, because of the lockout"]}
+    db.query_health()
+    if db.up_status == "ok":
+        return
+    if len(db.node["nodes"]) > 1:  # a member that has not caught up would serve stale data
+        sync_over_http(db, db.node["name"])
+        sync_missed_security(db)
+    options = {"host": db.endpoint["host"], "wait": db.maintenance_wait, **db.api_options}
+    try:
+        db.api_client.call("cloudant_maintenance", state="disabled", **options)
+    except FleetError:
+        if len(db.node["nodes"]) > 1:
+            raise
+        settle_config(db, db.next_version)
+        db.host.call("ansible.builtin.service", name=db.service, state="restarted")
+        poll(db.host, db.query_health, lambda response: not_serving(response, db.next_version), db.ready_timeout)
+
+
 def report_failure(db: CloudantDb) -> None:
+    if db.restored and is_lockout(db.rollback_error):
+        try:
+            _serve_unverified(db)
+        except FleetError as error:
+            db.rollback_error += f" The node could not return to service: {problem_of(error)}."
     clear_state(db)
     db.fleet.out_of_service = db.up_status != "ok"
     state = NO_ROLLBACK if not db.is_couchdb else IN_MAINTENANCE if "up" in db.response else DOWN

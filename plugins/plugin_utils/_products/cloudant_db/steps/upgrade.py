@@ -6,13 +6,16 @@
 
 from __future__ import annotations
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, require_no_blockers
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
 
 from ...cloudant.local import traffic_findings
 from ..formats import record
 from ..health import not_serving, of_cluster, own_name
 from ..scope import CloudantDb
 from ..verification import verified_summary
+from .couchdb import is_unusable
 from .flavours import FLAVOURS
 
 
@@ -62,6 +65,13 @@ def prepare_upgrade(db: CloudantDb) -> None:
 
 def install(db: CloudantDb) -> None:
     FLAVOURS[db.flavour].install(db)
+
+
+def fail_upgrade(db: CloudantDb) -> None:
+    fleet = db.fleet
+    if fleet.safe_state and db.is_couchdb and fleet.rollback == "auto" and is_unusable(db):
+        fleet.safe_state = ""
+    raise FleetError(reason(db.variables["ansible_failed_result"]))
 
 
 def summarize(db: CloudantDb) -> None:

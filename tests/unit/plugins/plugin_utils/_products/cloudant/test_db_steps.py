@@ -12,7 +12,9 @@ from unittest.mock import Mock
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import LOCKOUT_REMEDY, Response, http_error
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db import lockout
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.scope import CloudantDb
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.steps import (
     couchdb,
@@ -31,6 +33,9 @@ CHANGE = {"from": "3.2.2", "to": "3.3.1", "backup_id": "c1", "one_way": False}
 PACKAGE = {"path": "/p.deb", "name": "couchdb", "version": "3.2.2", "sha256": "0"}
 BALANCER = {"stats_url": "http://lb/stats", "backend": "couchdbs"}
 NO_RESPONSE = {"failed": True, "msg": "refused"}
+LOCKED_BODY = '{"error":"forbidden","reason":"Account is temporarily locked due to multiple authentication failures"}'
+LOCKED = {"failed": True, "msg": str(http_error("http://a:5984", "GET /_node/_local", Response(403, LOCKED_BODY)))}
+FAILURE = {"status": "failed"}
 RESUME = {"id": "c1"}
 HEALTHY = {"problems": [], "names": ["couchdb@a"], "databases": []}
 
@@ -394,3 +399,90 @@ def test_checkpoints_are_polled_until_they_arrive_or_stall(monkeypatch, state, p
     with pytest.raises(FleetError, match=error) if error else nullcontext():
         rejoin.compare_checkpoints(db)
     assert db.polls is polls
+
+
+@pytest.mark.parametrize(
+    ("variables", "continues"),
+    [
+        ({"fleet_failure": FAILURE}, True),
+        ({"cloudant_db_node": {**NODE, "resume": RESUME}}, True),
+        ({"cloudant_db_node": {**NODE, "resume": RESUME}, "cloudant_db_upgrading": True}, False),
+        ({}, False),
+    ],
+)
+def test_the_rollback_of_a_failed_or_unfinished_change_needs_no_api(variables, continues):
+    results = dict.fromkeys(("cloudant_security_sync", "node_service", "cloudant_baseline"), LOCKED)
+    db, modules = node({**results, "cloudant_node_info": server("ok", "3.3.1")}, **variables)
+    with nullcontext() if continues else pytest.raises(FleetError, match="lockout"):
+        for step in (maintenance.write_record, maintenance.prepare_restart, maintenance.complete_baseline):
+            step(db)
+    assert ("cloudant_config" in modules.names) is continues
+
+
+@pytest.mark.parametrize(("failure", "begun"), [(FAILURE, True), (FAILURE, False), ({}, True)])
+def test_only_a_failed_version_is_stopped_undrained(failure, begun):
+    db, _modules = node({}, fleet_failure=failure, cloudant_db_swap_begun=begun, ansible_failed_result=NO_RESPONSE)
+    with nullcontext() if failure and begun else pytest.raises(FleetError, match="refused"):
+        maintenance.continue_undrained(db)
+
+
+@pytest.mark.parametrize(
+    ("remote_result", "local_result", "variables", "rolls_back"),
+    [
+        (NO_RESPONSE, {}, {}, True),
+        ({}, LOCKED, {}, True),
+        ({}, {}, {}, False),
+        (LOCKED, {}, {"cloudant_db_returned_at": 1.0}, False),
+        (NO_RESPONSE, {}, {"cloudant_db_returned_at": 1.0}, True),
+        (NO_RESPONSE, {}, {"fleet_rollback": "manual"}, False),
+        (NO_RESPONSE, {}, {"fleet_plan_node": {**CHANGE, "from": "2.3.1"}}, False),
+    ],
+)
+def test_a_member_that_does_not_answer_is_rolled_back(remote_result, local_result, variables, rolls_back):
+    results = {"cloudant_node_info": remote_result, "cloudant_copies_info": local_result}
+    db, _modules = node(results, fleet_swap={"outcome": "swapped"}, ansible_failed_result={"msg": "No"}, **variables)
+    db.fleet.safe_state = maintenance.IN_MAINTENANCE
+    with pytest.raises(FleetError, match=r"^No\.$"):
+        upgrade.fail_upgrade(db)
+    assert bool(db.fleet.safe_state) is not rolls_back
+
+
+def test_converted_data_stops_the_rollback_also_without_an_api():
+    variables = {"fleet_plan_node": {**CHANGE, "from": "2.3.1"}, "fleet_swap": {"outcome": "swapped"}}
+    db, _modules = node({"cloudant_copies_info": NO_RESPONSE}, cloudant_db_swap_begun=True, **variables)
+    with pytest.raises(FleetError, match="data-format"):
+        rollback.undo(db)
+
+
+@pytest.mark.parametrize(
+    ("nodes", "api", "calls", "status"),
+    [
+        (NODES[:1], {}, ["cloudant_maintenance"], "ok"),
+        (NODES[:1], LOCKED, ["cloudant_maintenance", "service"], "ok"),
+        (NODES, {}, ["cloudant_sync", "cloudant_security_sync", "cloudant_maintenance"], "ok"),
+        (NODES, LOCKED, ["cloudant_sync"], "maintenance_mode"),
+    ],
+)
+def test_an_old_version_that_locks_serves_unverified_once_it_has_caught_up(nodes, api, calls, status):
+    results = {"service": {}, **dict.fromkeys(("cloudant_sync", "cloudant_security_sync", "cloudant_maintenance"), api)}
+    health = [server("maintenance_mode"), server(status), server(status)]
+    db, modules = node({**results, "cloudant_node_info": health, "slurp": document(RESUME)})
+    db.node, db.next_version, db.restored, db.rollback_error = {**NODE, "nodes": nodes}, "3.2.2", True, LOCKED["msg"]
+    with pytest.raises(FleetError, match="lockout"):
+        rollback.report_failure(db)
+    assert [name for name in modules.names if name in results] == calls
+    assert written(modules) == [{**RESUME, "unverified": True}] and "file" not in modules.names
+    assert db.fleet.out_of_service is (status != "ok")
+
+
+def test_preflight_reports_a_lockout_once_and_with_its_own_remedy():
+    locked = {**NODE, "server": None, "product": "couchdb", "api": {"reason": "credentials", "message": LOCKED["msg"]}}
+    found = preflight.checks.preflight({**locked, "service": {"exists": False, "name": "x"}}, "3.5.2", LOCKED, [], [])
+    assert [one["id"] for one in found] == ["api-locked", "service-unknown", "balancer-none"]
+    assert found[0]["remedy"] == LOCKOUT_REMEDY
+
+
+@pytest.mark.parametrize(("user", "count", "warnings"), [("admin", 5, 1), ("admin", 4, 0), ("admin2", 5, 0)])
+def test_repeated_wrong_passwords_in_the_log_are_a_warning(user, count, warnings):
+    log = f"[warning] couch_httpd_auth: Authentication failed for user {user} from 127.0.0.1\n" * count
+    assert len(lockout.failed_login_findings(log, "admin", "3.5.2")) == warnings
