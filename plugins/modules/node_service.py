@@ -180,7 +180,12 @@ OBSERVERS = {
     "influxdb_meta": MetaNodeObserver,
     "other": Observer,
 }
-TARGET = {"version": {"type": "str"}, "package": {"type": "path"}, "config": {"type": "path"}, "defaults": {"type": "str"}}
+TARGET = {
+    "version": {"type": "str"},
+    "package": {"type": "path"},
+    "config": {"type": "path"},
+    "defaults": {"type": "str"},
+}
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["predicted", "recorded", "reopened", "compared"], "required": True},
     "product": {"type": "str", "choices": sorted(OBSERVERS), "default": "other"},

@@ -27,7 +27,7 @@ class Handler(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(json.dumps({"version": VERSION} if is_ready else {"error": "forbidden"}).encode())
 
-    do_POST = do_PUT = do_DELETE = do_GET  # noqa: N815 (named by http.server)
+    do_POST = do_PUT = do_DELETE = do_GET
 
     def log_message(self, *_arguments):
         pass

@@ -19,12 +19,14 @@ import test_cloudant_lb as haproxy
 import test_influxdb_enterprise as enterprise
 import test_influxdb_join as join
 import test_influxdb_legacy as legacy
-from conftest import Fleet, Run, fleets, WORKER
+from conftest import WORKER, Fleet, Run, fleets
 
 from dbfleet_lab.clients.influxdb_api import Influx
 
 SERVER = "#!/usr/bin/python3\n" + Path(__file__).with_name("broken_server.py").read_text(encoding="utf-8")
-AFTER_SWAP = """until grep -q '"outcome": "swapped"' /var/lib/dbfleet/swap.json; do sleep 0.1; done; touch /run/broken"""
+AFTER_SWAP = (
+    """until grep -q '"outcome": "swapped"' /var/lib/dbfleet/swap.json; do sleep 0.1; done; touch /run/broken"""
+)
 
 
 @dataclass

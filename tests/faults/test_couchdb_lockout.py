@@ -20,7 +20,9 @@ REQUEST = f"curl -s -u {ADMIN[0]}:former http://127.0.0.1:5984/_session"
 
 
 def needs(*versions: str) -> pytest.MarkDecorator:
-    return pytest.mark.skipif(not {*versions} <= {*vendor_packages.versions("couchdb")}, reason="needs Apache's packages")
+    return pytest.mark.skipif(
+        not {*versions} <= {*vendor_packages.versions("couchdb")}, reason="needs Apache's packages"
+    )
 
 
 def start_job(one: Cluster) -> None:
@@ -45,7 +47,9 @@ def test_a_new_version_that_locks_is_rolled_back(fleet: Start, nodes: int) -> No
 
 
 @needs(MIDDLE, LAST)
-@pytest.mark.parametrize("route", [{}, {"cloudant_db_host": "127.0.0.1", "cloudant_db_delegate": "db1"}], ids=["direct", "local"])
+@pytest.mark.parametrize(
+    "route", [{}, {"cloudant_db_host": "127.0.0.1", "cloudant_db_delegate": "db1"}], ids=["direct", "local"]
+)
 def test_an_old_version_that_locks_too_serves_until_it_can_be_verified(fleet: Start, route: dict[str, str]) -> None:
     one = start(fleet, MIDDLE)
     one.variables.update(route)

@@ -83,12 +83,18 @@ def edit(path, change, own, pause=time.sleep):
             pause(SETTLE)
             if replaced:
                 missed.update(_differences(found, _text(source)))
-    raise FleetError("{0} keeps changing".format(path), remedy="stop whatever writes to it, and run again", reason="config")
+    raise FleetError(
+        "{0} keeps changing".format(path), remedy="stop whatever writes to it, and run again", reason="config"
+    )
 
 
 def _differences(old, new):
     # type: (str, str) -> Dict[Name, Tuple[List[str], List[str]]]
-    names = {(line.section, line.key) for text in (old, new) for line in ini.scan(text) if line.key} if new and new != old else set()
+    names = (
+        {(line.section, line.key) for text in (old, new) for line in ini.scan(text) if line.key}
+        if new and new != old
+        else set()
+    )
     pairs = {name: (ini.values(old, name), ini.values(new, name)) for name in names}
     return {name: pair for name, pair in pairs.items() if pair[0] != pair[1]}
 

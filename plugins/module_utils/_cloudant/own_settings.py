@@ -72,11 +72,15 @@ class OwnSettings(object):
         self._etc = etc
         self._state_dir = state_dir
         self._record = os.path.join(state_dir, "maintenance_flag.json")
-        self._paths = [path for path in config.ini_files(etc) if path not in (self.formats_file, os.path.join(etc, "default.ini"))]
+        self._paths = [
+            path for path in config.ini_files(etc) if path not in (self.formats_file, os.path.join(etc, "default.ini"))
+        ]
 
     def has_formats(self):
         # type: () -> bool
-        return os.path.exists(self.formats_file) or any(marked.keeps_formats(live_file.read(path)) for path in self._paths)
+        return os.path.exists(self.formats_file) or any(
+            marked.keeps_formats(live_file.read(path)) for path in self._paths
+        )
 
     def needs_formats(self, source, version, members=()):
         # type: (str, str, Iterable[str]) -> bool
@@ -92,7 +96,9 @@ class OwnSettings(object):
     def planned(self, with_formats):
         # type: (bool) -> List[str]
         """Return the ini files, without default.ini and the flag, as the next version will find them."""
-        return ([self._formats_text()] if with_formats else []) + [_unmarked(live_file.read(path)) for path in self._paths]
+        return ([self._formats_text()] if with_formats else []) + [
+            _unmarked(live_file.read(path)) for path in self._paths
+        ]
 
     def prepare(self, source, version, members, apply):
         # type: (str, str, Iterable[str], bool) -> List[str]
@@ -101,7 +107,9 @@ class OwnSettings(object):
         last = self._paths[-1] if self._paths else os.path.join(self._etc, "local.ini")
         if apply:
             self._remember_flag(last, version)
-            damage.rule_out(os.path.join(self._state_dir, "backup", "couchdb-{0}-{1}".format(source, version)), self._paths)
+            damage.rule_out(
+                os.path.join(self._state_dir, "backup", "couchdb-{0}-{1}".format(source, version)), self._paths
+            )
         for path in self._paths:
             changed += self._edit(path, functools.partial(_prepared, version, path == last), apply)
         return changed
@@ -120,7 +128,9 @@ class OwnSettings(object):
     def preserved(self):
         # type: () -> List[str]
         """Return the files and directories that no package may change."""
-        names = [name for name in os.listdir(self._etc) if not name.startswith(PACKAGED) and not name.endswith(LEFT_BESIDE)]
+        names = [
+            name for name in os.listdir(self._etc) if not name.startswith(PACKAGED) and not name.endswith(LEFT_BESIDE)
+        ]
         formats = [self.formats_file] if os.path.exists(self.formats_file) else []
         return [os.path.join(self._etc, name) for name in sorted(names)] + formats
 
@@ -128,7 +138,10 @@ class OwnSettings(object):
         # type: (str, str) -> None
         record, text = store.read_json(self._record), _readable(live_file.read(path), version)
         if path not in record:
-            record[path] = {"values": ini.values(text, config.IN_MAINTENANCE), "section": ini.has_section(text, "couchdb")}
+            record[path] = {
+                "values": ini.values(text, config.IN_MAINTENANCE),
+                "section": ini.has_section(text, "couchdb"),
+            }
             record[path]["content"] = base64.b64encode(live_file.encode(text)).decode("ascii")
             store.make_dir(self._state_dir)
             store.write_json(self._record, record, durable=True)
@@ -172,13 +185,17 @@ def _readable(text, version):
     text = _unmarked(text)
     for line in _sha1_administrators(text) if release(version) < READS_BOTH else ():
         name = ("admins", line.key)
-        text = ini.assign(text, name, [value.replace(SHA1_HASH[0], SHA1_HASH[1], 1) for value in ini.values(text, name)])
+        text = ini.assign(
+            text, name, [value.replace(SHA1_HASH[0], SHA1_HASH[1], 1) for value in ini.values(text, name)]
+        )
     return text
 
 
 def _sha1_administrators(text):
     # type: (str) -> List[ini.Line]
-    return [line for line in ini.scan(text) if line.section == "admins" and line.key and line.value.startswith(SHA1_HASH[0])]
+    return [
+        line for line in ini.scan(text) if line.section == "admins" and line.key and line.value.startswith(SHA1_HASH[0])
+    ]
 
 
 def _unmarked(text):
@@ -199,7 +216,11 @@ def _settled(former, text):
     if recorded is not None and _other_lines(recorded) == _other_lines(text):
         return recorded
     lines = ini.scan(ini.assign(_unmarked(text), config.IN_MAINTENANCE, former["values"]))
-    added = [number for number, line in enumerate(lines) if line.is_header and line.section == "couchdb" and not former["section"]]
+    added = [
+        number
+        for number, line in enumerate(lines)
+        if line.is_header and line.section == "couchdb" and not former["section"]
+    ]
     return ini.without_headers(lines, added)
 
 

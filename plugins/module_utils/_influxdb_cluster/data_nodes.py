@@ -62,13 +62,15 @@ class DataNodes(object):
     def databases(self, address):
         # type: (str) -> List[str]
         """Return the databases that a node knows."""
-        return [row["name"] for row in connect(self._target(address)).query(u"SHOW DATABASES")]
+        return [row["name"] for row in connect(self._target(address)).query("SHOW DATABASES")]
 
     def license_expiry(self):
         # type: () -> Optional[str]
         """Return the earliest expiry. InfluxDB Cluster has no license, and a node that is down has its own problem."""
         found = []  # type: List[str]
-        for address in [name for name, one in self._members.items() if one["version"] and not is_open_cluster(one["version"])]:
+        for address in [
+            name for name, one in self._members.items() if one["version"] and not is_open_cluster(one["version"])
+        ]:
             try:
                 found += [row["values"].get("licenseExpiry") for row in self.statistics(address, "entitlements")]
             except FleetError:
@@ -101,7 +103,10 @@ class DataNodes(object):
         optional: an owner that counts as down whatever its error.
         """
         unknown = [(shard["id"], owner) for shard in shards for owner in shard["owners"] if owner["size"] is None]
-        sizes = {address: self._sizes(address, address == optional) for address in {owner["address"] for _number, owner in unknown}}
+        sizes = {
+            address: self._sizes(address, address == optional)
+            for address in {owner["address"] for _number, owner in unknown}
+        }
         for number, owner in unknown:
             size = sizes[owner["address"]].get(number)
             owner.update(size=size or 0, error=owner["error"] or ("not found" if size is None else None))
@@ -111,7 +116,9 @@ class DataNodes(object):
         # type: (str, bool) -> Dict[int, int]
         """A node that is down has no shards, which is also how later meta nodes report it."""
         try:
-            return {int(row["tags"]["id"]): row["values"].get("diskBytes", 0) for row in self.statistics(address, "shard")}
+            return {
+                int(row["tags"]["id"]): row["values"].get("diskBytes", 0) for row in self.statistics(address, "shard")
+            }
         except FleetError as error:
             if error.facts["reason"] != "unreachable" and not is_optional:
                 raise
@@ -136,7 +143,13 @@ class DataNodes(object):
         url = connection.base_url(target)
         auth = (to_bytes(target["username"]), to_bytes(target["password"] or "")) if target["username"] else None
         with session.new_session() as http, session.request_errors(url, "a data node"):
-            return http.get(url + path, auth=auth, verify=session.verification(target), timeout=target["timeout"], allow_redirects=False)
+            return http.get(
+                url + path,
+                auth=auth,
+                verify=session.verification(target),
+                timeout=target["timeout"],
+                allow_redirects=False,
+            )
 
     def _cluster_port(self, address):
         # type: (str) -> Found

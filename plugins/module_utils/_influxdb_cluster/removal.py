@@ -59,8 +59,12 @@ def remove_replica(leader, number, address):
     # type: (Any, int, str) -> None
     """Remove a replica and confirm it in the metadata: influxd-ctl may exit with 0 and do nothing."""
     leader.remove_shard(number, address)
-    if any(shard["id"] == number and owner["address"] == address for shard in leader.shards() for owner in shard["owners"]):
-        raise FleetError("{0} still owns shard {1}".format(address, number), remedy="see the logs of the meta nodes", reason="server")
+    if any(
+        shard["id"] == number and owner["address"] == address for shard in leader.shards() for owner in shard["owners"]
+    ):
+        raise FleetError(
+            "{0} still owns shard {1}".format(address, number), remedy="see the logs of the meta nodes", reason="server"
+        )
 
 
 def _others(shard, address):
@@ -76,7 +80,9 @@ def _without_files(nodes, address, shards):
         for other in {owner["address"] for owner in readable(shard)} - {address}:
             held.setdefault(other, []).append(shard)
     found = {other: nodes.without_files(other, held[other]) for other in held}
-    return {(number, other) for other in found for number in found[other] or ()}, sorted(one for one in found if found[one] is None)
+    return {(number, other) for other in found for number in found[other] or ()}, sorted(
+        one for one in found if found[one] is None
+    )
 
 
 def _on_disk(pairs, deleted):
@@ -86,9 +92,13 @@ def _on_disk(pairs, deleted):
     kept = [pair for pair in pairs if (number, pair.other) not in deleted]
     if not kept:
         raise FleetError(
-            "{0} serves shard {1} but cannot back it up, so its files were deleted or its disk fails".format(first, number),
+            "{0} serves shard {1} but cannot back it up, so its files were deleted or its disk fails".format(
+                first, number
+            ),
             "a replica on disk besides that of {0}".format(address),
-            "see the log of {0}. If the files are gone, restart it and run the playbook influxdb_rebalance".format(first),
+            "see the log of {0}. If the files are gone, restart it and run the playbook influxdb_rebalance".format(
+                first
+            ),
             reason="last-copy",
         )
     return kept
@@ -99,7 +109,9 @@ def _refuse_last(address, shards):
     if shards:
         numbers, databases = [shard["id"] for shard in shards], sorted({shard["database"] for shard in shards})
         raise FleetError(
-            "{0} has the only readable replica of shards {1}, in {2}".format(address, name_list(numbers), name_list(databases)),
+            "{0} has the only readable replica of shards {1}, in {2}".format(
+                address, name_list(numbers), name_list(databases)
+            ),
             "another replica of each",
             "start the other owners, or copy the shards to another data node or to the owner that lost them (influxdb_cluster_shard)",
             reason="last-copy",
@@ -118,7 +130,9 @@ def _require_complete(found, pairs, accept, is_gone):
             found.lacks[read[0]],
             "a complete replica on another node",
             "{0}. Otherwise remove the incomplete replica and copy the shard again (influxdb_cluster_shard). To discard the values "
-            "that only {1} has, add {2} to that module's option accept".format(MISSED_DELETION, address, ACCEPT_DIFFERENT),
+            "that only {1} has, add {2} to that module's option accept".format(
+                MISSED_DELETION, address, ACCEPT_DIFFERENT
+            ),
             reason=ACCEPT_DIFFERENT,
         )
     if address in found.unread and not is_gone and ACCEPT_PARTIAL not in accept:

@@ -50,7 +50,12 @@ def record(observer_class, params, check_mode):
     if os.path.exists(run_lock):  # an earlier edit is the subject of preflight, not of this run
         observation["pending"] = observer.pending_edits(observation, os.path.getmtime(run_lock))
     has_begun = os.path.exists(os.path.join(params["backup_dir"], "swap", "before.json"))
-    if earlier and not earlier["verified"] and has_begun and earlier["observation"]["process"] != observation["process"]:
+    if (
+        earlier
+        and not earlier["verified"]
+        and has_begun
+        and earlier["observation"]["process"] != observation["process"]
+    ):
         was_edited = observer_class(params, earlier["observation"]).files_were_edited(observation)
         observation = dict(earlier["observation"], pending=was_edited)  # a file that is staged now includes that edit
         announced = announced + [one for one in earlier["announced"] if one not in announced]
@@ -76,7 +81,14 @@ def compare(observer_class, params, check_mode):
     baseline = _read(params)
     if not baseline:
         reason = "the service, because it was not recorded before the change"
-        return {"changed": False, "compared": [], "not_compared": [reason], "changes": [], "findings": [], "objection": ""}
+        return {
+            "changed": False,
+            "compared": [],
+            "not_compared": [reason],
+            "changes": [],
+            "findings": [],
+            "objection": "",
+        }
     observer = observer_class(params, baseline["observation"])
     deadline = time.time() + observer.patience
     result = _judge(observer, baseline)

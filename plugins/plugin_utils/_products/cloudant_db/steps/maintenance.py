@@ -60,7 +60,9 @@ def write_record(db: CloudantDb) -> None:
     if db.is_couchdb and len(node["nodes"]) > 1 and not node["resume"] and db.up_status == "ok":
         # If the replicas agree now, a difference after the restart is a change that this node missed.
         with _optional_in_rollback(db):
-            security = db.api_client.dry_run.call("cloudant_security_sync", nodes=node["nodes"], wait=0, **db.api_options)
+            security = db.api_client.dry_run.call(
+                "cloudant_security_sync", nodes=node["nodes"], wait=0, **db.api_options
+            )
             db.disputed = [one["database"] for one in security.get("differences", ())]
     if not node["resume"] and not db.unverified:
         db.maintenance = {

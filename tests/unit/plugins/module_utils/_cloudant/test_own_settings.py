@@ -72,7 +72,10 @@ class Node(object):
 
     def findings(self, version, target, scripts=(), arguments=()):
         params = {"etc_dir": self.etc, "state_dir": self.state, "version": version, "target": target, "members": []}
-        return {one["id"]: one["message"] + ". " + one["remedy"] for one in config_checks.check(params, list(scripts), arguments)}
+        return {
+            one["id"]: one["message"] + ". " + one["remedy"]
+            for one in config_checks.check(params, list(scripts), arguments)
+        }
 
 
 @pytest.fixture

@@ -61,7 +61,7 @@ class Reader(object):
         self.client, self.values, self.queued = self, values, queued
 
     def columns(self, _shard):
-        return {u"cpu": {u"v"}} if self.values else {}
+        return {"cpu": {"v"}} if self.values else {}
 
     def series(self, part, _columns):
         return [{"values": [[part.start + value, value] for value in self.values]}]
@@ -70,4 +70,7 @@ class Reader(object):
         return bool(self.values)
 
     def query(self, _text):
-        return [{"_name": "write", "pointReqHH": 0}, {"_name": "hh_processor", "_tags": None, "queueBytes": self.queued}]
+        return [
+            {"_name": "write", "pointReqHH": 0},
+            {"_name": "hh_processor", "_tags": None, "queueBytes": self.queued},
+        ]

@@ -12,7 +12,11 @@ from unittest.mock import Mock
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import LOCKOUT_REMEDY, Response, http_error
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import (
+    LOCKOUT_REMEDY,
+    Response,
+    http_error,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db import lockout
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.scope import CloudantDb
