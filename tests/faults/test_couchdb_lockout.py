@@ -5,14 +5,16 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 from conftest import task
 from test_cloudant_db import OK, Cluster, Start, is_whole, package
-from test_couchdb_service import FIRST, LAST, MIDDLE, findings, passed, restart, start, upgrade
+from test_couchdb_service import FIRST, LAST, findings, passed, restart, start, upgrade
 from test_resume import wait_for_output
 
 from dbfleet_lab.datasets.couch_fixture import ADMIN
-from dbfleet_lab.packaging import vendor_packages
+from dbfleet_lab.packaging import variants, vendor_packages
 from dbfleet_lab.shell import wait_until
 
 NAMED = "authentication lockout"
@@ -23,6 +25,14 @@ def needs(*versions: str) -> pytest.MarkDecorator:
     return pytest.mark.skipif(
         not {*versions} <= {*vendor_packages.versions("couchdb")}, reason="needs Apache's packages"
     )
+
+
+def start_locking(fleet: Start) -> Cluster:
+    """Start a version with the lockout, to be upgraded to another revision of its package."""
+    one = start(fleet, LAST)
+    revised = variants.derive(Path(package(LAST)["file"]), one.folder / "revised", "+1")
+    one.variables.update(fleet_target_version=LAST, fleet_package={"file": str(revised)})
+    return one
 
 
 def start_job(one: Cluster) -> None:
@@ -46,35 +56,35 @@ def test_a_new_version_that_locks_is_rolled_back(fleet: Start, nodes: int) -> No
     passed(one, upgrade(one, LAST), LAST)
 
 
-@needs(MIDDLE, LAST)
+@needs(LAST)
 @pytest.mark.parametrize(
     "route", [{}, {"cloudant_db_host": "127.0.0.1", "cloudant_db_delegate": "db1"}], ids=["direct", "local"]
 )
 def test_an_old_version_that_locks_too_serves_until_it_can_be_verified(fleet: Start, route: dict[str, str]) -> None:
-    one = start(fleet, MIDDLE)
+    one = start_locking(fleet)
     one.variables.update(route)
-    run = one.start(fleet_target_version=LAST, fleet_package=package(LAST))
+    run = one.start()
     wait_for_output(run, task("cloudant_db", "Install the version"))
     start_job(one)
     run.wait()
     assert run.statuses() == {"db1": "rollback_unverified"} and NAMED in run.nodes["db1"]["reason"], run.text[-4000:]
-    assert (one.versions(), one.up()) == ([MIDDLE], [OK])
+    assert (one.versions(), one.up()) == ([LAST], [OK])
     restart(one, "systemctl stop job")
-    passed(one, upgrade(one, LAST), LAST)
+    passed(one, one.run(), LAST)
 
 
-@needs(MIDDLE, LAST)
+@needs(LAST)
 def test_a_lockout_is_refused_in_preflight_until_a_remedy_is_followed(fleet: Start) -> None:
-    one = start(fleet, MIDDLE)
+    one = start_locking(fleet)
     one.set("db1", "admins", "upgrades", "pw-upgrades")
     one.set("db1", "chttpd_auth_lockout", "max_lifetime", "90000")
     restart(one, "true")
     start_job(one)
     wait_until("the lockout begins", lambda: is_locked(one))
-    refused = upgrade(one, LAST)
+    refused = one.run()
     assert refused.code != 0 and NAMED in findings(refused)["api-locked"], refused.text[-4000:]
-    own = upgrade(one, LAST, "--check", cloudant_db_admin_user="upgrades", cloudant_db_admin_password="pw-upgrades")
+    own = one.run("--check", cloudant_db_admin_user="upgrades", cloudant_db_admin_password="pw-upgrades")
     assert own.code == 0, own.text[-4000:]
     one.sh("db1", "systemctl stop job")
     wait_until("the lockout ends", lambda: not is_locked(one))
-    assert upgrade(one, LAST, "--check").code == 0
+    assert one.run("--check").code == 0
