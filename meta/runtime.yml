@@ -88,6 +88,7 @@ action_groups:
     - influxdb_migrated_shards
     - influxdb_node_info
     - influxdb_rehearsal
+    - influxdb_restart_info
     - influxdb_shard_info
     - influxdb_shard_space
     - influxdb_shard_space_info
@@ -97,6 +98,7 @@ action_groups:
     - influxdb_writers_info
     - node_cleanup
     - node_copies
+    - node_handback
     - node_hold
     - node_info
     - node_install_info

@@ -13,6 +13,10 @@ api-credentials:
   severity: error
   meaning: The credentials are not a server administrator's.
   action: Set `cloudant_db_admin_user` and `cloudant_db_admin_password`.
+api-locked:
+  severity: error
+  meaning: CouchDB has locked the administrator out for the run's address, because a client there sent wrong passwords.
+  action: Correct that client, and wait five minutes or restart CouchDB. Or use an administrator that no other client uses.
 api-removed:
   severity: warning
   meaning: CouchDB 3 removes port 5986, local replication endpoints and two size fields.
@@ -113,6 +117,10 @@ javascript-engine:
   severity: [warning, info]
   meaning: The JavaScript engine changes, or cannot be determined.
   action: Test your design documents on the new version.
+logins-failing:
+  severity: warning
+  meaning: The log shows repeated wrong passwords for the administrator, and the target version has an authentication lockout.
+  action: Correct that client, or use an administrator that no other client uses.
 maintenance-unsure:
   severity: error
   meaning: Maintenance mode could not be verified on this node.

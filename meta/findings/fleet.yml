@@ -67,12 +67,20 @@ disk-space:
   action: Free disk space, or set `fleet_state_dir`.
 file-diverted:
   severity: warning
-  meaning: "`dpkg-divert` redirects a file of the package, so the file at the original path stays."
+  meaning: "`dpkg-divert` redirects a packaged file other than the configuration, so the file at the original path stays."
   action: Check that it works with the new version.
 file-fixed:
   severity: error
   meaning: A file to be replaced is a mount point or immutable, or a directory of the package is read-only.
   action: Run the command in the finding.
+hold-unsupported:
+  severity: [blocker, warning]
+  meaning: "`fleet_hold` is set, but the node cannot hold the package. In a rollback or recovery this is a warning."
+  action: Install the versionlock plugin, or set `fleet_hold=false` for the host.
+host-managed:
+  severity: info
+  meaning: Configuration management, automatic updates, a pin or a watchdog can change the package, its settings or its service.
+  action: Pause it for the run if needed, and give it the changes that the result lists.
 jobs-stopped:
   severity: blocker
   meaning: A continuous query, subscription or replication job runs before the change and not after it.
@@ -101,6 +109,10 @@ one-way:
   severity: blocker
   meaning: The path has no rollback.
   action: Take a backup that you can restore, then accept the finding.
+overlay-space:
+  severity: blocker
+  meaning: The data is in the lower layer of an overlay, and copying it up needs more space than is free. A warning if the layers are hidden.
+  action: Enlarge the upper layer's file system, or move the data off the overlay.
 package-arch:
   severity: error
   meaning: The package is for another architecture.
@@ -167,6 +179,10 @@ package-version:
   severity: error
   meaning: The package does not contain the target version.
   action: Correct `fleet_package` or `fleet_target_version`.
+path-replaced:
+  severity: blocker
+  meaning: A link stands in place of a packaged binary, or a file in place of a packaged link. The installation would overwrite it.
+  action: Save it if you need it, and accept the finding.
 peer-unhealthy:
   severity: [blocker, warning]
   meaning: A member of the cluster outside this run is down, unreachable or has an unfinished change. Or an earlier node stopped during the soak time.
@@ -177,12 +193,12 @@ process-foreign:
   action: Name the right service, leave the host out, or stop that process.
 restart-differs:
   severity: blocker
-  meaning: A restart would change the service's user, configuration, environment or limits, or pick up a file that was modified since the start.
+  meaning: A restart would change the service's user, arguments, environment, limits or a setting. Or an edited setting cannot be compared.
   action: Review the changes, and undo any that you do not want. Then restart the service and check it, or accept the finding to let the run apply them.
 restart-prevented:
   severity: error
-  meaning: The service runs but cannot be restarted, because its unit is masked or its binary is missing.
-  action: Run `systemctl unmask`, or restore the binary.
+  meaning: The service runs but cannot be restarted, because its unit is masked, or its binary or a required environment file is missing.
+  action: Run `systemctl unmask`, or restore the file.
 rollback-none:
   severity: blocker
   meaning: The package of the running version is not cached and cannot be rebuilt from the installed files.
@@ -207,6 +223,10 @@ service-script-replaced:
   severity: warning
   meaning: The service starts a packaged script that was edited. The installation replaces it.
   action: Move the change to a drop-in or an environment file. For InfluxDB, the backup has a copy of the script.
+signature-expired:
+  severity: blocker
+  meaning: A package's signature is correct, but its key has expired since it signed.
+  action: Use the vendor's current key file. If the key has expired there too, and was not revoked, accept the finding.
 swap-unfinished:
   severity: error
   meaning: An upgrade to another target version was interrupted.

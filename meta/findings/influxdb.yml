@@ -240,7 +240,7 @@ target-superseded:
 tls-permissions:
   severity: error
   meaning: From 1.12.3, the server does not start if its private key has a mode above 0600, or its certificate one above 0644.
-  action: Give the file to the service's user and reduce its mode, or turn the check off in the configuration.
+  action: Give the service a private copy of the key, reduce the certificate's mode, or set `https-insecure-certificate`.
 trial-failed:
   severity: blocker
   meaning: The version did not start or answer on [a clone of the data](../rehearse.md#the-trial-in-an-upgrade-or-rollback).

@@ -43,8 +43,8 @@ server-empty:
   action: Do not set it up. Correct `bolt-path` and `engine-path`; or, if the data is that of 1.x, remove `influxdb2`, and install and start 1.x.
 service-customized:
   severity: error
-  meaning: An edited unit or a drop-in would start the other major version with the command or environment of this one.
-  action: Use the packaged unit, and a drop-in without `ExecStart`, `Type` and `PIDFile`.
+  meaning: An edited unit or a drop-in would start the other major version with this one's command or environment, or with `INFLUXD_*` variables.
+  action: Use the packaged unit, and a drop-in without `ExecStart`, `Type` and `PIDFile`. Set such variables after the conversion.
 settings-dropped:
   severity: blocker
   meaning: 2.x has no counterpart of settings that are customized in 1.x.

@@ -52,7 +52,7 @@ index-unchecked:
 key-readable:
   severity: error
   meaning: 1.12 and later do not start with a private key above mode 0600, or a certificate above 0644.
-  action: Run `chmod 0600` on the key.
+  action: Give the service a private copy of the key, reduce the certificate's mode, or set `https-insecure-certificate`.
 member-missing:
   severity: error
   meaning: Members are missing from this `fleet_cluster` in the inventory, or from a rollback that needs all nodes.

@@ -166,6 +166,11 @@ service:
     the state of its inputs and of the continuous queries in O(databases) (C(jobs)).
   returned: when O(gather) has V(service)
   type: dict
+running:
+  description: The version of a server that responded to C(/ping), but not to a later request.
+  returned: failure
+  type: str
+  version_added: 0.3.0
 reason:
   description: Why the request failed (V(credentials), V(tls), V(library), V(unreachable) or V(server)).
   returned: failure

@@ -86,7 +86,9 @@ def test_1_x_does_not_start_on_stale_data_and_the_rollback_brings_the_newer_poin
     install(one, V1)
     if restarts:
         restart(one, GUARD)
-    assert "/var/lib/influxdb/engine/data" in status(one, "downgraded")["drift"][0]["message"]
+    node = status(one, "downgraded")
+    assert "/var/lib/influxdb/engine/data" in node["drift"][0]["message"]
+    assert (node["running_version"], [hop["path"] for hop in node["route"]]) == ("" if restarts else OLD, ["influxdb"])
     assert "v2-directory" not in findings(one.run(**target(OLD)))
     assert one.run(playbook="cleanup").code != 0
     verified(one.roll_back())
@@ -162,7 +164,9 @@ def test_one_run_finishes_what_a_system_update_began(fleet, given):
 @pytest.mark.parametrize(("source", "installed"), [(V1, [OLD]), (OLD, [NEW, OLD])])
 def test_status_says_which_version_reads_the_data(fleet, source, installed):
     one = start(fleet, source)
-    one.sh(NODE, "systemctl set-environment INFLUXD_REPORTING_DISABLED=true")  # 2.x starts with its default configuration
+    one.sh(
+        NODE, "systemctl set-environment INFLUXD_REPORTING_DISABLED=true"
+    )  # 2.x starts with its default configuration
     for version in installed:
         install(one, version)
         restart(one, "migration" if version == source else "")

@@ -36,6 +36,15 @@ def read_info(client, gather, has_user):
     # type: (Any, List[str], bool) -> Dict[str, Any]
     """Return the result of influxdb_info for the parts in gather."""
     info = client.ping()  # type: Dict[str, Any]
+    try:
+        return _complete(info, client, gather, has_user)
+    except FleetError as error:
+        error.facts["running"] = info["version"]
+        raise
+
+
+def _complete(info, client, gather, has_user):
+    # type: (Dict[str, Any], Any, List[str], bool) -> Dict[str, Any]
     info["version_tuple"] = version_tuple(info["version"])
     info["auth_enabled"] = client.requires_authentication()
     info["authenticated"] = (has_user and _accepted(client)) if info["auth_enabled"] else None

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._node_state import FINDINGS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.owners import unchecked_update
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import state_finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, NodeState
 
@@ -20,6 +21,9 @@ def drift(node: Facts, state: NodeState) -> list[Finding]:
     if state["name"] == "unfinished":
         return []
     own = [state_finding(state, "warning" if state["is_sound"] else "error")] if state["name"] in FINDINGS else []
+    if update := unchecked_update(node):
+        message, _colon, remedy = update[1].rpartition(": ")
+        own.append(finding("update-unchecked", "warning", message, remedy))
     return [*own, *_next_start(node)] if state["is_sound"] else own
 
 
@@ -27,7 +31,7 @@ def _next_start(node: Facts) -> Iterator[Finding]:
     service = node["service"]
     if not service["active"]:
         return
-    yield from of_restart(service)
+    yield from of_restart(service, node.get("pending", ()))
     if error := node.get("config_error"):
         yield finding("config-unreadable", "error", problem_of(error), "correct the configuration before any restart")
     if (elsewhere := node.get("shards", {}).get("elsewhere")) or node.get("other_bolt"):

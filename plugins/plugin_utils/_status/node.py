@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any, TypedDict
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.owners import owner_names, unchecked_update
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import dead_end, route
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import BY_ROLE
@@ -50,6 +51,8 @@ class Status(TypedDict):
     running_version: str
     survives_restart: bool | None
     drift: list[dict[str, Any]]
+    owners: list[str]
+    unchecked_update: str
     buckets: list[str]
 
 
@@ -69,7 +72,7 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
     rollback_to, rollback_detail = _rollback(kept, state, node, product) if summary else ("", "")
     is_at_risk = any(one["severity"] != "warning" for one in drifted)
     pending = kept.get("unfinished")
-    hops = route(product, version, role)
+    hops = route(product, version, "influxdb" if role == "influxdb2" and version.startswith("1.") else role)
     return Status(
         name=facts["inventory_hostname"],
         cluster=str(summary.get("cluster") or facts.get("fleet_cluster") or facts["inventory_hostname"]),
@@ -91,6 +94,8 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
         running_version=account.get("running", ""),
         survives_restart=False if is_at_risk else (bool(account.get("running")) and account["is_sound"]) or None,
         drift=[{**one, "accepted": one["id"] in accepted} for one in drifted],
+        owners=owner_names(node),
+        unchecked_update=update[0] if (update := unchecked_update(node)) else "",
         buckets=_buckets(node) if account.get("name") == "diverged" else [],
     )
 

@@ -35,6 +35,7 @@ def _notes(node: Status) -> list[str]:
         "" if any(one["message"] == node["health_detail"] for one in drift) else node["health_detail"],
         *node["unfinished"],
         *(f"{one['id']}: {one['message']}. What to do: {one['remedy']}" for one in drift),
+        f"Also managed by {', '.join(node['owners'])}" if node.get("owners") else "",
         node["route_detail"],
         node.get("route_note", ""),
         left and f"Still there: {left}",

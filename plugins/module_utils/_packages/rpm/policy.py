@@ -20,6 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.signing_keys import rpm_remedy
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -103,7 +104,8 @@ class Policy(object):
         result = self._run(["rpm", "-Kv", path]) if rule else None
         if result and (result.rc != 0 or not GOOD_SIGNATURE.search(result.out)):
             problem = "is signed with a key that rpm lacks" if "NOKEY" in result.out else "has no valid signature"
-            raise FleetError("it {0}, and {1}".format(problem, rule), remedy=REMEDY, reason="package-refused")
+            remedy = rpm_remedy(result.out, self._run) or REMEDY
+            raise FleetError("it {0}, and {1}".format(problem, rule), remedy=remedy, reason="package-refused")
 
     def _require_accepted(self, path):
         # type: (str) -> None

@@ -22,7 +22,10 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors impo
 
 from .. import waves
 from ..hooks import after_hook_failure, hooks_finished
+from .handback import hand_back, record_baseline
 from .journal import announce, journal, journal_failure
+
+_HOOK_FAILED = "The after_node hook failed"
 
 
 def enter(fleet: Fleet) -> None:
@@ -40,6 +43,8 @@ def enter_phase(fleet: Fleet) -> None:
     fleet.phase_entered = fleet.variables["fleet_phase"]
     change = f"{fleet.plan_node['from']} to {fleet.plan_node['to']}"
     started = journal(fleet, fleet.phase_entered, "started", change, former)
+    if not former:
+        record_baseline(fleet)
     if fleet.phase_entered in ("backup", "upgrade"):  # a long wait after the backup would outdate its health checks
         _wait_for_package_manager(fleet, fleet.phase_entered, started)
     if fleet.phase_entered == "upgrade":
@@ -62,21 +67,28 @@ def record_success(fleet: Fleet) -> None:
     """The after_node hook is part of the verification, also for the nodes that changed together with its node."""
     together = turn(fleet.run.plan, fleet.host.name) if fleet.run.start["hooks"] else []
     if any(fleet.host.hostvars[name]["fleet_hooks_failed"] for name in together):
-        raise FleetError(f"The after_node hook failed{'' if fleet.hooks_failed else ' on another node of the cluster'}")
+        raise FleetError(f"{_HOOK_FAILED}{'' if fleet.hooks_failed else ' on another node of the cluster'}")
     fleet.outcome = {
         "status": "waiting" if fleet.waiting else "done",
         "phase": fleet.phase_entered,
         "reason": fleet.waiting,
         "downtime": fleet.swap.get("downtime"),
     }
+    hand_back(fleet)
 
 
 def record_failure(fleet: Fleet) -> None:
     """Leave the outcome open if the node is to be rolled back. An incomplete comparison is no reason for a second restart."""
-    fleet.failure = failed = failure(fleet.variables, reason(fleet.variables["ansible_failed_result"]))
+    failed = failure(fleet.variables, reason(fleet.variables["ansible_failed_result"]))
+    if _HOOK_FAILED in failed["reason"]:  # the last phase has ended successfully
+        failed["phase"] = "after_node"
+    fleet.failure = failed
     rolls_back = failed["status"] == "failed" and fleet.swap and fleet.rollback == "auto" and not fleet.safe_state
     fleet.outcome = {} if rolls_back else {**failed, "reason": f"{failed['reason']} {fleet.safe_state}".strip()}
-    journal_failure(fleet, failed["phase"], failed["reason"])
+    if not fleet.hooks_failed:
+        journal_failure(fleet, failed["phase"], failed["reason"])
+    if fleet.outcome:
+        hand_back(fleet)
 
 
 def enter_rollback(fleet: Fleet) -> None:
@@ -87,6 +99,8 @@ def enter_rollback(fleet: Fleet) -> None:
     if fleet.direction == "rollback":  # after a failure, the node may only need to return to service
         _wait_for_package_manager(fleet, "rollback", started)
     fleet.steps += ["package manager idle"]
+    if not fleet.failure:
+        record_baseline(fleet)
 
 
 def record_rollback(fleet: Fleet) -> None:
@@ -94,11 +108,13 @@ def record_rollback(fleet: Fleet) -> None:
     detail = ". ".join(filter(None, [f"{fleet.serving} serves again", objection]))
     journal(fleet, "rollback", "failed" if objection else "ok", detail)
     fleet.outcome = rollback_outcome(fleet.variables)
+    hand_back(fleet)
 
 
 def record_rollback_failure(fleet: Fleet) -> None:
     fleet.outcome = rollback_outcome(fleet.variables, reason(fleet.variables["ansible_failed_result"]))
     journal_failure(fleet, "rollback", fleet.outcome["reason"])
+    hand_back(fleet)
 
 
 def wait_for_cluster(fleet: Fleet) -> None:
@@ -122,7 +138,7 @@ def record_hook_failure(fleet: Fleet) -> None:
     error = hook_reason(fleet.variables["ansible_failed_result"], hook, task["name"] or task["action"], task["no_log"])
     fleet.outcome = after_hook_failure(fleet.outcome, hook, error)
     fleet.hooks_failed += [hook]
-    announce(fleet, hook, "failed", fleet.request["hooks"][hook])
+    journal_failure(fleet, hook, fleet.request["hooks"][hook])
 
 
 def finish_hooks(fleet: Fleet) -> None:

@@ -95,7 +95,11 @@ def _selection(fleet: Fleet) -> Facts:
 def _read_package(fleet: Fleet, wanted: Facts) -> Result:
     cache_dir = fleet.run.settings["cache_dir"]
     return fleet.host.attempt(
-        "fleet_package", package=wanted["package"], cache_dir=cache_dir, expect_version=wanted["version"]
+        "fleet_package",
+        package=wanted["package"],
+        cache_dir=cache_dir,
+        expect_version=wanted["version"],
+        allow_expired_key=True,  # preflight reports it
     )
 
 

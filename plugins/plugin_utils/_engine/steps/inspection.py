@@ -11,7 +11,7 @@ import shlex
 from ansible.errors import AnsibleConnectionFailure
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages, of_signatures
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_conffiles
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.sources import packages_of
@@ -133,6 +133,7 @@ def finish_preflight(fleet: Fleet) -> None:
         fleet.cleanup_record = fleet.host.slurp(f"{fleet.state_dir}/cleanup.json")
     fleet.findings = with_state(fleet.findings, fleet.state, fleet.direction)
     fleet.findings += of_conffiles(fleet.unprotected_conffiles)
+    fleet.findings += of_signatures(fleet.packages.values())
     handback.check(fleet)
     state = "failed" if blocker_messages(fleet.findings, fleet.accept) else "ok"
     announce(fleet, "preflight", state, detected(fleet.node, fleet.findings))

@@ -108,6 +108,8 @@ def add_server_info(node: InfluxNode, info: Facts | None, shards: Facts | None, 
         "meta_db": files["meta"],
         "peers": files["peers"],
     }
+    if info and info.get("running"):
+        node["api"] = {**node["api"], "version": info["running"]}
     node["installed_over_raft"] = node["trap"] = {} if server else _installed_over_raft(node, old)
     if (server and not node["resume"]) or node[
         "installed_over_raft"

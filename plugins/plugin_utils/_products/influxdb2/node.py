@@ -48,7 +48,6 @@ def described(found: Facts, backup_kind: str) -> Node2:
     complete = add_server_info(node, server, None if resume else v2.get("shards"), "", options)
     return {
         **cast(Node2, complete),
-        "api": {**complete["api"], "version": server.get("running")},
         "wrote": v2.get("wrote"),
         "has_config": v2.get("has_config", True),
         "other_bolt": v2.get("other_bolt", False),

@@ -456,7 +456,7 @@ def test_describe_puts_it_together(tmp_path):
     found = nodes.describe(options, run, 5.00049, root)
     node, [other] = found["node"], found["others"]
     assert node["has_proxy"]
-    assert sorted(other) == ["environment", "has_proxy", "managed_by", "package", "processes", "service"]
+    assert sorted(other) == ["containers", "environment", "has_proxy", "managed_by", "package", "processes", "service"]
     assert other["processes"] == []
     assert base64.b64decode(found["files"]["/proc/stat"]["content"]) == b"btime 1000\n"
     assert (node["machine"]["init"], node["machine"]["arch"], node["machine"]["time"]) == ("systemd", "amd64", 5.0)

@@ -14,7 +14,6 @@ from functools import partial
 from ansible.utils.display import Display
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, poll, require_no_blockers
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError, reason

@@ -16,6 +16,7 @@ from ..rollback import rollback_state, unverified_change
 from ..scope import InfluxDB
 from ..settings import PACKAGED_PATH
 from ..summaries import summary
+from .edits import compare_edited_config
 
 
 def detect(db: InfluxDB) -> None:
@@ -52,6 +53,8 @@ def detect(db: InfluxDB) -> None:
     fleet.unprotected_conffiles = node["unprotected_conffiles"]
     fleet.node = summary(node, db.candidate, fleet.cluster, fleet.rank)
     record_state(fleet, node_state(node, OSS_PATHS, api_answer(node)))
+    if fleet.direction == "status":  # which has no preflight
+        compare_edited_config(db)
 
 
 def _inspect_shards(db: InfluxDB) -> Result:

@@ -11,6 +11,7 @@ from typing import cast
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import node_state, record_state
 
 from ...influxdb.records import EnterpriseNode
+from ...influxdb.steps.edits import compare_edited_config
 from ..instances import kind_of
 from ..node import (
     BINARIES,
@@ -69,3 +70,5 @@ def inspect_cluster(db: ClusterNode) -> None:
     fleet.recovery = rollback_state(db.node)
     fleet.node = summary(db.node, fleet.packages["new"], fleet.cluster, fleet.rank, fleet.direction)
     record_state(fleet, state)
+    if fleet.direction == "status":  # which has no preflight
+        compare_edited_config(db, f"influxdb_{db.node['kind']}")

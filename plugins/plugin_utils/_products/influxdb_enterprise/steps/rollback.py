@@ -43,7 +43,9 @@ def prepare_rollback(db: ClusterNode) -> None:
 
 
 def stop(db: ClusterNode) -> None:
-    db.host.call("ansible.builtin.service", name=db.node["service"]["name"], state="stopped")
+    fleet, service = db.fleet, db.node["service"]["name"]
+    require_together(fleet, "package manager idle")
+    db.host.call("node_hold", state="stopped", service=service, state_dir=fleet.state_dir, binary=fleet.binary)
     db.fleet.steps += ["stopped"]
 
 
@@ -52,6 +54,7 @@ def require_all_stopped(db: ClusterNode) -> None:
 
 
 def restart_new_version(db: ClusterNode) -> None:
+    db.host.call("node_hold", state="released", state_dir=db.fleet.state_dir)
     db.host.call("ansible.builtin.service", name=db.node["service"]["name"], state="started")
     raise FleetError(f"{reason(db.variables['ansible_failed_result'])} {db.fleet.plan_node['to']} was started again")
 

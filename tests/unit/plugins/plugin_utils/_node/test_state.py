@@ -23,6 +23,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.
 OLD, NEW, NEWER = "1.4.3", "1.8.10", "1.12.4"
 CHANGE = {"id": f"influxdb-{OLD}-{NEW}", "source": OLD, "target": NEW}
 SERVICE = {"name": "influxdb", "active": True, "enabled": True, "restart": {"prevented": [], "differs": []}}
+UPDATED = {"found": [{"name": "cron-apt"}], "update": {"name": "cron-apt", "version": "1.12.4-1"}, "hold_tool": "dpkg"}
 STOPPED = {"service": {**SERVICE, "active": False}, "processes": []}
 
 
@@ -118,6 +119,8 @@ def test_the_sources_of_the_rollback_package(installed, given, sources):
         (upgraded(NEW, NEW, containers=["tsdb"], **STOPPED), False, "down process-foreign", "container tsdb"),
         (upgraded(NEW, NEWER, containers=["tsdb"]), False, "down process-foreign", "container tsdb"),
         (upgraded(NEW, NEW, service={**SERVICE, "enabled": False}), False, "service-disabled", "at boot"),
+        (upgraded(NEW, NEW, managed_by=UPDATED), True, "update-unchecked", "cron-apt may install influxdb 1.12.4-1"),
+        (upgraded(NEW, NEW, pending=["log-level"]), False, "restart-differs", "log-level"),
         (upgraded(NEW, NEW, other_bolt=True), False, "shards-elsewhere", "bolt file"),
         (upgraded(NEW, NEW, config_error="Line 3"), False, "config-unreadable", "Line 3"),
         (

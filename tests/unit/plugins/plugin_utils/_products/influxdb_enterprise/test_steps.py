@@ -198,7 +198,7 @@ def test_a_rollback_moves_the_shards_that_the_restored_metadata_lacks():
 
 
 def test_a_cluster_that_did_not_stop_is_started_again():
-    db, modules = node({"service": {}}, ansible_failed_result=FAILED)
+    db, modules = node({"service": {}, "node_hold": {}}, ansible_failed_result=FAILED)
     with pytest.raises(FleetError, match=r"^It failed\. 1\.2\.5 was started again\.$"):
         rollback.restart_new_version(db)
     assert modules.arguments("service")[0]["state"] == "started"
