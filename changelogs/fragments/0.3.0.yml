@@ -1,0 +1,24 @@
+---
+release_summary: Upgrades that last on hosts that configuration management or automatic updates also manage.
+minor_changes:
+  - status - shows the installed and the running version, changes from outside, pending automatic updates, and whether a restart is at risk.
+    ``fleet_status_strict=true`` fails an unhealthy or drifted node.
+  - The plan names configuration management, automatic updates, pins and watchdogs. The result ends with what to change there.
+  - fleet - ``fleet_hold=true`` holds the package after the run.
+  - influxdb2 - after a conversion, 1.x refuses to start on its stale data. Nodes that 0.2.0 converted lack this guard.
+  - The state directory has one record of changes, ``change.json``. The markers of earlier releases are moved into it.
+  - The node tables of the reports have a service column.
+bugfixes:
+  - rollback - finishes the job if the old package was installed from outside. ``cleanup`` refuses such a node.
+  - status - a node whose versions conflict is ``degraded``, and an answer from another process does not count.
+  - The rollback package can come from the node's repositories.
+  - A run waits for the package manager's lock before it drains or stops a node, and watchdogs cannot start the service during a swap.
+  - Symbolic links at a package's paths, such as a redirected ``/opt/couchdb/data``, survive upgrades and rollbacks.
+  - An automatic rollback needs no response from the new version, and one that was interrupted still compares the service.
+  - cloudant_db - names CouchDB's authentication lockout, and leaves the last ini file with the same bytes.
+  - The finding ``restart-differs`` names the settings, and ignores comments, lines that systemd ignores, and variables that a launcher extends.
+  - The remedies for a shared TLS key and a replaced signing subkey work. A signature made before its key expired can be accepted.
+  - The example hooks no longer resume Puppet while it pins another version. Update your copies.
+  - influxdb2 - a rollback keeps replication queues, and a bolt file with a damaged meta page is read from the other page.
+  - influxdb_transfer, influxdb_compare - values outside their shard's time range were neither sent nor compared. Compare an earlier migration
+    again if files were ever copied between the source's shards.
