@@ -58,7 +58,10 @@ def state_of(seen):
     if seen.unfinished:
         return State("unfinished", "", "", False, None)
     if seen.foreign:
-        remedy = "leave this host out, and remove the unused package. If the service should answer instead, stop that process first"
+        remedy = (
+            "if that is the server, leave a container's host out, and name another service in the role's variable, such as"
+            " influxdb_service. Otherwise stop it, and then start the service"
+        )
         return State("foreign", "The answer does not come from the service, but from " + seen.foreign, remedy, False, None)
     expected, change = _expected(seen.changes)
     moved = next((one for one in reversed(seen.changes) if one.get("moved", {}).get("has_new")), None)
@@ -137,13 +140,14 @@ def _downgraded(seen, expected, change, moved):
     # type: (Evidence, str, Optional[Dict[str, Any]], Optional[Dict[str, Any]]) -> State
     serves, undo = seen.running == seen.installed, _undo(seen, change)
     parts = ["{0} was installed from outside over {1}, which the last run left".format(seen.installed, expected)]
-    if moved and seen.installed.startswith("1."):
+    package = "influxdb2 " if moved and seen.installed.startswith("1.") else ""
+    if moved and package:
         parts.append("The data of 1.x is stale. The newer points are in {data} and {wal}".format(**moved["moved"]["new"]))
     if serves:
         parts.append("It runs, but nothing has verified that it serves all data")
     elif seen.running:
         parts.append("{0} still runs, and the next start can fail".format(seen.running))
-    again = "run the upgrade again" if serves else "install {0} again and restart the service".format(expected)
+    again = "run the upgrade again" if serves else "install {0}{1} again and restart the service".format(package, expected)
     choices = ["correct the version in whatever manages this host, then " + again]
     if undo:
         choices.append("run dbfleet.upgrade.rollback, which returns to {0} with the writes since the upgrade".format(undo["source"]))

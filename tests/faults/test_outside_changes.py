@@ -102,7 +102,7 @@ def test_after_a_cleanup_1_x_does_not_start_empty_and_2_x_can_be_installed_again
     install(one, V1)
     restart(one, GUARD)
     assert "/var/lib/influxdb/engine/data" in refused(one.roll_back(), "change-undone")
-    assert f"install {OLD} again" in status(one, "downgraded")["drift"][0]["remedy"]
+    assert f"install influxdb2 {OLD} again" in status(one, "downgraded")["drift"][0]["remedy"]
     install(one, OLD)
     restart(one)
     one.require(OLD)

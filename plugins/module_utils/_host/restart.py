@@ -14,8 +14,11 @@ __metaclass__ = type
 import glob
 import os
 import re
+import stat
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, unit_environment, unit_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
@@ -45,6 +48,19 @@ def start_blockers(shown, root=""):
         found.append("its start command {0} does not exist or is not executable".format(program))
     required = [path for path in unit_files.file_patterns(unit) if path.startswith("/") and "%" not in path]
     return found + ["its environment file {0} does not exist".format(path) for path in required if not glob.glob(root + path)]
+
+
+def denied_start(shown, process, root=""):
+    # type: (Dict[str, List[str]], Dict[str, Any], str) -> List[str]
+    """Return a reason if the unit's user cannot execute its start command. The process shows the groups that the unit adds."""
+    program = root + start_command(shown)[0]
+    if process["user"] != unit_files.value(shown, "User") or not os.path.isfile(program) or os.stat(program).st_mode & stat.S_IXOTH:
+        return []
+    groups = "".join(re.findall(r"(?m)^Groups:(.*)", procfs.read_text("{0}/proc/{1}/status".format(root, process["pid"])))).split()
+    has_group = str(os.stat(program).st_gid) in groups and os.stat(program).st_mode & stat.S_IXGRP
+    if has_group or not run_command(["test", "-x", program], account=account_for(program, process)).rc:
+        return []
+    return ["its user {0} cannot execute {1}".format(process["user"], program[len(root) :])]
 
 
 def differences(shown, process, run, root=""):

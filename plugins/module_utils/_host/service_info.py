@@ -74,6 +74,7 @@ def systemd_service(name, shown, processes, by_script, run, root=""):
     files = [first.get("FragmentPath", "")] + first.get("DropInPaths", "").split()
     environment_files = [path[len(root) :] for path in unit_files.environment_files(shown, root)]
     served = [process for process in processes if process["pid"] == main and not generated]
+    denied = [text for one in served for text in restart.denied_start(shown, one, root)]
     return {
         "name": name,
         "unit": first["Id"],
@@ -89,7 +90,7 @@ def systemd_service(name, shown, processes, by_script, run, root=""):
         "unit_files": [path for path in files if path and "/systemd/generator" not in path],
         "scripts": by_script["scripts"],
         "restart": {
-            "prevented": [] if generated else restart.start_blockers(shown, root),
+            "prevented": [] if generated else restart.start_blockers(shown, root) or denied,
             "differs": [text for one in served for text in restart.differences(shown, one, run, root)],
         },
     }

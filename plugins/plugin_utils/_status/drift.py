@@ -29,6 +29,9 @@ def drift(node: Facts, state: NodeState) -> list[Finding]:
 
 def _next_start(node: Facts) -> Iterator[Finding]:
     service = node["service"]
+    if not service["exists"]:
+        remedy = "restore its unit, as by installing the same package again, and enable it; or set the role's variable for its name"
+        yield finding("service-unknown", "error", f"There is no service {service['name']}", remedy)
     if not service["active"]:
         return
     yield from of_restart(service, node.get("pending", ()))

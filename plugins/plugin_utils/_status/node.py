@@ -73,6 +73,7 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
     is_at_risk = any(one["severity"] != "warning" for one in drifted)
     pending = kept.get("unfinished")
     hops = route(product, version, "influxdb" if role == "influxdb2" and version.startswith("1.") else role)
+    can_convert = product == "influxdb" and (hops[-1][1] if hops else version).startswith("1.")
     return Status(
         name=facts["inventory_hostname"],
         cluster=str(summary.get("cluster") or facts.get("fleet_cluster") or facts["inventory_hostname"]),
@@ -88,7 +89,7 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
         footprint=list(state.get("footprint", ())),
         route=[{"version": target, "path": path.id, "playbook": path.playbook or path.role} for path, target in hops],
         route_detail=dead_end(product, hops[-1][1] if hops else version) if version else "",
-        route_note=CONVERSION if product == "influxdb" and (hops[-1][1] if hops else version).startswith("1.") else "",
+        route_note=CONVERSION if can_convert and account.get("name") == "consistent" else "",
         state=account.get("name", ""),
         installed_version=account.get("installed", ""),
         running_version=account.get("running", ""),

@@ -200,7 +200,7 @@ def _process_foreign(node: InfluxNode, target: Target) -> str | None:
 def _process_remedy(node: InfluxNode, target: Target) -> str:
     other, name = _other_service(node), _service_name(node)
     if other:
-        return f"set influxdb_service: {other}, if that is the server to upgrade; otherwise start {name}"
+        return f"set influxdb_service: {other}, if that is the server to upgrade; otherwise stop it and start {name}"
     return (
         f"stop it (kill {_foreign(node)[0]['pid']}), start the service {name}, and check that it serves the same data"
     )

@@ -170,3 +170,11 @@ def test_files_that_the_server_writes(proc, flag):
 def test_a_unit_that_was_not_reloaded(proc, line, expected):
     proc.put("unit", "[Service]\nUser=influxdb\nPrivateTmp=true\nExecStart={0} $INFLUXD_OPTS\n{1}\n".format(" ".join(ARGS), line))
     assert proc.differs({"NeedDaemonReload": "yes", "FragmentPath": "/proc/unit", "PrivateTmp": "yes"}) == expected
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs another user than the file's owner")
+@pytest.mark.parametrize("mode,user,is_denied", [(0o744, "nobody", True), (0o755, "nobody", False), (0o744, "root", False)])
+def test_the_units_user_must_be_able_to_execute_its_command(tmpdir, mode, user, is_denied):
+    tmpdir.ensure("usr/bin/influxd").chmod(mode)
+    found = restart.denied_start(listed(dict(UNIT, User=user)), {"pid": 7, "user": user}, str(tmpdir))
+    assert found == (["its user nobody cannot execute /usr/bin/influxd"] if is_denied else [])

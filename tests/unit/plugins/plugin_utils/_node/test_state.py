@@ -22,7 +22,13 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.
 
 OLD, NEW, NEWER = "1.4.3", "1.8.10", "1.12.4"
 CHANGE = {"id": f"influxdb-{OLD}-{NEW}", "source": OLD, "target": NEW}
-SERVICE = {"name": "influxdb", "active": True, "enabled": True, "restart": {"prevented": [], "differs": []}}
+SERVICE = {
+    "name": "influxdb",
+    "exists": True,
+    "active": True,
+    "enabled": True,
+    "restart": {"prevented": [], "differs": []},
+}
 UPDATED = {"found": [{"name": "cron-apt"}], "update": {"name": "cron-apt", "version": "1.12.4-1"}, "hold_tool": "dpkg"}
 STOPPED = {"service": {**SERVICE, "active": False}, "processes": []}
 
@@ -121,6 +127,12 @@ def test_the_sources_of_the_rollback_package(installed, given, sources):
         (upgraded(NEW, NEW, service={**SERVICE, "enabled": False}), False, "service-disabled", "at boot"),
         (upgraded(NEW, NEW, managed_by=UPDATED), True, "update-unchecked", "cron-apt may install influxdb 1.12.4-1"),
         (upgraded(NEW, NEW, pending=["log-level"]), False, "restart-differs", "log-level"),
+        (
+            upgraded(NEW, NEW, service={**SERVICE, "exists": False, "active": False}),
+            False,
+            "service-unknown",
+            "no service",
+        ),
         (upgraded(NEW, NEW, other_bolt=True), False, "shards-elsewhere", "bolt file"),
         (upgraded(NEW, NEW, config_error="Line 3"), False, "config-unreadable", "Line 3"),
         (
@@ -136,6 +148,7 @@ def test_status(node, survives, failures, text):
     found = node_status(fleet.variables, {"staged": []}, {})
     assert (found["survives_restart"], objections(found)) == (survives, failures.split())
     assert text in table([found])
+    assert ("remove" in table([found]), bool(found["route_note"])) == (False, found["state"] == "consistent")
     accepted = node_status({**fleet.variables, "fleet_wish": {"accept": failures.split()}}, {"staged": []}, {})
     assert objections(accepted) == [one for one in failures.split() if one == found["health"]]
 
