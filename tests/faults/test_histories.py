@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Whatever an operator does between upgrades, interruptions and rollbacks, the nodes serve what a model expects.
+"""Whatever an operator or another owner does between upgrades, interruptions and rollbacks, the nodes match a model.
 
 histories/steps.py describes the steps, and ../README.md the variables.
 """
@@ -17,6 +17,7 @@ from conftest import Fleet
 from histories.couchdb import CouchDB
 from histories.host import Host
 from histories.influxdb import InfluxDB
+from histories.influxdb2 import InfluxDB2
 from histories.model import Model
 from histories.player import Player
 from histories.steps import Generator, parse
@@ -28,6 +29,7 @@ Start = Callable[..., Fleet]
 SETUPS = {
     "inmem": (InfluxDB, 1, "--index inmem"),
     "tsi1": (InfluxDB, 1, "--index tsi1"),
+    "v2": (InfluxDB2, 1, ""),
     "single": (CouchDB, 1, "--balancers 0"),
     "cluster": (CouchDB, 3, "--balancers 1"),
 }
@@ -36,8 +38,8 @@ FIRST_SEED, _, LAST_SEED = os.environ.get("SEEDS", "1-8").partition("-")
 CHANGES = int(os.environ.get("CHANGES", "4"))
 
 SHORT = {
-    "inmem": "env rows 70; upgrade kill stop 1; resume; file auth true; password admin; rollback",
-    "single": "api timeout 3600; upgrade outage stay 1; resume; admin ann; file uuids 500; rollback",
+    "inmem": "env rows 70; upgrade kill stop 1; resume; file auth true; password admin; rollback; status",
+    "single": "api timeout 3600; upgrade outage stay 1; resume; admin ann; file uuids 500; rollback; status",
 }
 VENDOR = {
     "tsi1": (
@@ -64,7 +66,7 @@ def versions(setup: str) -> Sequence[str]:
     return chain
 
 
-def play(fleet: Start, setup: str, history: str, chain: Sequence[str] = ()) -> None:
+def play(fleet: Start, setup: str, history: str, chain: Sequence[str] = (), always_status: bool = True) -> None:
     """Start nodes with some data and play the history. A failure names the step and how to replay it."""
     kind, nodes, options = SETUPS[setup]
     chain = chain or versions(setup)
@@ -82,15 +84,17 @@ def play(fleet: Start, setup: str, history: str, chain: Sequence[str] = ()) -> N
         print(" ".join(step), end=": ", flush=True)
         began = time.monotonic()
         player.play(*step)
-        state = "interrupted" if player.interrupted else " ".join(product.model.versions.values())
-        print(f"{state} ({time.monotonic() - began:.0f} s)")
+        if always_status and step != ["status"]:
+            player.status()
+        state = "interrupted" if player.interrupted else " ".join(product.model.versions.values()) or "down"
+        print(f"{state}, {' or '.join(product.model.states())} ({time.monotonic() - began:.0f} s)")
 
 
 @pytest.mark.sample
 @pytest.mark.smoke
 @pytest.mark.parametrize("setup", SHORT)
 def test_a_short_history(fleet: Start, setup: str) -> None:
-    play(fleet, setup, SHORT[setup])
+    play(fleet, setup, SHORT[setup], always_status=False)
 
 
 @pytest.mark.parametrize("setup", SETUPS)

@@ -41,6 +41,7 @@ class CouchDB(Product):
         "processes": Setting("", "+P", ("env",), (2**17, 2**19)),
     }
     settling = 30
+    package_restarts = True
 
     def prepare(self) -> None:
         for host in self.hosts:

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Kills a run, crashes a node, or does both at a given moment."""
+"""Kills a run, crashes a node, does both, or takes dpkg's lock at a given moment."""
 
 from __future__ import annotations
 
@@ -13,6 +13,10 @@ from conftest import Run
 
 from dbfleet_lab.shell import PATIENCE
 from histories.host import Host
+from histories.owner import package_lock
+
+STALLED = 15
+"""Seconds in one task after which a run is taken to wait for the lock."""
 
 
 @dataclass(frozen=True)
@@ -20,19 +24,34 @@ class Interruption:
     how: str
     moment: str
     host: Host
+    while_locked: Callable[[], object] = lambda: None
+    """Called before dpkg's lock is released."""
 
     def run(self, start: Callable[[], Run]) -> tuple[Run, bool]:
-        """Return the ended run, and whether it reached the moment. A run may survive a crash."""
+        """Return the ended run, and whether it was hit at the moment. A run may survive a crash."""
         with self.host.watch(self.moment) as watcher:
             run = start()
             _wait(run, lambda: bool(select.select([watcher.stdout], [], [], 0)[0]))
             tasks = run.text.count("\nTASK [") + int(self.moment.partition("+")[2] or 0)
             reached = _wait(run, lambda: run.text.count("\nTASK [") >= tasks)
-            if reached and self.how != "crash":
+            if reached and self.how in ("kill", "outage"):
                 run.kill()
-            if reached and self.how != "kill":
+            if reached and self.how in ("crash", "outage"):
                 self.host.crash()
-        return run.wait(), reached
+        if reached and self.how == "lock":
+            self._hold_lock(run)
+        return run.wait(), reached and self.how != "lock"
+
+    def _hold_lock(self, run: Run) -> None:
+        began: dict[int, float] = {}
+
+        def is_stalled() -> bool:
+            now = time.monotonic()
+            return now - began.setdefault(run.text.count("\nTASK ["), now) > STALLED
+
+        with package_lock(self.host):
+            _wait(run, is_stalled)
+            self.while_locked()
 
 
 def _wait(run: Run, condition: Callable[[], bool]) -> bool:

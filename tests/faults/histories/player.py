@@ -13,12 +13,14 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
-from conftest import Run, packages
+from conftest import Run
 from test_resume import wait_for_workers
 
 from dbfleet_lab.clients.couch_load import FAILED
+from histories import owner, status
 from histories.interruption import Interruption
 from histories.load import load
+from histories.model import Drift
 from histories.product import Product
 from histories.steps import SWAP_STEPS
 
@@ -33,6 +35,8 @@ class Change:
     target: str
     maybe_verified: set[str] = field(default_factory=set)
     """The nodes that an interrupted run may have changed and verified."""
+    unfinished: set[str] = field(default_factory=set)
+    """The nodes whose controller was killed during their swap."""
 
 
 @dataclass
@@ -52,10 +56,19 @@ class Player:
             self._configure(verb, *arguments)
         else:
             getattr(self, verb)(*arguments)
-        if not self.interrupted:
+        if not self.interrupted and self.model.serves:
             self._check()
 
+    def status(self) -> None:
+        run = self._start("status", {"fleet_hosts": self.fleet.playbook, "fleet_status_strict": True}).wait()
+        if self.interrupted:
+            status.require_interruption(run, self.model, self.interrupted.unfinished)
+        else:
+            status.require_agreement(run, self.model)
+
     def write(self) -> None:
+        if not self.model.serves:
+            return
         known = len(self.model.data)
         values: dict[int, int | None] = {key: key for key in range(known, known + 200)}
         stored = [key for key, allowed in self.model.data.items() if None not in allowed]
@@ -90,8 +103,8 @@ class Player:
         variables = {"fleet_hosts": self.fleet.playbook}
         if undone := self.interrupted:
             self._change(Change("rollback", variables, undone.target, undone.source), fault)
-        elif len(self.model.path) > 1:
-            self._change(Change("rollback", variables, self.model.path[-1], self.model.path[-2]), fault)
+        elif self.model.previous:
+            self._change(Change("rollback", variables, self.model.path[-1], self.model.previous), fault)
         else:
             # There is no way back. Whether the run refuses or finds nothing to do, the nodes must stay as they are.
             self._start("rollback", variables).wait()
@@ -111,10 +124,56 @@ class Player:
             self._finish(change, run, versions)
 
     def cleanup(self) -> None:
-        """Operators clean up when all nodes run the same version."""
-        if len(set(self.model.versions.values())) == 1:
-            _succeeded(self._start("cleanup", {"fleet_hosts": self.fleet.playbook}).wait())
+        """Operators clean up when all nodes run the same version. After a downgrade, the backup must stay."""
+        start = partial(self._start, "cleanup", {"fleet_hosts": self.fleet.playbook})
+        if self.model.drift:
+            if "rollback" in self.model.remedies():
+                run = start().wait()
+                assert run.code != 0 and "change-undone" in run.text, f"the cleanup was not refused: {run.output}"
+        elif len(set(self.model.versions.values())) == 1:
+            _succeeded(start().wait())
             del self.model.path[:-1]
+
+    def watchdog(self) -> None:
+        for host in self.hosts:
+            owner.start_watchdog(host, self.product.name)
+
+    def install(self, which: str) -> None:
+        [host], former = self.hosts, self.model.path[-1]
+        assert not self.model.drift, "a remedy must follow each installation"
+        position = self.chain.index(former)
+        position = {"oldest": 0, "older": max(position - 1, 0), "newer": min(position + 1, len(self.chain) - 1)}[which]
+        if (version := self.chain[position]) != former:
+            self.product.install(host, version)
+            self.model.drift = Drift(former, version, self.product.reads(version, former))
+            if self.product.package_restarts:
+                self.model.versions[host.name] = version
+
+    def restart(self) -> None:
+        drift = self.model.drift
+        for host in self.hosts:
+            if drift and drift.is_older and not drift.is_readable:
+                self.product.restart_in_vain(host)
+                self.model.versions[host.name] = ""
+            else:
+                self.product.restart(host)
+                self.model.versions[host.name] = drift.installed if drift else self.model.versions[host.name]
+
+    def remedy(self, preferred: str, *fault: str) -> None:
+        if not (drift := self.model.drift):
+            return
+        [host], offered = self.hosts, self.model.remedies()
+        name = preferred if preferred in offered else offered[0]
+        if name == "rollback":
+            self.rollback(*fault)
+        elif name == "reinstall":
+            self.product.install(host, drift.former)
+            self.product.restart(host)
+            self.model.arrive({host.name: drift.former}, drift.former)
+        else:
+            running = self.model.versions[host.name]
+            self.model.adopt(running)
+            self._upgrade_to(running, drift.installed if name == "keep" else drift.former, fault)
 
     def _configure(self, place: str, name: str, value: str) -> None:
         for host in self.hosts:
@@ -127,21 +186,30 @@ class Player:
         """In a cluster with two versions, complete the upgrade to the newer one."""
         source, *newer = sorted(set(self.model.versions.values()), key=self.chain.index)
         target = newer[0] if newer else self.chain[min(self.chain.index(source) + hops, len(self.chain) - 1)]
-        old, new = ({"file": str(packages() / f"{self.product.name}_{one}_amd64.deb")} for one in (source, target))
+        self._upgrade_to(source, target, fault)
+
+    def _upgrade_to(self, source: str, target: str, fault: Sequence[str]) -> None:
+        old, new = ({"file": str(self.product.package(one))} for one in (source, target))
         variables = {"fleet_target_version": target, "fleet_package": new, "fleet_rollback_package": old}
         self._change(Change(self.fleet.playbook, variables, source, target), fault)
 
     def _change(self, change: Change, fault: Sequence[str]) -> None:
         start = partial(self._start, change.playbook, change.variables)
-        interruption = Interruption(fault[0], fault[1], self.hosts[int(fault[2]) - 1]) if fault else None
+        interruption, down = None, set[str]()
+        if fault:
+            host = self.hosts[int(fault[2]) - 1]
+            interruption = Interruption(fault[0], fault[1], host, lambda: down.update(self._down() & {host.name}))
         with load(self.product) as errors:
             run, reached = interruption.run(start) if interruption else (start().wait(), False)
+        assert not (down and self.model.serves), f"{down} was down while dpkg's lock was held: {run.output}"
         if reached and run.code != 0:
+            self.model.has_record.add(True)
             wait_for_workers(self.fleet)
             change.maybe_verified = {name for name, version in self._versions().items() if version == change.target}
             change.maybe_verified.update(re.findall(r"(?m)^(\S+) +verify +ok", run.text))  # it may still be booting
             if interruption.moment in SWAP_STEPS:
                 change.maybe_verified.discard(interruption.host.name)
+                change.unfinished = set() if interruption.how == "crash" else {interruption.host.name}
             self.interrupted = change
             return
         _succeeded(run)
@@ -158,7 +226,10 @@ class Player:
         if change.maybe_verified:
             # A cleanup refuses a node with a change that is not verified.
             _succeeded(self.fleet.run("--check", playbook="cleanup", fleet_hosts=self.fleet.playbook))
+        if versions != self.model.versions:
+            self.model.has_record = {True}
         self.model.arrive(versions, change.target)
+        self.product.arrived()
         self.interrupted = None
 
     def _start(self, playbook: str, variables: Mapping[str, Any]) -> Run:
@@ -171,6 +242,9 @@ class Player:
             with suppress(*FAILED):
                 versions[host.name] = self.product.version(host)
         return versions
+
+    def _down(self) -> set[str]:
+        return {name for name, version in self._versions().items() if version == "none"}
 
     def _check(self) -> None:
         end = time.monotonic() + self.product.settling

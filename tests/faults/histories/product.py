@@ -9,12 +9,14 @@ import http.client
 from abc import ABC, abstractmethod
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any, ClassVar
 
-from conftest import Fleet
+from conftest import Fleet, packages
 
 from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.shell import wait_until
+from histories import owner
 from histories.host import Host
 from histories.model import Model
 from histories.steps import Setting
@@ -38,6 +40,8 @@ class Product(ABC):
     settings: ClassVar[Mapping[str, Setting]]
     settling: ClassVar[float] = 0
     """Seconds that a change may take to reach every node."""
+    package_restarts: ClassVar[bool] = False
+    """The package's scripts restart the service."""
 
     @classmethod
     def chain(cls) -> Sequence[str]:
@@ -81,6 +85,26 @@ class Product(ABC):
     @abstractmethod
     def observe(self, host: Host) -> Iterator[Observation]:
         """Yield the node's settings, users, anonymous access and background work."""
+
+    def package(self, version: str) -> Path:
+        return packages() / f"{self.name}_{version}_amd64.deb"
+
+    def reads(self, version: str, writer: str) -> bool:
+        """Return whether a version serves another one's data as it is."""
+        return True
+
+    def arrived(self) -> None:  # noqa: B027 (most products keep everything)
+        """Record what the change of the version has done to users and settings."""
+
+    def install(self, host: Host, version: str) -> None:
+        owner.install(host, self.package(version))
+
+    def restart_in_vain(self, host: Host) -> None:
+        """Start a version that refuses the data. The vendor's start script can wait forever."""
+        since = host.sh("date +%s.%6N").strip()
+        host.sh(f"systemctl reset-failed; systemctl restart --no-block {self.name}")
+        log = f"journalctl -u {self.name} -o cat --since @{since} | grep -E '^(Error|run):'"
+        wait_until(f"the server of {host.name} has refused to start", lambda: bool(host.sh(log)), 120)
 
     def restart(self, host: Host) -> None:
         host.sh(f"systemctl daemon-reload; systemctl reset-failed; systemctl restart {self.name}")

@@ -11,8 +11,17 @@ A history is a list of steps, separated by semicolons:
     cq NAME                    add a continuous query
     upgrade, leap, rollback    go to the next version, to the last one, or back
     resume, recover, cleanup   repeat the interrupted command, or run that playbook
+    status                     compare that playbook's result with the model
+    watchdog                   from now on, start the service whenever it is down
+    install older|oldest|newer install another version with apt, on a single node
+    restart                    restart the service, on whichever version is installed
+    remedy NAME                resolve the installation; if the state does not offer this remedy, use one that it does
 
-"kill|crash|outage MOMENT NODE" after upgrade, leap or rollback kills the controller, crashes the node, or does both.
+The remedies are "rollback", "upgrade" to the former version, "keep" (upgrade to the installed one), and "reinstall" the
+former one with apt. Only write, restart, cleanup and status may come between an installation and its remedy.
+
+"kill|crash|outage MOMENT NODE" after upgrade, leap, rollback or a remedy kills the controller, crashes the node, or does
+both. "lock MOMENT NODE" holds dpkg's lock until the run stalls; the node must still respond then.
 MOMENT is a step of the node's swap, such as "stop", or a number of tasks after the start of a phase, such as "verify+3".
 Nodes are counted from 1.
 """
@@ -62,8 +71,9 @@ class Generator:
     users: list[str] = field(default_factory=lambda: ["admin"])
 
     def history(self, changes: int) -> str:
-        """Return a history with this number of upgrades and rollbacks."""
-        return "; ".join(step for turn in range(changes) for step in self._turn(turn))
+        """Return a history with this number of upgrades and rollbacks, apart from remedies."""
+        steps = ["watchdog"] if self.chance.random() < 0.4 else []
+        return "; ".join([*steps, *(step for turn in range(changes) for step in self._turn(turn))])
 
     def _turn(self, turn: int) -> Iterator[str]:
         for number in range(self.chance.randint(2, 4)):
@@ -72,6 +82,26 @@ class Generator:
         if self.chance.random() < 0.15:
             yield "cleanup"
             self.path = self.path[-1:]
+        if self.nodes == 1 and self.chance.random() < 0.6:
+            yield from self._outside_change()
+
+    def _outside_change(self) -> Iterator[str]:
+        current = self.path[-1]
+        is_newer = current == 0 or (current < self.hops and self.chance.random() < 0.4)
+        yield f"install {'newer' if is_newer else self.chance.choice(['older', 'older', 'oldest'])}"
+        between = ["write", "restart"] if is_newer else ["write", "restart", "cleanup"]
+        yield from self.chance.sample(between, self.chance.randint(0, len(between)))
+        remedies = (
+            ["keep", "keep", "reinstall"] if is_newer else ["rollback", "rollback", "upgrade", "keep", "reinstall"]
+        )
+        remedy = self.chance.choice(remedies)
+        if remedy != "reinstall" and self.chance.random() < 0.3:
+            yield f"remedy {remedy} {self.chance.choice(['kill', 'outage'])} {self.chance.choice(SWAP_STEPS)} 1"
+            yield "resume"
+        else:
+            yield f"remedy {remedy}"
+        if remedy in ("keep", "rollback"):
+            self.path = [*self.path, current + 1] if is_newer else self.path[:-1] or [current - 1]
 
     def _edit(self, suffix: str) -> str:
         kinds = ["write", "user", "admin", "password", "password", *["setting"] * 5, *["cq"] * self.has_queries]
@@ -95,6 +125,8 @@ class Generator:
         if self.path == before or self.chance.random() < 0.35:
             return [command]
         moment = self._moment(PHASES.get(command, PHASES["upgrade"]))
+        if self.chance.random() < (0.1 if moment in SWAP_STEPS else 0.5):
+            return [f"{command} lock {moment} {self.chance.randint(1, self.nodes)}"]
         fault = f"{self.chance.choice(['kill', 'crash', 'outage'])} {moment} {self.chance.randint(1, self.nodes)}"
         # Before the swap, a rollback would undo the previous upgrade instead.
         can_undo = command != "rollback" and moment in SWAP_STEPS
