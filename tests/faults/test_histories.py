@@ -80,14 +80,20 @@ def play(fleet: Start, setup: str, history: str, chain: Sequence[str] = (), alwa
     product.prepare()
     player = Player(product, chain)
     print(f"Replay with: HISTORY='{history}' tests/faults/run test_histories.py -k 'given and {setup}'")
+    wrong_status = []
     for step in [["write"], *parse(history)]:
         print(" ".join(step), end=": ", flush=True)
         began = time.monotonic()
         player.play(*step)
         if always_status and step != ["status"]:
-            player.status()
+            try:
+                player.status()
+            except AssertionError as error:  # status changes nothing, so the history can continue
+                print(error)
+                wrong_status.append(" ".join(step))
         state = "interrupted" if player.interrupted else " ".join(product.model.versions.values()) or "down"
         print(f"{state}, {' or '.join(product.model.states())} ({time.monotonic() - began:.0f} s)")
+    assert not wrong_status, f"status differs from the model after {wrong_status}"
 
 
 @pytest.mark.sample
