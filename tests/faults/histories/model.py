@@ -46,7 +46,9 @@ class Model:
     queries: set[str] = field(default_factory=set)
     drift: Drift | None = None
     adopted: set[str] = field(default_factory=set)
-    """The versions of the path that another owner led to. They have no rollback."""
+    """The versions of the path that only another owner has led to. They have no rollback."""
+    backups: dict[str, str] = field(default_factory=dict)
+    """The source of each upgrade since the last cleanup, by target. A rollback keeps the backup."""
     has_record: set[bool] = field(default_factory=lambda: {False})
     """Whether a run has ever changed the nodes. An interrupted run leaves both possible."""
 
@@ -91,7 +93,9 @@ class Model:
 
     def adopt(self, version: str) -> None:
         """Continue the path from a version that another owner installed."""
-        if version not in self.path:
+        if version not in self.path and version in self.backups:
+            self.adopt(self.backups[version])
+        elif version not in self.path:
             self.adopted.add(version)
         self.path = [*(one for one in self.path if release(one) < release(version)), version]
         self.adopted &= set(self.path)

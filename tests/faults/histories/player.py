@@ -133,6 +133,7 @@ class Player:
         elif len(set(self.model.versions.values())) == 1:
             _succeeded(start().wait())
             del self.model.path[:-1]
+            self.model.backups.clear()
 
     def watchdog(self) -> None:
         for host in self.hosts:
@@ -192,6 +193,8 @@ class Player:
         old, new = ({"file": str(self.product.package(one))} for one in (source, target))
         variables = {"fleet_target_version": target, "fleet_package": new, "fleet_rollback_package": old}
         self._change(Change(self.fleet.playbook, variables, source, target), fault)
+        if source != target and not (self.interrupted and fault[1].startswith(("stage", "backup"))):
+            self.model.backups[target] = source
 
     def _change(self, change: Change, fault: Sequence[str]) -> None:
         start = partial(self._start, change.playbook, change.variables)
