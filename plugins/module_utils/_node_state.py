@@ -26,7 +26,8 @@ BEGUN, APPLIED, UNDONE = "begun", "applied", "undone"
 
 CHANGE = re.compile(r"^(?P<path>\w+)-(?P<source>[^-_]+)(?:_[^-]+)?-(?P<target>[^-_]+)(?:_[^-]+)?$")
 
-RETURNS_IN_PLACE = ("influxdb", "influxdb2", "influxdb_to_2", "influxdb_cluster", "influxdb_enterprise", "couchdb", "haproxy")
+RETURNS_WHEN_DOWN = ("influxdb", "influxdb2", "influxdb_to_2", "haproxy")
+RETURNS_IN_PLACE = RETURNS_WHEN_DOWN + ("influxdb_cluster", "influxdb_enterprise", "couchdb")
 """The paths whose rollback keeps the data. The others restore a backup, which must precede the installation of the old version."""
 
 Evidence = collections.namedtuple("Evidence", ["installed", "running", "wrote", "foreign", "unfinished", "changes", "backups"])
@@ -107,7 +108,7 @@ def _expected(changes):
 def _undo(seen, change):
     # type: (Evidence, Optional[Dict[str, Any]]) -> Optional[Dict[str, str]]
     """A rollback installs the change's old version, which must not be an upgrade."""
-    if not change or change["id"] not in seen.backups or change["path"] not in RETURNS_IN_PLACE:
+    if not change or change["id"] not in seen.backups or change["path"] not in (RETURNS_IN_PLACE if seen.running else RETURNS_WHEN_DOWN):
         return None
     if not seen.installed or _is_older(seen.installed, change["source"]) or not change.get("moved", {}).get("has_new", True):
         return None

@@ -94,7 +94,7 @@ def _describe(path):
 
 def _put_back(path, saved, was_diverted):
     # type: (str, Dict[str, Any], bool) -> None
-    """The link is always created anew, because on a dpkg system its time marks it as the operator's."""
+    """The link is always recreated, because on a dpkg system its time marks it as the operator's."""
     if saved["to_file"] and not os.path.exists(os.path.join(os.path.dirname(path), saved["target"])):  # a file of the other version
         if was_diverted and os.path.lexists(path + ASIDE):
             links.rename(path + ASIDE, path)

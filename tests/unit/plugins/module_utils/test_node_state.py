@@ -116,3 +116,8 @@ def test_the_data_of_1_x_under_an_empty_2_x():
 @pytest.mark.parametrize("version,change", [("2.6.12", "haproxy-2.6.12_1-2.6.12_2"), ("1.6.7rc0", "influxdb-1.3.9-1.6.7rc0")])
 def test_revisions_and_release_candidates_are_no_drift(version, change):
     assert state(version, version, applied(change)).name == "consistent"
+
+
+def test_no_rollback_is_advised_that_preflight_would_refuse():
+    change = applied("couchdb-3.3.1-3.5.2")
+    assert state("3.3.1", "3.3.1", change).undo and not state("3.3.1", "", change).undo
