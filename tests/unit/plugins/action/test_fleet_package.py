@@ -108,6 +108,7 @@ def test_a_file() -> None:
     assert {key: result[key] for key in result if key not in ("conffiles", "installed_size", "files")} == {
         "rpm_traits": [],
         "signed_by": "",
+        "key_expired": "",
         "changed": False,
         "source": "file",
         "path": str(REAL),

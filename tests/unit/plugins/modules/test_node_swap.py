@@ -77,7 +77,7 @@ def test_installer_output_is_logged(tmp_path):
     log = Log(str(tmp_path / "log"))
     with open(log.path, "w") as earlier:
         earlier.write("earlier\n")
-    node = node_from(parameters(), log)
+    node = node_from(parameters(state_dir=str(tmp_path)), log)
     code, text = node.packages._install(["sh", "-c", "echo unpacking; exit 4"])
     assert (code, text) == (4, "unpacking\n")
     assert log.tail(0) == ["earlier", "unpacking"]
@@ -87,7 +87,8 @@ def test_only_a_regular_file_is_read_as_the_services_log(tmp_path):
     file, pipe = str(tmp_path / "file"), str(tmp_path / "pipe")
     open(file, "w").close()
     os.mkfifo(pipe)
-    assert [node_from(parameters(log_file=path), Log(file)).service_log.path for path in (file, pipe, None)] == [file, "", ""]
+    nodes = [node_from(parameters(log_file=path, state_dir=str(tmp_path)), Log(file)) for path in (file, pipe, None)]
+    assert [node.service_log.path for node in nodes] == [file, "", ""]
 
 
 def test_each_call_without_a_run_is_a_run_of_its_own(tmp_path, monkeypatch):

@@ -229,7 +229,7 @@ def test_a_missing_node_and_one_that_is_down_are_distinguished(title, node, reas
     [
         (recorded("no auth")["GET /_all_dbs"], "credentials", "You are not a server admin."),
         (recorded("wrong auth")["GET /_all_dbs"], "credentials", "Name or password is incorrect."),
-        (answer({"error": "forbidden", "reason": "Account is temporarily locked"}, 403), "credentials", "locked"),
+        (answer({"error": "forbidden", "reason": "Account is temporarily locked"}, 403), "credentials", "lockout"),
         (answer({"error": "nodedown", "reason": "progress not possible"}, 412), "node-down", "progress not possible"),
         (answer({"error": "internal_server_error", "reason": "No DB shards could be opened."}, 500), "server", "No DB shards"),
         (Response(200, u"<html>"), "server", "cannot be understood"),
