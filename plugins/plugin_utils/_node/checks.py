@@ -83,7 +83,7 @@ def of_restart(service: Facts, settings: Sequence[str] = ()) -> list[Finding]:
         "blocker",
         f"A restart of {service['name']} would apply changes made since its start: {'; '.join(found['differs'])}",
         "review them, and undo any that you do not want; then run systemctl daemon-reload, restart the service and check it,"
-        " or add restart-differs to fleet_accept to let this run apply them",
+        " or add restart-differs to fleet_accept to let an upgrade or rollback apply them",
     )
     return [
         one for one, why in ((prevented, found["prevented"]), (differs, found["differs"])) if why and service["active"]

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any, TypedDict
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.owners import owner_names, unchecked_update
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
@@ -70,6 +71,8 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
     accepted = accepted_ids((facts.get("fleet_wish") or {}).get("accept"))
     health, health_detail = _health(role, node, account) if summary else _undetected(state, failure)
     rollback_to, rollback_detail = _rollback(kept, state, node, product) if summary else ("", "")
+    if health == "unknown" and any(one["id"] == "restart-differs" for one in drifted):
+        health_detail = f"{problem_of(health_detail)}. The request used the settings of the next start, which differ"
     is_at_risk = any(one["severity"] != "warning" for one in drifted)
     pending = kept.get("unfinished")
     hops = route(product, version, "influxdb" if role == "influxdb2" and version.startswith("1.") else role)
