@@ -18,7 +18,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners import settings
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners.hold import Hold
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.manager import Dpkg
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.policy import pins
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.policy import Policy
 
 try:
@@ -38,7 +40,7 @@ def execute(params, check_mode, run=run_command, root=""):
     known = [installed.package(name, run, root) for name in names]
     package = next((one for one in known if one["installed"]), known[0])
     if params["state"] == "recorded":
-        now = _observe(params, package, root)
+        now = _observe(params, package, run, root)
         continues = before.get("id") == params["id"] and (params["keep"] or before["version"] != now["version"])
         changed = not continues and now != before
         if changed and not check_mode:
@@ -46,7 +48,7 @@ def execute(params, check_mode, run=run_command, root=""):
         return {"changed": changed}
     result = _hold(package, names, params["hold"], check_mode, run, root)
     result["handback"] = dict(
-        _differences(before, _observe(before or params, package, root)), held=result.pop("held"), pins=_pins(package, run, root)
+        _differences(before, _observe(before or params, package, run, root)), held=result.pop("held"), pins=_pins(package, run, root)
     )
     if before and not params["keep"]:
         result["changed"] = True
@@ -55,15 +57,17 @@ def execute(params, check_mode, run=run_command, root=""):
     return result
 
 
-def _observe(scope, package, root):
-    # type: (Dict[str, Any], Dict[str, Any], str) -> Dict[str, Any]
+def _observe(scope, package, run, root):
+    # type: (Dict[str, Any], Dict[str, Any], Callable[..., Any], str) -> Dict[str, Any]
     files = settings.files([scope["service"]] + scope["packages"], scope["files"], root)
+    records = (Rpm if package["manager"] == "rpm" else Dpkg)(None, None, run)  # type: ignore[arg-type]  # it installs nothing
+    packaged = [path for path in files if package["installed"] and records.brought(package["name"], root + path)]
     return dict(
         {key: scope[key] for key in ("id", "service", "packages", "files")},
         package=package["name"] if package["installed"] else None,
         version=package["version"],
         settings={path: settings.digests(root + path) for path in files},
-        unedited=[one["path"] for one in package["conffiles"] if one["modified"] is False],
+        unedited=packaged + [one["path"] for one in package["conffiles"] if one["modified"] is False],
     )
 
 

@@ -193,3 +193,10 @@ def test_a_hold_waits_for_dpkg():
     results = [Result(0, "", ""), Result(2, "", "dpkg frontend lock was locked by another process")]
     Hold(DEB).set([], lambda _argv, data: results.pop(), lambda _seconds: None)
     assert not results
+
+
+def test_a_file_that_the_package_brought_is_not_handed_back(tmp_path, monkeypatch):
+    monkeypatch.setattr(handback.Rpm, "brought", lambda _self, _name, path: path.endswith("packaged.yml"))
+    execute(tmp_path, "recorded", "influxdb=1.8.10-1")
+    put(tmp_path, {CONFIG: "a = 1", "/etc/influxdb/packaged.yml": "d: 1"})
+    assert [one["path"] for one in execute(tmp_path, "returned", "influxdb=1.12.4-1")["handback"]["files"]] == [CONFIG]
