@@ -171,6 +171,10 @@ package-unchecked:
   severity: error
   meaning: Querying dpkg or rpm failed.
   action: Fix the error that the message quotes.
+package-unconfigured:
+  severity: blocker
+  meaning: An installation from outside did not finish. Only `status` reports it.
+  action: Run `dpkg --force-confold --configure -a`.
 package-unfinished:
   severity: error
   meaning: An installation or removal of the running version's package is incomplete.

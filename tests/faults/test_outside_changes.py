@@ -11,6 +11,7 @@ import subprocess
 import pytest
 from conftest import TESTS, packages
 from influxdb2_fleet import NODE, V1, findings, needs_real_servers, start, target, verified
+from test_cloudant_db import Cluster
 
 from dbfleet_lab.packaging import influxdb2_packages
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
@@ -176,3 +177,11 @@ def test_status_says_which_version_reads_the_data(fleet, source, installed):
     restart(one)
     one.require(writer)
     status(one, "consistent")
+
+
+def test_status_names_what_a_restart_of_couchdb_would_change(fleet):
+    one = fleet("--product", "couchdb", "--nodes", "1", "--balancers", "0", "--data", "none", kind=Cluster)
+    status(one, "consistent")
+    one.sh("db1", "sed -i 's/^-name .*/-name couchdb@127.0.0.2/' /opt/couchdb/etc/vm.args")
+    run = one.run(playbook="status", fleet_status_strict=True)
+    assert run.code != 0 and "at risk" in run.text and "couchdb@127.0.0.2" in run.text, run.text

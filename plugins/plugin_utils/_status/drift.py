@@ -15,6 +15,8 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.owners impor
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import state_finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, NodeState
 
+UNCONFIGURED = ("half-installed", "unpacked", "half-configured")
+
 
 def drift(node: Facts, state: NodeState) -> list[Finding]:
     """Return the findings for the fact ROLE_node. Those that are not warnings put the next restart at risk."""
@@ -29,8 +31,11 @@ def drift(node: Facts, state: NodeState) -> list[Finding]:
 
 def _next_start(node: Facts) -> Iterator[Finding]:
     service = node["service"]
+    if (status := (node["package"].get("status") or "").rpartition(" ")[2]) in UNCONFIGURED:
+        remedy = "run dpkg --force-confold --configure -a, or install the package again with that option"
+        yield finding("package-unconfigured", "blocker", f"The package {node['package']['name']} is {status}", remedy)
     if not service["exists"]:
-        remedy = "restore its unit, as by installing the same package again, and enable it; or set the role's variable for its name"
+        remedy = "reinstall the package (dpkg --force-confold -i) and enable the unit; or set the role's variable for the service's name"
         yield finding("service-unknown", "error", f"There is no service {service['name']}", remedy)
     if not service["active"]:
         return

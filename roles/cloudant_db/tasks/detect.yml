@@ -15,3 +15,8 @@
 
 - name: Query the node
   dbfleet.upgrade.fleet_step: {step: cloudant_db.detect}
+
+- name: Predict the next restart for the status
+  dbfleet.upgrade.fleet_step: {step: cloudant_db.predict_restart}
+  when: fleet_direction | default('') == 'status'
+  no_log: true  # the configuration holds credentials

@@ -42,6 +42,7 @@ class DbNode(NodeInfo):
     name: str  # the Erlang name
     hosts: list[str]  # the cluster's inventory names, this node first
     nodes: list[Facts]  # their addresses
+    pending: list[str]  # what a restart would change; only status looks
 
 
 class CloudantChange(Change):
@@ -91,6 +92,7 @@ def node_record(
         "name": (server or {}).get("name") or resuming.get("node") or nodes[0].get("name") or "",
         "hosts": list(names),
         "nodes": list(nodes),
+        "pending": [],
         "version": resuming["from"] if resuming else running,
     }
 

@@ -54,6 +54,7 @@ PRODUCT = Product(
         detection.resolve_address,
         detection.inspect_installation,
         detection.detect,
+        detection.predict_restart,
         preflight,
         upgrade.stage,
         upgrade.back_up_files,

@@ -6,6 +6,9 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import open_entry
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.inventory import members
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import api_answer, node_state, record_state
@@ -13,6 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import
 from ...cloudant.local import cut_off, erlang_names
 from ..detection import addresses, hides_name, node_record, recovery_state, summary
 from ..scope import PROGRAM, CloudantDb
+from .maintenance import predict_service
 
 
 def resolve_address(db: CloudantDb) -> None:
@@ -57,3 +61,13 @@ def detect(db: CloudantDb) -> None:
     fleet.node = summary(node, db.candidate, fleet.cluster, fleet.rank)
     installed = None if db.is_couchdb else node["running"]  # the packages of Cloudant Local have versions of their own
     record_state(fleet, node_state(node, ["couchdb"], api_answer(node), installed))
+
+
+def predict_restart(db: CloudantDb) -> None:
+    """Tell status what a restart of the same version would change. A failure must not cost it the node's health."""
+    if db.is_couchdb and db.node["server"] and db.fleet.state["is_sound"]:
+        with suppress(FleetError):
+            db.read_config()
+            db.candidate = {}  # the inventory may name the package of an upgrade
+            found = predict_service(db, db.node["running"], db.fleet.backup_dir_of(""))["findings"]
+            db.node = {**db.node, "pending": [one["message"] for one in found if one["severity"] != "warning"]}

@@ -134,6 +134,12 @@ def test_the_sources_of_the_rollback_package(installed, given, sources):
             "no service",
         ),
         (upgraded(NEW, NEW, server=None, pending=["port"]), False, "unknown restart-differs", "of the next start"),
+        (
+            upgraded(NEW, NEW, package={"name": "influxdb", "upstream": NEW, "status": "hold ok unpacked"}),
+            False,
+            "package-unconfigured",
+            "unpacked",
+        ),
         (upgraded(NEW, NEW, other_bolt=True), False, "shards-elsewhere", "bolt file"),
         (upgraded(NEW, NEW, config_error="Line 3"), False, "config-unreadable", "Line 3"),
         (
