@@ -74,6 +74,8 @@ def save(state_dir, record=None):
 def was_stopped(backup_dir):
     # type: (str) -> bool
     """Return whether the change of a backup has stopped the service. The record may still describe an earlier attempt."""
+    if os.path.isdir(os.path.join(backup_dir, "swap", "keep")):  # copied after the stop, also where no record is beside the backup
+        return True
     parent, name = os.path.split(os.path.normpath(backup_dir))
     changes = read(os.path.dirname(parent))["changes"] if os.path.isdir(os.path.join(backup_dir, "swap")) else []
     return any(change["stopped"] for change in changes if change["id"] == name)

@@ -283,10 +283,10 @@ class Verification(job.Job):
 
     def _was_stopped(self):
         # type: () -> bool
-        """Once the swap has begun, a restart from outside can migrate the metadata of 2.x too."""
+        """Once the metadata of 2.x is saved, the installation follows, and a restart from outside counts too."""
         if change_record.was_stopped(self.backup_dir):
             return True
-        if "bolt" not in self.dirs or not os.path.isdir(os.path.join(self.backup_dir, "swap")):
+        if not os.path.isdir(os.path.join(self.backup_dir, "metadata")):
             return False
         baseline = status(os.path.join(self.backup_dir, snapshot.CHECKED), True)
         return not baseline or parse_time(self.api.started()[0]) > baseline.st_mtime * BILLION
