@@ -14,6 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import run_s
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import matches, os_path
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import snapshot
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.integrity import is_internal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._node_state import FINDINGS, Evidence, state_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
@@ -53,7 +54,7 @@ def _installed(backups, run):
 def _is_only_copy(manifest):
     # type: (Dict[str, Any]) -> bool
     """An empty server of 1.x creates _internal by itself."""
-    if all(name.startswith("_internal/") for name in manifest.get("shards", ())):
+    if all(is_internal(name) for name in manifest.get("shards", ())):
         return False
     directory = os_path(manifest["dirs"]["data"])
-    return all(os.path.relpath(path, directory).startswith("_internal/") for path in matches(directory, "*/*/[0-9]*"))
+    return all(is_internal(os.path.relpath(path, directory)) for path in matches(directory, "*/*/[0-9]*"))

@@ -28,8 +28,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data imp
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api2 import Api2
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.catalog import Catalog
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.manager import Dpkg
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.queries import read_only_manager
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import digest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
 
@@ -112,7 +111,7 @@ def custom_start_files(service, package):
     """Return the files that would start the other major version with this one's command: edited ones, and such drop-ins."""
     if package["manager"] not in ("dpkg", "rpm"):
         return []
-    records = (Rpm if package["manager"] == "rpm" else Dpkg)(None, None, run_command)  # type: ignore[arg-type]  # it installs nothing
+    records = read_only_manager(package["manager"] == "rpm", run_command)
     own = service["unit_files"][:1] or service["scripts"]
     edited = [path for path in own if os.path.isfile(path) and not records.brought(package["name"], path)]
     return edited + [path for path in service["unit_files"][1:] if STARTS_SERVER.search(procfs.read_text(path))]

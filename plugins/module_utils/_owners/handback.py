@@ -18,9 +18,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners import settings
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners.hold import Hold
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.manager import Dpkg
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.policy import pins
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.queries import read_only_manager
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.policy import Policy
 
 try:
@@ -60,7 +59,7 @@ def execute(params, check_mode, run=run_command, root=""):
 def _observe(scope, package, run, root):
     # type: (Dict[str, Any], Dict[str, Any], Callable[..., Any], str) -> Dict[str, Any]
     files = settings.files([scope["service"]] + scope["packages"], scope["files"], root)
-    records = (Rpm if package["manager"] == "rpm" else Dpkg)(None, None, run)  # type: ignore[arg-type]  # it installs nothing
+    records = read_only_manager(package["manager"] == "rpm", run)
     packaged = [path for path in files if package["installed"] and records.brought(package["name"], root + path)]
     return dict(
         {key: scope[key] for key in ("id", "service", "packages", "files")},

@@ -19,9 +19,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.execution im
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed, layout, overlay, service_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import dependencies as deb_dependencies
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.manager import Dpkg
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.queries import read_only_manager
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import dependencies as rpm_dependencies
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -45,7 +44,7 @@ def describe(package, replaced, run, mounts="/proc/self/mountinfo"):
         return dict(common, manager="archive", status="", unmet=[], displaced=[], diverted=[], fixed=unreplaceable(targets, [], mounts))
     manager = installed.package(package["name"], run)["manager"]
     found = (rpm_dependencies if manager == "rpm" else deb_dependencies).obstacles(package, run)
-    records = (Rpm if manager == "rpm" else Dpkg)(None, None, run)  # type: ignore[arg-type]  # it installs nothing
+    records = read_only_manager(manager == "rpm", run)
     changes = records.changed_paths(package["name"])
     common["reset"] = [one.path for one in changes if one.found != layout.DIRECTORY and not layout.is_kept(one)]
     found["diverted"] = [one for one in found["diverted"] if not one["to"].endswith(layout.ASIDE)]

@@ -15,8 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import service_info
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import listed_files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.manager import Dpkg
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.queries import read_only_manager
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -33,7 +32,7 @@ def predict(package, manager, run):
     name = package["name"]
     found = service_info.service(package["service"], service_info.init_system(run), [], run)
     is_rpm = manager == "rpm"
-    records = (Rpm if is_rpm else Dpkg)(None, None, run)  # type: ignore[arg-type]  # it installs nothing
+    records = read_only_manager(is_rpm, run)
     listed = run(["rpm", "-ql", name] if is_rpm else ["dpkg-query", "-L", name]).out
     staying = set(map(_normal, package["files"] + ([] if is_rpm else [one.path for one in records.conffiles().listed(name)])))
     owned = {_normal(path) for path, _location in listed_files(listed) if not os.path.isdir(path)}

@@ -14,6 +14,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners import handback, survey
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners.hold import Hold
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.policy import Policy
 
 DEB = {"manager": "dpkg", "installed": True, "name": "influxdb", "version": "1.8.10-1", "status": "install ok installed"}
@@ -196,7 +197,7 @@ def test_a_hold_waits_for_dpkg():
 
 
 def test_a_file_that_the_package_brought_is_not_handed_back(tmp_path, monkeypatch):
-    monkeypatch.setattr(handback.Rpm, "brought", lambda _self, _name, path: path.endswith("packaged.yml"))
+    monkeypatch.setattr(Rpm, "brought", lambda _self, _name, path: path.endswith("packaged.yml"))
     execute(tmp_path, "recorded", "influxdb=1.8.10-1")
     put(tmp_path, {CONFIG: "a = 1", "/etc/influxdb/packaged.yml": "d: 1"})
     assert [one["path"] for one in execute(tmp_path, "returned", "influxdb=1.12.4-1")["handback"]["files"]] == [CONFIG]

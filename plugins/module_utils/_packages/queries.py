@@ -1,0 +1,22 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A package manager for queries alone."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.manager import Dpkg
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
+
+try:
+    from typing import Any, Callable, Union  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def read_only_manager(is_rpm, run):
+    # type: (bool, Callable[..., Any]) -> Union[Dpkg, Rpm]
+    return (Rpm if is_rpm else Dpkg)(None, None, run)  # type: ignore[arg-type]  # it installs nothing
