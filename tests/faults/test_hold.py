@@ -37,7 +37,10 @@ def test_a_conversion_and_its_rollback_are_held_and_handed_back(fleet):
 def test_an_rpm_hold_stops_updates_but_not_this_collection(fleet, tmp_path, tool):
     one = fleet("--image", "rhel8", "--with", TOOLS[tool], fleet_package=BOTH, fleet_hosts=NODE)
     put(one, NODE, variants.influxdb_rpm(NEW, tmp_path, "2"))
-    one.sh(NODE, f"set -e; mkdir -p /etc/yum.repos.d; {REPOSITORIES[tool]}; createrepo_c -q /srv/lab; {FRESH[tool]}")
+    one.sh(
+        NODE,
+        f"set -e; mkdir -p /etc/yum.repos.d /etc/zypp/repos.d; {REPOSITORIES[tool]}; createrepo_c -q /srv/lab; {FRESH[tool]}",
+    )
     if tool == "dnf":
         one.sh(NODE, "printf '[main]\\nenabled=0\\n' > /etc/dnf/plugins/versionlock.conf")
         assert "hold-unsupported" in one.run(fleet_hold=True).report["verdict"]
