@@ -109,7 +109,12 @@ def remove_data_node(db: ToEnterprise) -> None:
     """remove-data wipes a running node, including its hinted handoff queues. A stopped node keeps its files."""
     db.host.call("influxdb_join", state="stopped", state_dir=db.fleet.state_dir)
     options = modules.member_options(db, "absent", force=True, accept=[ACCEPT_PARTIAL])
-    db.cluster_client.call("influxdb_cluster_member", **options)
+    held = {"state_dir": db.fleet.state_dir, "binary": db.fleet.binary}
+    db.host.call("node_hold", state="stopped", service=db.server["service"]["name"], **held)
+    try:
+        db.cluster_client.call("influxdb_cluster_member", **options)
+    finally:
+        db.host.call("node_hold", state="released", **held)
 
 
 def keep_data_node(db: ToEnterprise) -> None:
