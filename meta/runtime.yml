@@ -109,6 +109,7 @@ action_groups:
     - node_package_info
     - node_record
     - node_service
+    - node_start_info
     - node_state_info
     - node_swap
   # The modules that query InfluxDB 0.10 or later, or the data nodes of a cluster.

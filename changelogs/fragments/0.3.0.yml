@@ -8,7 +8,9 @@ minor_changes:
   - influxdb2 - after a conversion, 1.x refuses to start on its stale data. Nodes that 0.2.0 converted lack this guard.
   - The state directory has one record of changes, ``change.json``. The markers of earlier releases are moved into it.
   - The node tables of the reports have a service column.
+  - The blocker ``start-needs`` names the files and addresses that a running service could not open again.
 bugfixes:
+  - Test servers get the groups that the service's unit adds, such as one for a shared TLS key.
   - rollback - finishes the job if the old package was installed from outside. ``cleanup`` refuses such a node.
   - status - a node whose versions conflict is ``degraded``, and an answer from another process does not count.
   - The rollback package can come from the node's repositories.

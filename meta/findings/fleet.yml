@@ -201,8 +201,8 @@ restart-differs:
   action: Review the changes, and undo any that you do not want. Then restart the service and check it, or accept the finding to let the run apply them.
 restart-prevented:
   severity: error
-  meaning: The service runs but cannot be restarted, because its unit is masked, or its binary or a required environment file is missing.
-  action: Run `systemctl unmask`, or restore the file.
+  meaning: The service runs but cannot be restarted. Its unit is masked or invalid, or requires a program, file or service that is missing.
+  action: Unmask or correct the unit, or restore what it requires.
 rollback-none:
   severity: blocker
   meaning: The package of the running version is not cached and cannot be rebuilt from the installed files.
@@ -231,6 +231,10 @@ signature-expired:
   severity: blocker
   meaning: A package's signature is correct, but its key has expired since it signed.
   action: Use the vendor's current key file. If the key has expired there too, and was not revoked, accept the finding.
+start-needs:
+  severity: blocker
+  meaning: At its next start, the service could not read its configuration or TLS files, write its data or log, or listen on its address.
+  action: Restore the owner, mode, file or address. Accept the finding if the service repairs that when it starts.
 swap-unfinished:
   severity: error
   meaning: An upgrade to another target version was interrupted.

@@ -13,22 +13,24 @@ import grp
 import os
 import pwd
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, unit_environment, unit_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 
 try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-class Account(collections.namedtuple("Account", ["uid", "gid"])):
-    """A user and a primary group, which need not have names."""
+class Account(collections.namedtuple("Account", ["uid", "gid", "groups"])):
+    """A user and a primary group, which need not have names, and the groups that a unit adds to the user's own."""
 
     def switch(self):
         # type: () -> None
         """Drop root's privileges permanently. Call this in a child process."""
         if os.geteuid() == 0 and self.uid != 0:
             os.initgroups(procfs.user_name(self.uid), self.gid)
+            os.setgroups(sorted(set(os.getgroups()).union(self.groups)))
             os.setgid(self.gid)
             os.setuid(self.uid)
 
@@ -46,8 +48,17 @@ def account_for(binary, service=None):
     for source in sources:
         uid, gid = _number(source.get("user"), pwd.getpwnam), _number(source.get("group"), grp.getgrnam)
         if uid is not None:
-            return Account(uid, _primary_group(uid) if gid is None else gid)
-    return Account(info.st_uid, _primary_group(info.st_uid))
+            unit = source.get("unit") or (procfs.service_unit(source["pid"]) if source.get("pid") else None)
+            return Account(uid, _primary_group(uid) if gid is None else gid, unit_groups(unit))
+    return Account(info.st_uid, _primary_group(info.st_uid), [])
+
+
+def unit_groups(name):
+    # type: (Optional[str]) -> List[int]
+    """Return the groups that a systemd unit names for its next start."""
+    unit = unit_files.after_reload(unit_environment.show(name, run_command)) if name else {}
+    names = [unit_files.value(unit, "Group")] + " ".join(unit.get("SupplementaryGroups", [])).split()
+    return [gid for gid in (_number(one, grp.getgrnam) for one in names) if gid is not None]
 
 
 def _number(name, lookup):

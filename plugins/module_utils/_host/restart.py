@@ -11,14 +11,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import glob
 import os
 import re
-import stat
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, unit_environment, unit_files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
@@ -33,34 +29,9 @@ EDITED = "{0} was changed since"
 COMPARED_WITH_PROCESS = ("User", "Group", "Environment", "EnvironmentFile", "UnsetEnvironment", "LimitNOFILE")
 SUPERVISION = ("Restart", "Timeout", "StartLimit", "Kill", "Send", "Standard", "Syslog", "SuccessExit", "ExecReload", "X-")
 """Prefixes of the directives that do not affect how the server runs."""
+SANDBOX = ("ProtectSystem", "ProtectHome", "ReadOnlyPaths", "InaccessiblePaths")
+"""These can take files away from the server, and give it a mount namespace."""
 SPELLINGS = {"true": "yes", "on": "yes", "1": "yes", "false": "no", "off": "no", "0": "no", "18446744073709551615": "infinity"}
-
-
-def start_blockers(shown, root=""):
-    # type: (Dict[str, List[str]], str) -> List[str]
-    """Return the reasons why the service cannot start. shown: the unit's properties."""
-    unit, found = unit_files.after_reload(shown, root), []
-    if any(unit_files.value(shown, name).startswith("masked") for name in ("LoadState", "UnitFileState")):
-        found.append("its unit is masked")
-    program = start_command(unit)[0]
-    is_on_host = program.startswith("/") and "%" not in program and not (unit.get("RootDirectory") or unit.get("RootImage"))
-    if is_on_host and not os.access(root + program, os.X_OK):
-        found.append("its start command {0} does not exist or is not executable".format(program))
-    required = [path for path in unit_files.file_patterns(unit) if path.startswith("/") and "%" not in path]
-    return found + ["its environment file {0} does not exist".format(path) for path in required if not glob.glob(root + path)]
-
-
-def denied_start(shown, process, root=""):
-    # type: (Dict[str, List[str]], Dict[str, Any], str) -> List[str]
-    """Return a reason if the unit's user cannot execute its start command. The process shows the groups that the unit adds."""
-    program = root + start_command(shown)[0]
-    if process["user"] != unit_files.value(shown, "User") or not os.path.isfile(program) or os.stat(program).st_mode & stat.S_IXOTH:
-        return []
-    groups = "".join(re.findall(r"(?m)^Groups:(.*)", procfs.read_text("{0}/proc/{1}/status".format(root, process["pid"])))).split()
-    has_group = str(os.stat(program).st_gid) in groups and os.stat(program).st_mode & stat.S_IXGRP
-    if has_group or not run_command(["test", "-x", program], account=account_for(program, process)).rc:
-        return []
-    return ["its user {0} cannot execute {1}".format(process["user"], program[len(root) :])]
 
 
 def differences(shown, process, run, root=""):
@@ -83,6 +54,8 @@ def differences(shown, process, run, root=""):
     if was_written or is_direct:
         found += _variables(then, now, is_direct and was_written)
         found += _limit(unit_files.value(unit, "LimitNOFILE"), procfs.read_text("{0}/{1}/limits".format(proc, process["pid"])))
+    if was_written:
+        found += _sandbox(shown, process, proc)
     configs = re.findall(r"\0--?config[=\0](/[^\0]*)", "\0".join(args))
     return found + [EDITED.format(path) for path in configs if is_newer(path, process["started"])]
 
@@ -148,6 +121,13 @@ def _normalized(unit, key):
     text = " ".join(unit.get(key, [])) if key.endswith(("Paths", "Groups")) else unit_files.value(unit, key)
     text = re.sub(r"^(\d+)([KMGT])$", lambda size: str(int(size.group(1)) * 1024 ** " KMGT".index(size.group(2))), text)
     return {SPELLINGS.get(word, word).lstrip("0") for word in unit_files.words(text.lower().replace("/var/run/", "/run/"))}
+
+
+def _sandbox(shown, process, proc):
+    # type: (Dict[str, List[str]], Dict[str, Any], str) -> List[str]
+    names = [key for key in SANDBOX if unit_files.value(shown, key) not in ("", "no")]
+    own, host = (procfs.try_inspect(pid, "ns/mnt", os.readlink, proc) for pid in (process["pid"], 1))
+    return ["it runs without {0} of its unit".format(", ".join(names))] if names and own and own == host else []
 
 
 def _user(unit, shown, process, is_direct):

@@ -13,7 +13,13 @@ import os
 import pwd
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, restart, unit_environment, unit_files
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import (
+    procfs,
+    restart,
+    unit_environment,
+    unit_files,
+    unit_start,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.unit_files import properties
 
 try:
@@ -21,8 +27,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-UNIT_PROPERTIES = unit_environment.PROPERTIES + (
-    ",LoadState,ActiveState,SubState,UnitFileState,MainPID,User,Group,ExecStart,LimitNOFILE,RootDirectory,RootImage"
+UNIT_PROPERTIES = ",".join(
+    ("LoadState,ActiveState,SubState,UnitFileState,MainPID,User,ExecStart,LimitNOFILE", unit_environment.PROPERTIES, unit_start.PROPERTIES)
+    + restart.SANDBOX
 )
 RUNIT = "/etc/sv/"
 NO_SERVICE = {
@@ -74,7 +81,7 @@ def systemd_service(name, shown, processes, by_script, run, root=""):
     files = [first.get("FragmentPath", "")] + first.get("DropInPaths", "").split()
     environment_files = [path[len(root) :] for path in unit_files.environment_files(shown, root)]
     served = [process for process in processes if process["pid"] == main and not generated]
-    denied = [text for one in served for text in restart.denied_start(shown, one, root)]
+    denied = [text for one in served for text in unit_start.denied(shown, one, root)]
     return {
         "name": name,
         "unit": first["Id"],
@@ -90,7 +97,7 @@ def systemd_service(name, shown, processes, by_script, run, root=""):
         "unit_files": [path for path in files if path and "/systemd/generator" not in path],
         "scripts": by_script["scripts"],
         "restart": {
-            "prevented": [] if generated else restart.start_blockers(shown, root) or denied,
+            "prevented": [] if generated else unit_start.blockers(shown, run, root) or denied,
             "differs": [text for one in served for text in restart.differences(shown, one, run, root)],
         },
     }

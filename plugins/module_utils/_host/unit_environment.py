@@ -19,13 +19,16 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-PROPERTIES = "Id,FragmentPath,DropInPaths,SourcePath,NeedDaemonReload,Environment,EnvironmentFiles,EnvironmentFile,UnsetEnvironment"
+PROPERTIES = (
+    "Id,FragmentPath,DropInPaths,SourcePath,NeedDaemonReload,Environment,EnvironmentFiles,EnvironmentFile,UnsetEnvironment"
+    ",Group,SupplementaryGroups"
+)
 
 
 def at_next_start(name, run, root="", files=None):
     # type: (str, Callable[[List[str]], Any], str, Optional[List[str]]) -> Dict[str, str]
     """files: environment files that apply before the unit's own. For an init script, only they count."""
-    shown = _show(name, run)
+    shown = show(name, run)
     if "Id" not in shown or "SourcePath" in shown:
         return unit_files.script_variables(files or [])
     return of_unit(unit_files.after_reload(shown, root), run, root, dict(of_manager(run), **of_files(files or [], run)))
@@ -55,7 +58,7 @@ def of_files(paths, run):
 def with_another_unit(name, run, overridden, root=""):
     # type: (str, Callable[[List[str]], Any], List[str], str) -> Dict[str, Tuple[str, str]]
     """Return the value and source of each variable that stays when a package replaces the unit. overridden: those of its new file."""
-    shown = _show(name, run)
+    shown = show(name, run)
     if "Id" not in shown:
         return {}
     drop_ins, unit = unit_files.drop_ins(shown, root), unit_files.value(shown, "Id")
@@ -69,6 +72,6 @@ def with_another_unit(name, run, overridden, root=""):
     }
 
 
-def _show(name, run):
+def show(name, run):
     # type: (str, Callable[[List[str]], Any]) -> Dict[str, List[str]]
     return unit_files.properties(run(["systemctl", "show", name, "--property", PROPERTIES]).out)

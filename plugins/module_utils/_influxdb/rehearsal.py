@@ -16,7 +16,6 @@ import os
 import pwd
 import re
 import shutil
-import socket
 import subprocess
 import time
 
@@ -29,9 +28,11 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import (
     links,
     unit_environment,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import Account, unit_groups
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.start_needs import bind_error
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import settings
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
 
@@ -72,14 +73,6 @@ def input_sections(most):
     return list(LISTENERS) + ["{0}_{1}".format(name, number) for name in LISTENERS for number in range(most)]
 
 
-def become(owner):
-    # type: (Any) -> None
-    if os.getuid() != owner.pw_uid:
-        os.initgroups(owner.pw_name, owner.pw_gid)
-        os.setgid(owner.pw_gid)
-        os.setuid(owner.pw_uid)
-
-
 def isolating_environment(directory):
     # type: (str) -> Dict[str, str]
     """Return environment variables that isolate a test server from production's data, ports and peers.
@@ -100,7 +93,7 @@ def isolating_environment(directory):
 def rehearse(params, unit, clock, sleep):
     # type: (Dict[str, Any], Dict[str, str], Callable[[], float], Callable[[float], Any]) -> Dict[str, Any]
     """Return the result of influxdb_rehearsal. unit: the service's variables."""
-    with unpacked(params["package"], params["program"]) as program, Sandbox(program, params["user"]) as sandbox:
+    with unpacked(params["package"], params["program"]) as program, Sandbox(program, params["user"], params["service"]) as sandbox:
         config = sandbox.copy(params["staged_config"]) if params["staged_config"] else params["config"]
         begun = clock()
         problem = sandbox.start(config, unit, params["timeout"], clock, sleep) or _unusable_address(sandbox, config, unit)
@@ -122,12 +115,8 @@ def _unusable_address(sandbox, config, environ):
     printed = run_command([sandbox.command, "config", "-config", config], environ, account=sandbox)
     found = settings.parse(to_native(printed.out), "")["settings"]
     for name, host in sorted(settings.ports(found).items()):
-        try:
-            if host != "::":
-                family, _kind, _protocol, _name, address = min(socket.getaddrinfo(host, 0))  # Go prefers IPv4
-                with contextlib.closing(socket.socket(family)) as test:
-                    test.bind(address)
-        except (EnvironmentError, UnicodeError) as error:
+        error = bind_error(host)
+        if error:
             return "{0} cannot be opened on {1}: {2}".format(name, host, error)
     path = directory = found.get("[http] bind-socket", "") if found.get("[http] unix-socket-enabled") == "true" else ""
     while os.path.isabs(directory) and not os.path.isdir(directory):
@@ -153,35 +142,36 @@ def unpacked(package, program):
         shutil.rmtree(directory, ignore_errors=True)
 
 
-def service_user(user):
-    # type: (str) -> Any
+def service_account(user, service):
+    # type: (str, Optional[str]) -> Account
     try:
-        return pwd.getpwnam(user)
+        entry = pwd.getpwnam(user)
     except KeyError:
         raise FleetError("There is no user {0} on this node".format(user), "the user of the service")
+    return Account(entry.pw_uid, entry.pw_gid, unit_groups(service))
 
 
 def readable_copy(source, directory, owner, name="influxdb.conf"):
-    # type: (str, str, Any, str) -> str
+    # type: (str, str, Account, str) -> str
     """Copy a root-owned file so that the user can read it."""
     path = os.path.join(directory, name)
     files.remove_file(path)
-    files.replace_file(source, path, owner.pw_uid, owner.pw_gid, 0o400)
+    files.replace_file(source, path, owner.uid, owner.gid, 0o400)
     return path
 
 
 class Sandbox(object):
     """Runs a binary as a user, in a temporary directory. Leaving the context stops the server and removes the directory."""
 
-    def __init__(self, program, user):
-        # type: (str, str) -> None
+    def __init__(self, program, user, service=None):
+        # type: (str, str, Optional[str]) -> None
         self.command = "./" + os.path.basename(program)  # a relative path works even if the user cannot traverse the binary's parents
         self._program = program
-        self._owner = service_user(user)
+        self._owner = service_account(user, service)
         self.directory = execution.shared_temporary_directory("dbfleet-rehearsal-")
         self._process = None  # type: Any
         self.log = os.path.join(self.directory, "log")
-        os.chown(self.directory, self._owner.pw_uid, self._owner.pw_gid)
+        os.chown(self.directory, self._owner.uid, self._owner.gid)
 
     def __enter__(self):
         # type: () -> Sandbox
@@ -202,7 +192,7 @@ class Sandbox(object):
         # type: () -> None
         """Prepare a child process to run the command, as an Account does."""
         os.chdir(os.path.dirname(self._program))
-        become(self._owner)
+        self._owner.switch()
 
     def start(self, config, variables, limit, clock=time.time, sleep=time.sleep):
         # type: (str, Dict[str, str], int, Callable[[], float], Callable[[float], Any]) -> str

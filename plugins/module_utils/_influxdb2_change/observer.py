@@ -59,7 +59,7 @@ class Influxdb2Observer(Observer):
         """The package's scripts cannot change the configuration, because the swap undoes that."""
         environment = settings.next_environment(dict(self.service, pid=self.processes[0]["pid"]))
         with rehearsal.unpacked(self.params["target"]["package"], self.params["program"]) as program, rehearsal.Sandbox(
-            program, self.processes[0]["user"]
+            program, self.processes[0]["user"], self.params["service"]
         ) as sandbox:
             return _read(sandbox.command, environment, sandbox)
 

@@ -151,7 +151,9 @@ class InfluxdbObserver(Observer):
         """Ask the target's own binary for its settings, and whether it runs the continuous queries. Only single servers are started."""
         target, environ, found = self.params["target"], self._next_environment(), {}  # type: Any, Dict[str, str], Dict[str, Any]
         user, is_single = self.processes[0]["user"], now.get("metadata") or (self._api and self._api.version < [0, 12])
-        with rehearsal.unpacked(target["package"], self.params["program"]) as program, rehearsal.Sandbox(program, user) as sandbox:
+        with rehearsal.unpacked(target["package"], self.params["program"]) as program, rehearsal.Sandbox(
+            program, user, self.params["service"]
+        ) as sandbox:
             config = sandbox.copy(target["config"] or self.params["config"])
             if "settings" in now:
                 found = _with_consequences(now, settings.read(sandbox.command, config, environ, sandbox))

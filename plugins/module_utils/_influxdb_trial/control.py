@@ -88,7 +88,7 @@ def _plan(params, workspace):
         raise FleetError(
             "The state directory is inside {0}".format(name_list(enclosing)), remedy="choose another one", reason="unsupported"
         )
-    rehearsal.service_user(params["user"])
+    rehearsal.service_account(params["user"], None)
     production = resources.process_memory(params["process"])
     available, reserve = resources.node_memory()
     if params["replace"] and not workspace.lock.is_free():

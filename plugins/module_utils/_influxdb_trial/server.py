@@ -93,11 +93,11 @@ class Server(object):
         self._home = home
         self._limit = limit
         self._log = os.path.join(home, "log")
-        self._owner = rehearsal.service_user(params["user"])
+        self._owner = rehearsal.service_account(params["user"], params["service"])
         self._started = 0.0
         remove_entry(home)
         os.mkdir(home, 0o700)
-        os.chown(home, self._owner.pw_uid, self._owner.pw_gid)
+        os.chown(home, self._owner.uid, self._owner.gid)
 
     def start(self, binary):
         # type: (str) -> None
@@ -134,7 +134,7 @@ class Server(object):
             resource.setrlimit(resource.RLIMIT_NOFILE, (max(hard, OPEN_FILES),) * 2)
         except ValueError:  # a container may not raise its hard limit
             resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-        rehearsal.become(self._owner)
+        self._owner.switch()
         for kind, limit in ((resource.RLIMIT_CORE, 0), (resource.RLIMIT_STACK, THREAD_STACK), (resource.RLIMIT_DATA, self._limit)):
             resource.setrlimit(kind, (limit, limit))
 

@@ -10,7 +10,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.packages import stage_installer
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Role
 
-from .steps import change, controller, inspection, report, stage
+from .steps import change, controller, inspection, report, restart, stage
 
 FLEET = Role(
     name="fleet",
@@ -49,6 +49,7 @@ FLEET = Role(
         report.report_start,
         report.report_results,
         report.render_report,
+        restart.check_start,
         report.record_status,
         report.report_status,
         report.require_healthy,

@@ -76,7 +76,7 @@ def of_restart(service: Facts, settings: Sequence[str] = ()) -> list[Finding]:
         "restart-prevented",
         "error",
         f"The service {service['name']} is running but could not be restarted: {'; '.join(found['prevented'])}",
-        "fix that first: systemctl unmask for a masked unit, or restore the file and its mode",
+        "fix that first: unmask the unit, correct it and run systemctl daemon-reload, or restore the file and its mode",
     )
     differs = finding(
         "restart-differs",

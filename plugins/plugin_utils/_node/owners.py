@@ -31,16 +31,17 @@ def owner_names(node: Facts) -> list[str]:
     return list(dict.fromkeys(one["name"] for one in _owners(node)["found"]))
 
 
-def unchecked_update(node: Facts) -> tuple[str, str] | None:
-    """Return the version that automatic updates may install, and a sentence that says what to do."""
+def unchecked_update(node: Facts) -> tuple[str, Finding] | None:
+    """Return the version that automatic updates may install, and the finding for it."""
     if not (update := _owners(node)["update"]):
         return None
     version = canonical(update["version"])
     remedy = "hold the package (fleet_hold=true)" if node["managed_by"]["hold_tool"] else "exclude the package there"
-    return update["version"] if version == node["package"]["upstream"] else version, (
-        f"{update['name']} may install {node['package']['name']} {update['version']} without a backup or verification:"
-        f" upgrade with this collection first, or {remedy}"
+    message = (
+        f"{update['name']} may install {node['package']['name']} {update['version']} without a backup or verification"
     )
+    found = finding("update-unchecked", "warning", message, f"upgrade with this collection first, or {remedy}")
+    return update["version"] if version == node["package"]["upstream"] else version, found
 
 
 def owner_findings(node: Facts, holds: bool) -> list[Finding]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from typing import NamedTuple
+from typing import NamedTuple, TypedDict
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import target_version
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
@@ -31,6 +31,17 @@ class Health(NamedTuple):
     detail: str = ""
 
 
+class StartNeeds(TypedDict, total=False):
+    """Options of node_start_info."""
+
+    read: list[str]
+    write: list[str]
+    suffixes: list[str]
+    certificate: str
+    key: str
+    hosts: list[str]
+
+
 def degraded_by(problem: str | None) -> Health:
     return Health("degraded", problem) if problem else Health("ok")
 
@@ -51,6 +62,8 @@ class Product(Role[S]):
     installations: Sequence[Installation] = ()
     health: Callable[[Facts], Health] = api_health
     """Judges a running node for the playbook status, given the fact ROLE_node."""
+    start_needs: Callable[[S], StartNeeds] = lambda _scope: {}
+    """Returns what the installed version opens when it starts, or {} if that is unknown or otherwise tested."""
     inventory_error: Callable[[Facts], str] = lambda _facts: ""
     """Returns why the host's inventory entry does not identify one node, given its variables."""
 

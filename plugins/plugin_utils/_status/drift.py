@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._node_state import FINDINGS
@@ -18,15 +18,14 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Fa
 UNCONFIGURED = ("half-installed", "unpacked", "half-configured")
 
 
-def drift(node: Facts, state: NodeState) -> list[Finding]:
-    """Return the findings for the fact ROLE_node. Those that are not warnings put the next restart at risk."""
+def drift(node: Facts, state: NodeState, checked: Sequence[Finding] = ()) -> list[Finding]:
+    """Add the findings for the fact ROLE_node to those of its steps. Those that are not warnings put the next restart at risk."""
     if state["name"] == "unfinished":
         return []
     own = [state_finding(state, "warning" if state["is_sound"] else "error")] if state["name"] in FINDINGS else []
     if update := unchecked_update(node):
-        message, _colon, remedy = update[1].rpartition(": ")
-        own.append(finding("update-unchecked", "warning", message, remedy))
-    return [*own, *_next_start(node)] if state["is_sound"] else own
+        own.append(update[1])
+    return [*own, *_next_start(node), *checked] if state["is_sound"] else own
 
 
 def _next_start(node: Facts) -> Iterator[Finding]:

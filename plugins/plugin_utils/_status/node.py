@@ -67,13 +67,14 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
     product, version = summary.get("product", ""), summary.get("version") or ""
     node: Any = facts[f"{role}_node"] if summary else {}
     account: NodeState = (facts.get("fleet_state") if summary else None) or {}
-    drifted = drift(node, account) if account else []
+    drifted = drift(node, account, facts.get("fleet_findings", ())) if account else []
     accepted = accepted_ids((facts.get("fleet_wish") or {}).get("accept"))
     health, health_detail = _health(role, node, account) if summary else _undetected(state, failure)
     rollback_to, rollback_detail = _rollback(kept, state, node, product) if summary else ("", "")
     if health == "unknown" and any(one["id"] == "restart-differs" for one in drifted):
         health_detail = f"{problem_of(health_detail)}. The request used the settings of the next start, which differ"
     is_at_risk = any(one["severity"] != "warning" for one in drifted)
+    is_known = bool(account.get("running")) and account["is_sound"] and not failure.get("msg")
     pending = kept.get("unfinished")
     hops = route(product, version, "influxdb" if role == "influxdb2" and version.startswith("1.") else role)
     can_convert = product == "influxdb" and (hops[-1][1] if hops else version).startswith("1.")
@@ -96,7 +97,7 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
         state=account.get("name", ""),
         installed_version=account.get("installed", ""),
         running_version=account.get("running", ""),
-        survives_restart=False if is_at_risk else (bool(account.get("running")) and account["is_sound"]) or None,
+        survives_restart=False if is_at_risk else is_known or None,
         drift=[{**one, "accepted": one["id"] in accepted} for one in drifted],
         owners=owner_names(node),
         unchecked_update=update[0] if (update := unchecked_update(node)) else "",

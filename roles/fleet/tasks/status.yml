@@ -19,6 +19,9 @@
       vars:
         fleet_swap_timeout: 0
 
+    - name: Check what the next start needs
+      dbfleet.upgrade.fleet_step: {step: fleet.check_start}
+
   rescue:
     - name: Record why the node could not be inspected
       dbfleet.upgrade.fleet_step: {step: fleet.record_inspection_failure}

@@ -29,6 +29,7 @@ from ..peers import peer_findings, peer_gate, peers_to_check
 from ..products import INSTALLATIONS, inspection_options
 from . import handback
 from .journal import announce
+from .restart import check_start
 
 PROBE = (
     # Cloned virtual machines share their machine-id, and containers share their host's boot id, so the root inode is added.
@@ -131,6 +132,10 @@ def record_inspection_failure(fleet: Fleet) -> None:
 def finish_preflight(fleet: Fleet) -> None:
     if fleet.direction == "rollback" and fleet.node:
         fleet.cleanup_record = fleet.host.slurp(f"{fleet.state_dir}/cleanup.json")
+    try:
+        check_start(fleet)
+    except (FleetError, AnsibleConnectionFailure) as error:  # as a finding, it reaches the plan
+        fleet.findings += [inspection_finding({"msg": str(error)}, "Check what the next start needs")]
     fleet.findings = with_state(fleet.findings, fleet.state, fleet.direction)
     fleet.findings += of_conffiles(fleet.unprotected_conffiles)
     fleet.findings += of_signatures(fleet.packages.values())

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import posixpath
 from collections.abc import Sequence
 from typing import Any
 
@@ -14,6 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_sett
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import StartNeeds
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
 
 from .detection import PORT, DbNode
@@ -81,6 +83,30 @@ def edited_default_findings(result: Facts, etc: str) -> list[Finding]:
             "move your settings to local.ini or local.d; the backup keeps the old file",
         )
     ]
+
+
+def needs_of(files: Sequence[Facts], etc: str) -> StartNeeds:
+    """Return what CouchDB opens when it starts. Relative paths begin at its installation, which is known only if it contains etc."""
+    settings, (home, name) = effective_settings(files), posixpath.split(etc.rstrip("/"))
+
+    def paths(section: str, *keys: str) -> list[str]:
+        found = [
+            posixpath.join(home if name == "etc" else "", value)
+            for key in keys
+            if (value := settings.get((section, key)))
+        ]
+        return [posixpath.normpath(path) for path in found if path.startswith("/")]
+
+    log = paths("log", "file") if settings.get(("log", "writer")) == "file" else []
+    needs = StartNeeds(
+        read=[*(one["path"] for one in files if one["content"]), *([f"{home}/etc/vm.args"] if name == "etc" else [])],
+        write=[*paths("couchdb", "database_dir", "view_index_dir"), *log],
+        suffixes=[".couch", ".view"],
+        hosts=[_local_address(files, "chttpd")],
+    )
+    if settings.get(("ssl", "enable")) == "true" and len(pair := paths("ssl", "cert_file", "key_file")) == 2:
+        needs["certificate"], needs["key"] = pair
+    return needs
 
 
 def listens_at(files: Sequence[Facts]) -> dict[str, Any]:

@@ -92,6 +92,7 @@ PRODUCT = Product(
         remote.report_failed_recovery,
     ),
     footprint=footprint,
+    start_needs=lambda db: db.start_needs,
     installations=[
         Installation("couchdb", "couchdb", "beam.smp", "couchdb"),
         Installation("cloudant", "cloudant-dbnode", "beam.smp", "cloudant"),

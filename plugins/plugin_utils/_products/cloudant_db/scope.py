@@ -10,12 +10,13 @@ from typing import Any, cast
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_list
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import StartNeeds
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Setting, flag, text
 
 from .balancers import without_login
-from .configuration import listens_at, ready_probe, setting
+from .configuration import listens_at, needs_of, ready_probe, setting
 from .detection import DbNode
 
 PROGRAM = "beam.smp"
@@ -53,6 +54,7 @@ class CloudantDb(ProductScope):
     endpoint = Fact[Result]({})  # host and port of the API, as the delegate reaches it
     local_address = Fact[Result]({})  # the same as the node itself reaches it
     log_file = Fact("")
+    start_needs = Fact[StartNeeds]({})
     cluster_hosts = Fact[list[str]]([])  # this node first
     unnamed_hosts = Fact[list[str]]([])  # those whose Erlang name must be read from vm.args
     configured_name = Fact("")  # this node's, if it was read
@@ -185,6 +187,7 @@ class CloudantDb(ProductScope):
             "cloudant_config_info", etc_dir=self.etc_dir, version=self.node["running"], **checks
         )
         self.local_address = listens_at(self.config["files"])
+        self.start_needs = needs_of(self.config["files"], self.etc_dir)
         self.log_file = setting(self.config["files"], "log", "file") or ""
 
     def configure(self, state: str, version: str, **options: Any) -> Result:

@@ -74,7 +74,7 @@ def node_findings(
     return [
         *of_repositories(candidate),
         *of_restart(node["service"]),
-        *_restart_findings(node),
+        *restart_findings(node),
         *_without_symptoms(check(known, target)),
         *index_findings(node, target),
         *reverted_findings(node),
@@ -113,7 +113,7 @@ def rehearsed(start: Facts) -> str:
     return mask(start.get("problem") or start.get("deprecated") or "")
 
 
-def _restart_findings(node: InfluxNode) -> list[Finding]:
+def restart_findings(node: InfluxNode) -> list[Finding]:
     """Return a finding if the test start of the running version failed."""
     problem = mask((node.get("rehearsal") or {}).get("problem") or "")
     if not problem:
@@ -123,7 +123,7 @@ def _restart_findings(node: InfluxNode) -> list[Finding]:
             "restart-fails",
             "error",
             f"influxd {node['version']} runs, but would not start again with {node['config_path']} (tested without data): {problem}",
-            "fix this error, which would also break a rollback, and run again",
+            "fix this error before any restart; it would also break a rollback",
         )
     ]
 

@@ -20,6 +20,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product impo
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 from .scope import InfluxDB
+from .start import start_needs
 from .steps import detection, preflight, rollback, service, stage, trial, upgrade
 
 
@@ -76,5 +77,8 @@ PRODUCT = Product(
         rollback.restore,
     ),
     footprint=footprint,
+    start_needs=lambda db: (
+        {} if db.fleet.direction == "upgrade" else start_needs(db.node)
+    ),  # an upgrade has a test start
     installations=[Installation("influxdb", "influxdb", "influxd", "influxdb")],
 )

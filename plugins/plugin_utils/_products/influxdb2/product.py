@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product impo
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
+from ..influxdb.start import start_needs
 from ..influxdb.steps import rollback, trial, upgrade
 from ..influxdb.verification import paths_of
 from .scope import PACKAGE, InfluxDB2
@@ -64,6 +65,7 @@ PRODUCT = Product(
         change.restore,
     ),
     footprint=footprint,
+    start_needs=lambda db: {} if db.fleet.direction == "rollback" and db.converts else start_needs(db.node),
     installations=[Installation(PACKAGE, PACKAGE, "influxd", "influxdb")],
     health=health,
 )

@@ -18,6 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product impo
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
 
 from ..influxdb.product import storage_footprint
+from ..influxdb.start import start_needs
 from .instances import entry_error
 from .scope import ClusterNode
 from .steps import cluster, detection, preflight, rollback, stage, traffic, upgrade, verification
@@ -82,6 +83,7 @@ PRODUCT = Product(
         rollback.restore,
     ),
     footprint=footprint,
+    start_needs=lambda db: start_needs(db.node),
     installations=[
         Installation("influxdb enterprise (meta node)", "influxdb-meta", "influxd-meta", "influxdb-meta"),
         Installation("influxdb enterprise (data node)", "influxdb-data", "influxd", "influxdb"),

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import (
     Installation,
     Product,
+    StartNeeds,
     crosses,
     package_footprint,
 )
@@ -26,6 +27,11 @@ def footprint(facts: Facts) -> Iterator[str]:
         yield "Replaces the configuration while clients are turned away, and puts it back"
         yield "Creates shard spaces, and leaves the shards of 0.7 with a marker in each"
     yield "A rollback moves the new version's directories to DIRECTORY.dbfleet-aside-N"
+
+
+def start_needs(db: InfluxLegacy) -> StartNeeds:
+    paths = [(db.node["settings"] or {}).get(name, "") for name in ("storage_dir", "raft_dir", "wal_dir")]
+    return {"read": [db.node["config_path"]], "write": [path for path in paths if path.startswith("/")]}
 
 
 PRODUCT = Product(
@@ -67,5 +73,6 @@ PRODUCT = Product(
         rollback.finish_rollback,
     ),
     footprint=footprint,
+    start_needs=start_needs,
     installations=[Installation("influxdb (0.7 and 0.8)", "influxdb", "influxdb", "influxdb", before="0.9.0")],
 )

@@ -14,6 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.inventory im
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import api_answer, node_state, record_state
 
 from ...cloudant.local import cut_off, erlang_names
+from ..compatibility import start_findings
 from ..detection import addresses, hides_name, node_record, recovery_state, summary
 from ..scope import PROGRAM, CloudantDb
 from .maintenance import predict_service
@@ -65,9 +66,12 @@ def detect(db: CloudantDb) -> None:
 
 def predict_restart(db: CloudantDb) -> None:
     """Tell status what a restart of the same version would change. A failure must not cost it the node's health."""
-    if db.is_couchdb and db.node["server"] and db.fleet.state["is_sound"]:
-        with suppress(FleetError):
-            db.read_config()
+    if not (db.is_couchdb and db.fleet.state["is_sound"]):
+        return
+    with suppress(FleetError):
+        db.read_config()
+        db.fleet.findings += start_findings(db.config, db.node["running"])
+        if db.node["server"]:
             db.candidate = {}  # the inventory may name the package of an upgrade
             found = predict_service(db, db.node["running"], db.fleet.backup_dir_of(""))["findings"]
             db.node = {**db.node, "pending": [one["message"] for one in found if one["severity"] != "warning"]}

@@ -16,7 +16,7 @@ from ..rollback import rollback_state, unverified_change
 from ..scope import InfluxDB
 from ..settings import PACKAGED_PATH
 from ..summaries import summary
-from .edits import compare_edited_config
+from .restart import predict_restart
 
 
 def detect(db: InfluxDB) -> None:
@@ -54,7 +54,7 @@ def detect(db: InfluxDB) -> None:
     fleet.node = summary(node, db.candidate, fleet.cluster, fleet.rank)
     record_state(fleet, node_state(node, OSS_PATHS, api_answer(node)))
     if fleet.direction == "status":  # which has no preflight
-        compare_edited_config(db)
+        predict_restart(db)
 
 
 def _inspect_shards(db: InfluxDB) -> Result:

@@ -22,7 +22,7 @@ from ..verification import (
     restore_findings,
 )
 from . import data
-from .edits import compare_edited_config
+from .restart import compare_edited_config
 from .service import carry_back_config, observe_service
 from .trial import plan_trial
 

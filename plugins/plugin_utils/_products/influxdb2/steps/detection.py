@@ -12,6 +12,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import
 from ...influxdb.node import OSS_PATHS
 from ...influxdb.rollback import rollback_state, unverified_change
 from ...influxdb.steps import detection as v1
+from ...influxdb.steps.restart import predict_restart
 from ...influxdb.summaries import summary
 from ..node import SWAP_ID, described, displaced_by_1x, with_changes
 from ..scope import InfluxDB2
@@ -47,5 +48,7 @@ def detect(db: InfluxDB2) -> None:
     fleet.unprotected_conffiles = node["unprotected_conffiles"]
     fleet.node = summary(node, db.candidate, fleet.cluster, fleet.rank)
     record_state(fleet, state, db.restores)
+    if fleet.direction == "status" and found["v2"]:
+        predict_restart(db)
     change = fleet.recovery["unfinished"] or (fleet.recovery["last"] if fleet.direction != "upgrade" else None)
     db.servers = dict(node["changes"].get(change["id"], {})) if change else {}

@@ -22,7 +22,7 @@ from ...influxdb.checks import check
 from ...influxdb.preflight import resumable, rollback_source
 from ...influxdb.settings import settings as v1_settings
 from ...influxdb.steps import data
-from ...influxdb.steps.edits import compare_edited_config
+from ...influxdb.steps.restart import compare_edited_config
 from ...influxdb.steps.service import observe_service, service_options
 from ...influxdb.steps.trial import plan_trial
 from ...influxdb.summaries import config_summary

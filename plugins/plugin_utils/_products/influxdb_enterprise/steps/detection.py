@@ -11,7 +11,7 @@ from typing import cast
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import node_state, record_state
 
 from ...influxdb.records import EnterpriseNode
-from ...influxdb.steps.edits import compare_edited_config
+from ...influxdb.steps.restart import compare_edited_config
 from ..instances import kind_of
 from ..node import (
     BINARIES,

@@ -10,7 +10,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packa
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import rollback_package_findings
 
 from ...influxdb.steps import data
-from ...influxdb.steps.edits import compare_edited_config
+from ...influxdb.steps.restart import compare_edited_config
 from .. import checks
 from ..balancers import balancer_findings
 from ..indexes import index_findings

@@ -12,7 +12,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Fa
 
 from ...influxdb.node import config_path
 from ...influxdb.scope import InfluxDB
-from ...influxdb.steps.edits import compare_edited_config
+from ...influxdb.steps.restart import compare_edited_config
 from ...influxdb_enterprise.rebalancing import meta_nodes
 from .. import join_checks
 from ..checks import migration_findings

@@ -11,7 +11,7 @@ import os
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import restart, unit_start
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 
 COMMAND = "{{ path=/usr/bin/influxd ; argv[]=/usr/bin/influxd {0} ; ignore_errors=no ; start_time=[n/a] ; pid=7 }}"
@@ -116,13 +116,39 @@ def test_a_configuration_that_was_changed_since_the_start(proc):
     assert proc.differs(unit, process={"started": changed}) == []
 
 
+def blockers(shown, root=""):
+    return unit_start.blockers(shown, lambda argv: Result(0, "LoadState=" + argv[2].partition(".")[0], ""), root)
+
+
+@pytest.mark.parametrize(
+    ("unit", "expected"),
+    [
+        ({"LoadState": "bad-setting"}, "its unit is invalid"),
+        ({"ExecStartPre": LAUNCHER}, "its start command /start.sh does not exist or is not executable"),
+        ({"ExecStartPost": "+/none x"}, "its start command /none does not exist or is not executable"),
+        ({"WorkingDirectory": "/none"}, "its working directory /none does not exist"),
+        ({"Requires": "-.mount loaded.service masked.service"}, "it requires masked.service, which is masked"),
+    ],
+)
+def test_units_that_cannot_start(unit, expected):
+    assert blockers(listed(unit)) == [expected]
+
+
+@pytest.mark.parametrize(("namespace", "expected"), [("host", ["it runs without ProtectSystem of its unit"]), ("own", [])])
+def test_a_sandbox_that_was_loaded_after_the_start(proc, namespace, expected):
+    for pid, name in (("1", "host"), ("7", namespace)):
+        os.makedirs(os.path.join(proc.folder, pid, "ns"))
+        os.symlink(name, os.path.join(proc.folder, pid, "ns", "mnt"))
+    assert proc.differs({"ProtectSystem": "strict", "ProtectHome": "no"}, [proc.put("default", "")]) == expected
+
+
 def test_start_blockers(tmp_path):
-    assert restart.start_blockers({"LoadState": ["masked"]}) == ["its unit is masked"]
-    assert restart.start_blockers(listed(dict(UNIT, UnitFileState="masked-runtime")), str(tmp_path)) == [
+    assert blockers({"LoadState": ["masked"]}) == ["its unit is masked"]
+    assert blockers(listed(dict(UNIT, UnitFileState="masked-runtime")), str(tmp_path)) == [
         "its unit is masked",
         "its start command /usr/bin/influxd does not exist or is not executable",
     ]
-    assert restart.start_blockers({"EnvironmentFiles": ["/none (ignore_errors=no)"]}) == ["its environment file /none does not exist"]
+    assert blockers({"EnvironmentFiles": ["/none (ignore_errors=no)"]}) == ["its environment file /none does not exist"]
 
 
 @pytest.mark.parametrize(
@@ -132,10 +158,11 @@ def test_start_blockers(tmp_path):
         {"ExecStart": "{ path=/bin/sh ; argv[]=another-name ; pid=1 }"},
         {"ExecStart": LAUNCHER, "RootDirectory": "/srv"},
         {"EnvironmentFiles": "/none (ignore_errors=yes)"},
+        {"ExecStartPre": "-/none", "ExecStartPost": LAUNCHER.replace("=no", "=yes"), "WorkingDirectory": "!/none"},
     ],
 )
 def test_units_that_can_start(unit):
-    assert restart.start_blockers(listed(unit)) == []
+    assert blockers(listed(unit)) == []
 
 
 @pytest.mark.parametrize(
@@ -176,5 +203,5 @@ def test_a_unit_that_was_not_reloaded(proc, line, expected):
 @pytest.mark.parametrize("mode,user,is_denied", [(0o744, "nobody", True), (0o755, "nobody", False), (0o744, "root", False)])
 def test_the_units_user_must_be_able_to_execute_its_command(tmpdir, mode, user, is_denied):
     tmpdir.ensure("usr/bin/influxd").chmod(mode)
-    found = restart.denied_start(listed(dict(UNIT, User=user)), {"pid": 7, "user": user}, str(tmpdir))
+    found = unit_start.denied(listed(dict(UNIT, User=user)), {"pid": 7, "user": user}, str(tmpdir))
     assert found == (["its user nobody cannot execute /usr/bin/influxd"] if is_denied else [])

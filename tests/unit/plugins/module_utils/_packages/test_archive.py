@@ -228,4 +228,4 @@ def test_the_owner_is_the_last_resort_and_privileges_are_dropped(host):
     os.chown(host.binary, 54321, 0)
     assert account_for(host.binary, {"user": "no-such-user", "exec": host.binary}) == (54321, 54321)
     assert account_for(host.binary, {"user": None, "exec": host.binary + " run"}).uid == 0
-    assert run_command(["sh", "-c", "id -u; id -G"], account=Account(54321, 54322)).out.split() == ["54321", "54322"]
+    assert run_command(["sh", "-c", "id -u; id -G"], account=Account(54321, 54322, [7])).out.split() == ["54321", "54322", "7"]

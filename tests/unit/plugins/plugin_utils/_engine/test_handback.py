@@ -85,8 +85,8 @@ def test_a_failed_hook_does_not_fail_the_finished_phase():
 
 def test_an_unchecked_update_names_its_remedy():
     assert unchecked_update(record()) is unchecked_update({}) is None
-    version, sentence = unchecked_update(record(update={"name": "yum-cron", "version": "1.4.3-1"}))
-    assert version == "1.4.3" and "fleet_hold=true" in sentence
+    version, found = unchecked_update(record(update={"name": "yum-cron", "version": "1.4.3-1"}))
+    assert version == "1.4.3" and "fleet_hold=true" in found["remedy"]
 
 
 @pytest.mark.parametrize("version", ["1.3.9", "1.4.3"])

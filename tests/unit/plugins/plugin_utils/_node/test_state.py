@@ -41,6 +41,7 @@ def upgraded(installed, running, **more):
         "server": {"version": running} if running else None,
         "api": {"reason": None, "message": ""},
         "resume": None,
+        "settings": None,
         "config_path": "/etc/influxdb.conf",
         "state": {"backups": [CHANGE["id"]], "changes": [{**CHANGE, "phase": "applied"}]},
         **({} if running else STOPPED),
@@ -51,7 +52,7 @@ def upgraded(installed, running, **more):
 def detected(node, direction, target="", **variables):
     results = {name: {} for name in ("slurp", "node_journal", "node_record", "node_package")}
     summary = {"product": "influxdb", "version": node["package"]["upstream"], "verified": True}
-    known = {"fleet_node": summary, "fleet_kept": {}, "fleet_role": "influxdb", "influxdb_node": node}
+    known = {"fleet_node": summary, "fleet_kept": {"last": None}, "fleet_role": "influxdb", "influxdb_node": node}
     fleet, modules = scripted(Fleet, results, direction=direction, fleet_target_version=target, **known, **variables)
     record_state(fleet, node_state(node, ["influxdb"], api_answer(node)))
     return fleet, modules

@@ -109,7 +109,7 @@ def test_a_member_that_started_the_new_version_is_not_rolled_back(outcome, nodes
 def test_only_an_unchanged_node_in_service_has_nothing_to_undo(begun, unverified, status, untouched):
     results = {
         "slurp": document({}),
-        "cloudant_config_info": {"files": [{"content": "[admins]\nadmin = secret\n"}]},
+        "cloudant_config_info": {"files": [{"path": "a.ini", "content": "[admins]\nadmin = secret\n"}]},
         "stat": {"stat": {"exists": begun}},
         "cloudant_node_info": server(status),
     }
@@ -285,7 +285,7 @@ def test_cloudant_refuses_the_backup_if_traffic_began_after_preflight():
 
 @pytest.mark.parametrize(("ini", "log_file"), [("[log]\nfile = /log/couch.log\n", "/log/couch.log"), ("", None)])
 def test_the_swap_gets_the_configured_log_file(ini, log_file):
-    results = {"slurp": document({}), "cloudant_config_info": {"files": [{"content": ini}]}}
+    results = {"slurp": document({}), "cloudant_config_info": {"files": [{"path": "a.ini", "content": ini}]}}
     results |= {"stat": {"stat": {"exists": False}}, "node_swap": {"outcome": "swapped"}}
     db, modules = node(results, fleet_new_package=PACKAGE)
     upgrade.prepare_upgrade(db)

@@ -2,14 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds out whether a configuration file that is newer than its server has other settings."""
+"""Finds out whether a restart of the installed version would change a setting, or fail."""
 
 from __future__ import annotations
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.restart import EDITED
 
-from ..scope import InfluxServer
+from ..checks import check
+from ..node import has_raft
+from ..preflight import restart_findings
+from ..scope import InfluxDB, InfluxServer
 
 
 def compare_edited_config(db: InfluxServer, product: str = "influxdb") -> None:
@@ -31,3 +34,17 @@ def compare_edited_config(db: InfluxServer, product: str = "influxdb") -> None:
     )
     differs = [one for one in differs if one != edited] + ([f"{edited} ({'; '.join(settings)})"] if settings else [])
     db.node = {**node, "service": {**service, "restart": {**service["restart"], "differs": differs}}}
+
+
+def predict_restart(db: InfluxDB) -> None:
+    """Give status the findings that preflight would have. A run that holds the lock must not meet a second server."""
+    compare_edited_config(db)
+    fleet, node = db.fleet, db.node.copy()
+    if not (node["settings"] and fleet.state["is_sound"]):
+        return
+    if "owners" in node and node["service"]["user"]:
+        fleet.findings += check(node, node["version"], ("ownership",))
+    is_testable = "meta_dir" in node["settings"] and not has_raft(node["version"])
+    if is_testable and node["service"]["active"] and not fleet.recovery["locked"]:
+        node["rehearsal"] = db.host.attempt("influxdb_rehearsal", **db.unit_options, config=node["config_path"])
+        fleet.findings += restart_findings(node)

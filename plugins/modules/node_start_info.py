@@ -1,0 +1,102 @@
+#!/usr/bin/python
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: node_start_info
+short_description: (internal) Check the files and addresses that a service needs at its next start
+version_added: 0.3.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Tests them as the service's user, with the groups that its unit adds. Starts no server.
+extends_documentation_fragment:
+  - dbfleet.upgrade.attributes
+attributes:
+  check_mode:
+    support: full
+    description: Changes nothing.
+options:
+  service:
+    description: The name of the service.
+    type: str
+    required: true
+  user:
+    description: The user that the server runs as.
+    type: str
+    default: root
+  process:
+    description: The ID of the running server, whose capabilities count.
+    type: int
+  read:
+    description: Files that the server must be able to read.
+    type: list
+    elements: path
+    default: []
+  write:
+    description: Files and directories that it must be able to write to, or to create.
+    type: list
+    elements: path
+    default: []
+  suffixes:
+    description: Endings of the names of the files below O(write) that must be writable too.
+    type: list
+    elements: str
+    default: []
+  certificate:
+    description: The path of its TLS certificate.
+    type: path
+  key:
+    description: The path of the private key, unless O(certificate) contains it.
+    type: path
+  hosts:
+    description: Addresses and host names that it listens on.
+    type: list
+    elements: str
+    default: []
+"""
+
+EXAMPLES = r"""
+- name: Check that CouchDB could open its databases again
+  dbfleet.upgrade.node_start_info:
+    service: couchdb
+    user: couchdb
+    write: [/var/lib/couchdb]
+    suffixes: [.couch]
+"""
+
+RETURN = r"""
+problems:
+  description: A message for each need that is not met.
+  returned: success
+  type: list
+  elements: str
+"""
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.start_needs import unmet
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ARGUMENTS = {
+    "service": {"type": "str", "required": True},
+    "user": {"type": "str", "default": "root"},
+    "process": {"type": "int"},
+    "read": {"type": "list", "elements": "path", "default": []},
+    "write": {"type": "list", "elements": "path", "default": []},
+    "suffixes": {"type": "list", "elements": "str", "default": []},
+    "certificate": {"type": "path"},
+    "key": {"type": "path", "no_log": False},
+    "hosts": {"type": "list", "elements": "str", "default": []},
+}  # type: Dict[str, Dict[str, Any]]
+
+if __name__ == "__main__":
+    run_module(lambda params, _check_mode: {"changed": False, "problems": unmet(params)}, ARGUMENTS)

@@ -1,0 +1,38 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Checks that a node's installed version could start again, on which a reboot and every rollback depend."""
+
+from __future__ import annotations
+
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import BY_ROLE
+
+
+def check_start(fleet: Fleet) -> None:
+    if not fleet.node or not _is_due(fleet):
+        return
+    product = BY_ROLE[fleet.role]
+    if not (needs := product.start_needs(product.scope(fleet.host))):
+        return
+    service = fleet.variables[f"{fleet.role}_node"]["service"]
+    options = {"service": service["name"], "user": service["user"], "process": service["pid"], **needs}
+    if problems := fleet.host.call("node_start_info", **options)["problems"]:
+        message = f"The next start of {service['name']} would fail, or leave something unserved: {'; '.join(problems)}"
+        remedy = (
+            "before any restart, restore the owner, mode, file or address, also in whatever manages this host."
+            " If the service repairs that when it starts, add start-needs to fleet_accept"
+        )
+        fleet.findings += [finding("start-needs", "blocker", message, remedy)]
+
+
+def _is_due(fleet: Fleet) -> bool:
+    """An unfinished change must be able to end."""
+    state = fleet.state
+    if not (state.get("is_sound") or state.get("is_resolved")):
+        return False
+    if fleet.direction == "upgrade":
+        return not fleet.is_at_target(fleet.node["version"])
+    return fleet.direction == "status" or (fleet.direction == "rollback" and bool(fleet.recovery["last"]))
