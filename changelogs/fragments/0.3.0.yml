@@ -9,6 +9,7 @@ minor_changes:
   - The state directory has one record of changes, ``change.json``. The markers of earlier releases are moved into it.
   - The node tables of the reports have a service column.
   - The blocker ``start-needs`` names the files and addresses that a running service could not open again.
+  - rollback - a single CouchDB node that is down can be rolled back with ``fleet_accept=verification-partial``.
 bugfixes:
   - Test servers get the groups that the service's unit adds, such as one for a shared TLS key.
   - rollback - finishes the job if the old package was installed from outside. ``cleanup`` refuses such a node.

@@ -246,7 +246,7 @@ update-unchecked:
 verification-partial:
   severity: blocker
   meaning: Part of the data cannot be compared.
-  action: Raise the limit that the message names, or accept the finding.
+  action: Raise the limit that the message names, start the server, or accept the finding.
 version-path:
   severity: error
   meaning: No path leads from the installed version to the target.

@@ -185,3 +185,17 @@ def test_status_names_what_a_restart_of_couchdb_would_change(fleet):
     one.sh("db1", "sed -i 's/^-name .*/-name couchdb@127.0.0.2/' /opt/couchdb/etc/vm.args")
     run = one.run(playbook="status", fleet_status_strict=True)
     assert run.code != 0 and "at risk" in run.text and "couchdb@127.0.0.2" in run.text, run.text
+
+
+def test_a_single_couchdb_that_no_longer_starts_is_rolled_back(fleet):
+    one = fleet("--product", "couchdb", "--nodes", "1", "--balancers", "0", "--data", "none", kind=Cluster)
+    old = one.version("db1")
+    verified(one.run())
+    one.couch("db1").put("later")
+    one.couch("db1").put("later", "a", body={"v": 1})
+    one.sh("db1", "systemctl stop couchdb; rm /opt/couchdb/erts-*/bin/erlexec; systemctl start couchdb; sleep 3")
+    assert "verification-partial" in findings(one.run(playbook="rollback", fleet_hosts="db1"), "db1")
+    run = one.run(playbook="rollback", fleet_hosts="db1", fleet_accept=["verification-partial"])
+    assert run.code == 0, run.text
+    assert (one.versions(), one.up(), one.couch("db1").get("later", "a")["v"]) == ([old], ["ok"], 1)
+    status(one, "consistent")

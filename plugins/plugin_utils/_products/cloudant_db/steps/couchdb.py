@@ -7,13 +7,15 @@
 from __future__ import annotations
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
     blocker_messages,
+    finding,
     rollback_package_findings,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Result
 
 from .. import compatibility, formats, lockout
 from ..balancers import drain_findings, health_check_findings
@@ -80,6 +82,22 @@ def check_rollback(db: CloudantDb) -> None:
         recorded = read_note(db.host.slurp(f"{fleet.backup_dir_of(last['id'])}/cluster.json"))
         fleet.findings += formats.format_findings(recorded, _query_shards(db))
         fleet.findings += formats.written_format_findings(db.config["files"], last["source"], last["target"])
+
+
+def check_stopped_rollback(db: CloudantDb, change: Change) -> None:
+    """A single node whose new version no longer starts is a reason to roll back. Only its configuration can be checked."""
+    old, new = change["source"], change["target"]
+    message = f"The service {db.service} is not running, so the data and logins that {old} serves cannot be compared with those of {new}"
+    remedy = f"start it if you can. Otherwise copy its data directory, and add {ACCEPT_PARTIAL} to fleet_accept"
+    if formats.conversion_findings(old, new):
+        message = f"CouchDB {new} has converted the data to a format that {old} cannot read"
+        db.fleet.findings = [finding("data-format", "error", message, f"see the log for why {new} does not start")]
+        return
+    db.fleet.findings = [
+        *formats.written_format_findings(db.config["files"], old, new),
+        *db.config.get("findings", []),
+        finding(ACCEPT_PARTIAL, "blocker", message, remedy),
+    ]
 
 
 def stage(db: CloudantDb) -> None:

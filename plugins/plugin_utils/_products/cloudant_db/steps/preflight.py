@@ -10,6 +10,7 @@ from .. import preflight as checks
 from ..health import excused
 from ..scope import CloudantDb
 from ..weatherreport import weatherreport_findings
+from .couchdb import check_stopped_rollback
 from .flavours import FLAVOURS
 
 WEATHERREPORT = 'for bin in "${0%/*}"/../erts-*/bin; do PATH=$bin:$PATH; done; exec timeout 120 "$0" -c "$1"'
@@ -30,6 +31,12 @@ def preflight(db: CloudantDb) -> None:
             package=db.package,
             scripts=db.candidate.get("scripts", []),
         )
+        is_stopped_alone = len(node["nodes"]) == 1 and not (
+            node["server"] or node["resume"] or node["service"]["active"]
+        )
+        if is_stopped_alone and fleet.direction == "rollback" and (last := fleet.recovery["last"]):
+            check_stopped_rollback(db, last)
+            return
     resumed = excused(node, db.host.hostvars)
     fleet.findings = checks.preflight(node, fleet.target_version, cluster, resumed, db.balancer_pages, fleet.direction)
     fleet.findings += db.config.get("findings", []) if db.is_couchdb else []

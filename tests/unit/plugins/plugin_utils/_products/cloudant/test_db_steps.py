@@ -249,6 +249,19 @@ def test_preflight_skips_the_checks_of_a_resumed_or_upgraded_node(monkeypatch, d
     assert ([call[0] for call in flavour.mock_calls], db.fleet.findings) == (checks, config["findings"])
 
 
+@pytest.mark.parametrize(
+    ("source", "target", "first"),
+    [("3.2.2", "3.3.1", "verification-partial"), ("3.3.1", "3.5.2", "data-format"), ("2.3.1", "3.3.1", "data-format")],
+)
+def test_a_stopped_single_node_can_roll_back_if_the_old_version_reads_its_files(source, target, first):
+    kept = {"unfinished": None, "last": {"id": "c1", "source": source, "target": target}}
+    results = {"cloudant_cluster_info": NO_RESPONSE, "cloudant_config_info": {"files": []}}
+    db, _modules = node(results, direction="rollback", fleet_kept=kept)
+    db.node = {**NODE, "nodes": NODES[:1], "server": None, "service": {"active": False}}
+    preflight.preflight(db)
+    assert db.fleet.findings[0]["id"] == first
+
+
 @pytest.mark.parametrize(("last", "refusals"), [(None, 0), ({"id": "c1", "source": "3.2.2", "target": "3.2.3"}, 1)])
 def test_a_rollback_is_refused_without_recorded_disk_formats(last, refusals):
     db, _modules = node({"slurp": document({}), "cloudant_copies_info": {"copies": {}}}, fleet_kept={"last": last})
