@@ -199,3 +199,22 @@ def test_a_single_couchdb_that_no_longer_starts_is_rolled_back(fleet):
     assert run.code == 0, run.text
     assert (one.versions(), one.up(), one.couch("db1").get("later", "a")["v"]) == ([old], ["ok"], 1)
     status(one, "consistent")
+
+
+@needs_real_servers
+def test_status_names_the_paths_that_a_system_update_changed(fleet):
+    one = start(fleet, OLD)
+    one.restart(
+        "systemctl set-environment INFLUXD_REPORTING_DISABLED=true; rm /etc/influxdb/config.toml; cd /var/lib/influxdb;"
+        " install -d -o influxdb .influxdbv2; mv engine influxd.bolt influxd.sqlite .influxdbv2"
+    )
+    install(one, NEW)
+    assert [found["id"] for found in status(one, "replaced")["drift"]] == ["package-mismatch", "shards-elsewhere"]
+    assert findings(one.run()).keys() & {"shards-elsewhere", "owners-unchecked"} == {"shards-elsewhere"}
+    install(one, OLD)
+    assert "degraded" in one.run(playbook="status").text
+    restart(one)
+    assert "/var/lib/influxdb/.influxdbv2" in one.run(playbook="status").text
+    one.restart("sed -i 's,/var/lib/influxdb,&/.influxdbv2,' /etc/influxdb/config.toml")
+    one.require(OLD)
+    status(one, "consistent")

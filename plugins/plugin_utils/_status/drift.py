@@ -25,7 +25,12 @@ def drift(node: Facts, state: NodeState, checked: Sequence[Finding] = ()) -> lis
     own = [state_finding(state, "warning" if state["is_sound"] else "error")] if state["name"] in FINDINGS else []
     if update := unchecked_update(node):
         own.append(update[1])
-    return [*own, *_next_start(node), *checked] if state["is_sound"] else own
+    if state["is_sound"]:
+        return [*own, *_next_start(node), *checked]
+    if state["running"] and state["running"].partition(".")[0] == state["installed"].partition(".")[0]:
+        # What the other package's scripts changed outlasts the remedy. Its unit does not.
+        return [*own, *(one for one in _next_start(node) if one["id"] != "restart-differs")]
+    return own
 
 
 def _next_start(node: Facts) -> Iterator[Finding]:

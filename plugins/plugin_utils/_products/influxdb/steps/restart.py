@@ -42,8 +42,7 @@ def predict_restart(db: InfluxDB) -> None:
     fleet, node = db.fleet, db.node.copy()
     if not (node["settings"] and fleet.state["is_sound"]):
         return
-    if "owners" in node and node["service"]["user"]:
-        fleet.findings += check(node, node["version"], ("ownership",))
+    fleet.findings += [one for one in check(node, node["version"], ("ownership",)) if one["severity"] == "blocker"]
     is_testable = "meta_dir" in node["settings"] and not has_raft(node["version"])
     if is_testable and node["service"]["active"] and not fleet.recovery["locked"]:
         node["rehearsal"] = db.host.attempt("influxdb_rehearsal", **db.unit_options, config=node["config_path"])

@@ -14,6 +14,7 @@ from ...influxdb.rollback import rollback_state, unverified_change
 from ...influxdb.steps import detection as v1
 from ...influxdb.steps.restart import predict_restart
 from ...influxdb.summaries import summary
+from ..checks import api_findings
 from ..node import SWAP_ID, described, displaced_by_1x, with_changes
 from ..scope import InfluxDB2
 
@@ -50,5 +51,6 @@ def detect(db: InfluxDB2) -> None:
     record_state(fleet, state, db.restores)
     if fleet.direction == "status" and found["v2"]:
         predict_restart(db)
+        fleet.findings += [one for one in api_findings(node) if one["id"] == "server-empty"]
     change = fleet.recovery["unfinished"] or (fleet.recovery["last"] if fleet.direction != "upgrade" else None)
     db.servers = dict(node["changes"].get(change["id"], {})) if change else {}

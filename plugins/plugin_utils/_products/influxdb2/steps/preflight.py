@@ -79,7 +79,8 @@ def _check_upgrade(db: InfluxDB2) -> None:
     db.servers = {"old": old, "new": {**old, "package": PACKAGE}, "announced": [HASHING]}
     known = node.copy()
     known["rollback"] = rollback_source(node, packages.find_rollback_package(fleet, old["package"], node["version"]))
-    subjects = ("package", "ownership", "rollback", *(() if db.is_v2 else V1_SUBJECTS))
+    owners = () if node.get("other_bolt") else ("ownership",)  # the configured directories need not exist then
+    subjects = ("package", *owners, "rollback", *(() if db.is_v2 else V1_SUBJECTS))
     fleet.findings = [
         *of_repositories(db.candidate),
         *of_restart(node["service"], node.get("pending", ())),
