@@ -201,7 +201,7 @@ restart-differs:
   action: Review the changes, and undo any that you do not want. Then restart the service and check it, or accept the finding to let the run apply them.
 restart-prevented:
   severity: error
-  meaning: The service runs but cannot be restarted. Its unit is masked or invalid, or requires a program, file or service that is missing.
+  meaning: The service cannot start again. Its unit is masked or invalid, or requires a program, file or service that is missing.
   action: Unmask or correct the unit, or restore what it requires.
 rollback-none:
   severity: blocker

@@ -9,7 +9,7 @@ import re
 import subprocess
 
 import pytest
-from conftest import TESTS, packages
+from conftest import TESTS, installation, packages
 from influxdb2_fleet import NODE, V1, findings, needs_real_servers, start, target, verified
 from test_cloudant_db import Cluster
 
@@ -20,6 +20,10 @@ from dbfleet_lab.shell import wait_until
 APT = "DEBIAN_FRONTEND=noninteractive apt-get -qy --allow-downgrades -o Dpkg::Options::=--force-confold"
 GUARD = "/var/lib/influxdb/meta/node.json"
 WRITE = "curl -sf -u admin:lab-admin-pw 'http://127.0.0.1:8086/write?db=telemetry' --data-binary '{} v=1'"
+NAME_CONTAINERS = """
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import command, containers
+print(*containers.names("influxd", command.run_command))
+"""
 
 
 def upload(one, version):
@@ -218,3 +222,13 @@ def test_status_names_the_paths_that_a_system_update_changed(fleet):
     one.restart("sed -i 's,/var/lib/influxdb,&/.influxdbv2,' /etc/influxdb/config.toml")
     one.require(OLD)
     status(one, "consistent")
+
+
+def test_a_server_in_a_container_is_named(fleet):
+    """To the test machine, a lab node is such a container."""
+    one = fleet("--data", "none")
+    there = installation(one.core)
+    names = subprocess.check_output(
+        [there.tools / "python", "-c", NAME_CONTAINERS], env={"PYTHONPATH": there.folder}, text=True
+    )
+    assert f"dbfleet-{one.name}-{NODE}" in names.split()

@@ -69,22 +69,27 @@ def of_signatures(packages: Iterable[Facts]) -> list[Finding]:
     ]
 
 
+def of_unit(service: Facts) -> list[Finding]:
+    """Return a finding if the service manager cannot start the service."""
+    if not (reasons := service["restart"]["prevented"]):
+        return []
+    problem = "is running but could not be restarted" if service["active"] else "cannot start"
+    remedy = "fix that first: systemctl unmask for a masked unit; or correct the unit, or restore the file and its mode"
+    return [
+        finding("restart-prevented", "error", f"The service {service['name']} {problem}: {'; '.join(reasons)}", remedy)
+    ]
+
+
 def of_restart(service: Facts, settings: Sequence[str] = ()) -> list[Finding]:
-    """Return findings if the service cannot restart, or would restart differently. settings: the product's own differences."""
-    found = {**service["restart"], "differs": [*service["restart"]["differs"], *settings]}
-    prevented = finding(
-        "restart-prevented",
-        "error",
-        f"The service {service['name']} is running but could not be restarted: {'; '.join(found['prevented'])}",
-        "fix that first: unmask the unit, correct it and run systemctl daemon-reload, or restore the file and its mode",
-    )
+    """Return findings if a running service cannot restart, or would restart differently. settings: the product's own differences."""
+    if not service["active"]:
+        return []
+    changes = [*service["restart"]["differs"], *settings]
     differs = finding(
         "restart-differs",
         "blocker",
-        f"A restart of {service['name']} would apply changes made since its start: {'; '.join(found['differs'])}",
+        f"A restart of {service['name']} would apply changes made since its start: {'; '.join(changes)}",
         "review them, and undo any that you do not want; then run systemctl daemon-reload, restart the service and check it,"
         " or add restart-differs to fleet_accept to let an upgrade or rollback apply them",
     )
-    return [
-        one for one, why in ((prevented, found["prevented"]), (differs, found["differs"])) if why and service["active"]
-    ]
+    return of_unit(service) + ([differs] if changes else [])

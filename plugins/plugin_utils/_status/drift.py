@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._node_state import FINDINGS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart, of_unit, some
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.owners import unchecked_update
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import state_finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, NodeState
@@ -41,9 +41,7 @@ def _next_start(node: Facts) -> Iterator[Finding]:
     if not service["exists"]:
         remedy = "reinstall the package (dpkg --force-confold -i) and enable the unit; or set the role's variable for the service's name"
         yield finding("service-unknown", "error", f"There is no service {service['name']}", remedy)
-    if not service["active"]:
-        return
-    yield from of_restart(service, node.get("pending", ()))
+    yield from of_restart(service, node.get("pending", ())) if service["active"] else of_unit(service)
     if error := node.get("config_error"):
         yield finding("config-unreadable", "error", problem_of(error), "correct the configuration before any restart")
     if (elsewhere := node.get("shards", {}).get("elsewhere")) or node.get("other_bolt"):
@@ -51,6 +49,6 @@ def _next_start(node: Facts) -> Iterator[Finding]:
         yield finding(
             "shards-elsewhere", "error", message, f"correct the paths in {node['config_path']} before any restart"
         )
-    if not service["enabled"]:
+    if service["active"] and not service["enabled"]:
         remedy = "enable it, or add service-disabled to fleet_accept if something else starts it"
         yield finding("service-disabled", "blocker", f"The service {service['name']} does not start at boot", remedy)

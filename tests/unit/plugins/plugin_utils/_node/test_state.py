@@ -16,6 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks impor
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.packages import find_rollback_package
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import api_answer, node_state, record_state
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.drift import drift
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.node import node_status, objections
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.table import table
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
@@ -80,6 +81,13 @@ def test_which_runs_a_state_stops(node, id_, severities):
         finish_preflight(fleet)
         assert (fleet.findings[0]["id"], fleet.findings[0]["severity"]) == (id_, severity), run
         assert fleet.has_finding("service-not-running") == (severity == "warning")
+
+
+@pytest.mark.parametrize(("installed", "running"), [(NEW, ""), (NEWER, NEW)])
+def test_status_names_an_obstacle_to_the_start_of_a_stopped_or_replaced_server(installed, running):
+    service = {**SERVICE, "active": bool(running), "restart": {"prevented": ["masked"], "differs": ["its unit"]}}
+    node = upgraded(installed, running, service=service)
+    assert drift(node, detected(node, "status")[0].state)[-1]["id"] == "restart-prevented"
 
 
 def test_a_rollback_takes_the_change_that_was_undone():
