@@ -250,7 +250,12 @@ class Context(object):
         self.is_stopped = True
         going_down()
         before = self.process(self.node.service.state())
-        self.node.service.stop()
+        try:
+            self.node.service.stop()
+        except FleetError:
+            state = self.node.service.state()
+            if before or state.running or state.restarting:  # otherwise its unit or script has gone with a package
+                raise
         if before is None or not self.node.processes.alive(before):
             return
         self.node.service.stop_by_script()

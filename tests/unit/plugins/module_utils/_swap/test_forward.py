@@ -404,6 +404,13 @@ def names(result, status="ok"):
     return [step["name"] for step in result["steps"] if step["status"] == status]
 
 
+def test_a_service_that_is_gone_need_not_be_stopped(host):
+    swap(host)
+    host.stop()
+    host.failing = {"stop": FleetError("the unit is not loaded")}
+    assert swap(host, state="restored")["outcome"] == "restored"
+
+
 def test_selinux_labels_are_restored(host, monkeypatch):
     asked = []
     monkeypatch.setattr(site, "SELINUX", [host.folder])
