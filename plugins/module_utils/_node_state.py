@@ -17,7 +17,7 @@ import re
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import FORM, number
 
 try:
-    from typing import Any, Dict, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -54,8 +54,9 @@ FINDINGS = {
 """The finding of each state other than consistent and unfinished."""
 
 
-def state_of(seen):
-    # type: (Evidence) -> State
+def state_of(seen, misreads=lambda _reader, _writer: False):
+    # type: (Evidence, Callable[[str, str], bool]) -> State
+    """misreads: whether a version starts on the files of a newer one, and silently serves less than they hold."""
     if seen.unfinished:
         return State("unfinished", "", "", False, None)
     if seen.foreign:
@@ -71,14 +72,14 @@ def state_of(seen):
     if not seen.installed:
         return _removed(expected) if expected and not seen.running else State("consistent", "", "", True, None)
     if _is_older(seen.installed, expected):
-        return _downgraded(seen, expected, change, moved)
+        return _misread(seen, expected) if misreads(seen.installed, expected) else _downgraded(seen, expected, change, moved)
     if seen.wrote and (seen.wrote[0] == "1.x" or _is_older(seen.installed, seen.wrote[0])):
         return _stranded(seen)
     if _is_older(seen.installed, seen.running) or _is_older(seen.running, seen.installed):
         return _replaced(seen)
     if _is_older(expected, seen.installed):
         message = "{0} was installed from outside, without any verification. The last run left {1}".format(seen.installed, expected)
-        return State("bypassed", message, "check the data; " + _adopt(seen), True, None)
+        return State("bypassed", message, "check the data, and install no older version by hand; " + _adopt(seen), True, None)
     return State("consistent", "", "", True, None)
 
 
@@ -155,6 +156,19 @@ def _downgraded(seen, expected, change, moved):
     elif serves:
         choices.append(_adopt(seen))
     return State("downgraded", ". ".join(parts), "; or ".join(choices), serves, undo)
+
+
+def _misread(seen, expected):
+    # type: (Evidence, str) -> State
+    message = (
+        "{0} was installed from outside over {1}, and can show the files that {1} wrote as old or empty databases."
+        " Whatever it writes to them makes that permanent"
+    )
+    remedy = (
+        "stop the service now, and copy its data directory. Then install {1} by hand, and restore what is still missing from a replica"
+        " or a backup. If you have restored the data of {0} yourself, add data-stranded to fleet_accept"
+    )
+    return State("stranded", message.format(seen.installed, expected), remedy.format(seen.installed, expected), False, None)
 
 
 def _stranded(seen):

@@ -10,10 +10,12 @@ import subprocess
 
 import pytest
 from conftest import TESTS, installation, packages
+from histories import owner
+from histories.host import Host
 from influxdb2_fleet import NODE, V1, findings, needs_real_servers, start, target, verified
 from test_cloudant_db import Cluster
 
-from dbfleet_lab.packaging import influxdb2_packages
+from dbfleet_lab.packaging import influxdb2_packages, vendor_packages
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
 from dbfleet_lab.shell import wait_until
 
@@ -186,9 +188,11 @@ def test_status_says_which_version_reads_the_data(fleet, source, installed):
 def test_status_names_what_a_restart_of_couchdb_would_change(fleet):
     one = fleet("--product", "couchdb", "--nodes", "1", "--balancers", "0", "--data", "none", kind=Cluster)
     status(one, "consistent")
-    one.sh("db1", "sed -i 's/^-name .*/-name couchdb@127.0.0.2/' /opt/couchdb/etc/vm.args")
+    one.sh("db1", "sed -i 's/^-name .*/-name couchdb@127.0.0.2/; /^-setcookie/d' /opt/couchdb/etc/vm.args")
     run = one.run(playbook="status", fleet_status_strict=True)
-    assert run.code != 0 and "at risk" in run.text and "couchdb@127.0.0.2" in run.text, run.text
+    assert run.code != 0 and "at risk" in run.text and "couchdb@127.0.0.2" in run.text and "-setcookie" in run.text, (
+        run.text
+    )
 
 
 def test_a_single_couchdb_that_no_longer_starts_is_rolled_back(fleet):
@@ -232,3 +236,29 @@ def test_a_server_in_a_container_is_named(fleet):
         [there.tools / "python", "-c", NAME_CONTAINERS], env={"PYTHONPATH": there.folder}, text=True
     )
     assert f"dbfleet-{one.name}-{NODE}" in names.split()
+
+
+@pytest.mark.skipif(not {"3.3.1", "3.5.2"} <= {*vendor_packages.versions("couchdb")}, reason="needs the real packages")
+def test_an_older_couchdb_that_hides_documents_must_be_replaced(fleet):
+    one = fleet("--product", "couchdb", "--version", "3.3.1", "--balancers", "0", "--data", "none", kind=Cluster)
+    host, couch = Host("db1", f"dbfleet-{one.name}-db1", one.address("db1")), one.couch("db1")
+    new = target("3.5.2", "couchdb_3.5.2_amd64.deb")
+
+    def serve(script):
+        one.sh("db1", f"{script}; until curl -so /dev/null 127.0.0.1:5984; do sleep 1; done")
+
+    couch.put("kept")
+    verified(one.run(**new))
+    serve("rm /opt/couchdb/etc/default.d/00-dbfleet-rollback.ini; systemctl restart couchdb")
+    couch.put("kept", "a", body={"v": 1})
+    assert not status(one, "consistent")["rollback_to"]
+    owner.install(host, packages() / "couchdb_3.3.1_amd64.deb")
+    serve("systemctl start couchdb")
+    assert couch.get("kept")["doc_count"] == 0
+    assert status(one, "stranded")["drift"][0]["remedy"].startswith("stop the service now")
+    assert "data-stranded" in findings(one.run(**new), "db1")
+    one.sh("db1", "systemctl stop couchdb")
+    owner.install(host, packages() / "couchdb_3.5.2_amd64.deb")
+    serve("systemctl start couchdb")
+    assert couch.get("kept", "a")["v"] == 1
+    status(one, "consistent")

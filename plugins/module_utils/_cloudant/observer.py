@@ -33,7 +33,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client im
     connect_locally,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, restart
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
@@ -233,6 +233,8 @@ class CouchdbObserver(CloudantObserver):
         """Return the arguments and variables of the next start, with pending edits of vm.args."""
         found = {name: value for name, value in now["settings"].items() if not name.startswith("[")}
         if self.processes:
+            if restart.is_newer(self.config_files()[0], self.processes[0]["started"]):  # otherwise a launcher adds what it lacks
+                found = {name: value for name, value in found.items() if not name.startswith("vm.args ")}
             flags = procfs.environment(self.processes[0]["pid"], "ERL_") or {}
             found.update(erlang.settings(erlang.next_arguments(live_file.read(self.config_files()[0]), flags)))
         return found

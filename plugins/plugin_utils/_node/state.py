@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._node_state import FINDINGS, Evidence, state_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
@@ -27,7 +27,13 @@ SYMPTOMS = (
 """Findings whose remedies would mislead on a node that its state stops."""
 
 
-def node_state(node: Facts, paths: Sequence[str], answer: str | None, installed: str | None = None) -> NodeState:
+def node_state(
+    node: Facts,
+    paths: Sequence[str],
+    answer: str | None,
+    installed: str | None = None,
+    misreads: Callable[[str, str], bool] = lambda _reader, _writer: False,
+) -> NodeState:
     """Return the state of a role's node. paths are those that change its product.
 
     answer is the version that the API reports: "" if it responds without one, and None if it does not respond.
@@ -39,7 +45,8 @@ def node_state(node: Facts, paths: Sequence[str], answer: str | None, installed:
     found = state_of(
         Evidence(
             installed, running, node.get("wrote"), foreign, bool(node["resume"]), changes, node["state"]["backups"]
-        )
+        ),
+        misreads,
     )
     return NodeState(
         name=found.name,

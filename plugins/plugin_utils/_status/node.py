@@ -134,13 +134,15 @@ def _health(role: str, node: Facts, account: NodeState) -> tuple[str, str]:
     return health
 
 
-def _rollback(kept: Recovery, state: Facts, node: NodeInfo, product: str) -> tuple[str, str]:
+def _rollback(kept: Recovery, state: Facts, node: Facts, product: str) -> tuple[str, str]:
     """Return the version that a rollback would restore, or why there is none."""
     change = kept.get("unfinished") or kept.get("last")
     if not change:
         return "", "The node has no backup of an upgrade to this version"
     if one_way := next((path.one_way for path in PATHS if change["id"].startswith(f"{path.id}-")), ""):
         return "", one_way
+    if obstacle := node.get("rollback_obstacle"):
+        return "", obstacle
     # The old package may have another name.
     names = {node["package"]["name"], *(name for path in PATHS if path.product == product for name in path.packages)}
     if not any(staged["name"] in names and same(staged["version"], change["source"]) for staged in state["staged"]):

@@ -43,6 +43,7 @@ class DbNode(NodeInfo):
     hosts: list[str]  # the cluster's inventory names, this node first
     nodes: list[Facts]  # their addresses
     pending: list[str]  # what a restart would change; only status looks
+    rollback_obstacle: str  # likewise
 
 
 class CloudantChange(Change):
@@ -93,6 +94,7 @@ def node_record(
         "hosts": list(names),
         "nodes": list(nodes),
         "pending": [],
+        "rollback_obstacle": "",
         "version": resuming["from"] if resuming else running,
     }
 

@@ -53,6 +53,14 @@ def written_format_findings(files: Sequence[Facts], former: str, running: str) -
     ]
 
 
+def rollback_findings(files: Sequence[Facts], former: str, running: str) -> list[Finding]:
+    """Return the finding that the versions and the ini files give, without asking the server."""
+    if not conversion_findings(former, running):
+        return written_format_findings(files, former, running)
+    message = f"CouchDB {running} has converted the data to a format that {former} cannot read"
+    return [finding("data-format", "error", message, f"stay on {running}, or restore your own backup")]
+
+
 def record(cluster: Facts) -> dict[str, Any]:
     """Return the content of cluster.json: the members, and each database's _security and disk format."""
     return {

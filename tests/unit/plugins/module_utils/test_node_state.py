@@ -121,3 +121,9 @@ def test_revisions_and_release_candidates_are_no_drift(version, change):
 def test_no_rollback_is_advised_that_preflight_would_refuse():
     change = applied("couchdb-3.3.1-3.5.2")
     assert state("3.3.1", "3.3.1", change).undo and not state("3.3.1", "", change).undo
+
+
+@pytest.mark.parametrize("running", ["", OLD, NEW])
+def test_a_version_that_hides_data_is_neither_kept_nor_rolled_back_to(running):
+    found = state_of(Evidence(OLD, running, None, "", False, [applied(CHANGE)], [CHANGE]), lambda *versions: versions == (OLD, NEW))
+    assert (found.name, found.is_sound, found.undo) == ("stranded", False, None)

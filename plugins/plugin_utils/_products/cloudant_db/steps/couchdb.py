@@ -89,12 +89,8 @@ def check_stopped_rollback(db: CloudantDb, change: Change) -> None:
     old, new = change["source"], change["target"]
     message = f"The service {db.service} is not running, so the data and logins that {old} serves cannot be compared with those of {new}"
     remedy = f"start it if you can. Otherwise copy its data directory, and add {ACCEPT_PARTIAL} to fleet_accept"
-    if formats.conversion_findings(old, new):
-        message = f"CouchDB {new} has converted the data to a format that {old} cannot read"
-        db.fleet.findings = [finding("data-format", "error", message, f"see the log for why {new} does not start")]
-        return
     db.fleet.findings = [
-        *formats.written_format_findings(db.config["files"], old, new),
+        *formats.rollback_findings(db.config["files"], old, new),
         *db.config.get("findings", []),
         finding(ACCEPT_PARTIAL, "blocker", message, remedy),
     ]

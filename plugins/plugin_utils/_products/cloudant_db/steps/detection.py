@@ -7,13 +7,16 @@
 from __future__ import annotations
 
 from contextlib import suppress
+from functools import partial
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import FORMATS_FILE
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import open_entry
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.inventory import members
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import api_answer, node_state, record_state
 
 from ...cloudant.local import cut_off, erlang_names
+from .. import formats
 from ..compatibility import start_findings
 from ..detection import addresses, hides_name, node_record, recovery_state, summary
 from ..scope import PROGRAM, CloudantDb
@@ -61,7 +64,15 @@ def detect(db: CloudantDb) -> None:
     fleet.recovery = recovery_state(node)
     fleet.node = summary(node, db.candidate, fleet.cluster, fleet.rank)
     installed = None if db.is_couchdb else node["running"]  # the packages of Cloudant Local have versions of their own
-    record_state(fleet, node_state(node, ["couchdb"], api_answer(node), installed))
+    record_state(fleet, node_state(node, ["couchdb"], api_answer(node), installed, partial(_misreads, db)))
+
+
+def _misreads(db: CloudantDb, reader: str, writer: str) -> bool:
+    if "data-stranded" in db.fleet.accept:
+        return False
+    if formats.conversion_findings(reader, writer):
+        return True
+    return formats.is_unreadable(reader, writer) and not db.host.stat(f"{db.etc_dir}/{FORMATS_FILE}")["stat"]["exists"]
 
 
 def predict_restart(db: CloudantDb) -> None:
@@ -71,6 +82,9 @@ def predict_restart(db: CloudantDb) -> None:
     with suppress(FleetError):
         db.read_config()
         db.fleet.findings += start_findings(db.config, db.node["running"])
+        if last := db.fleet.recovery["last"]:
+            obstacles = formats.rollback_findings(db.config["files"], last["source"], last["target"])
+            db.node = {**db.node, "rollback_obstacle": "".join(one["message"] for one in obstacles)}
         if db.node["server"]:
             db.candidate = {}  # the inventory may name the package of an upgrade
             found = predict_service(db, db.node["running"], db.fleet.backup_dir_of(""))["findings"]

@@ -50,6 +50,7 @@ def test_health(role, node, health, detail):
 
 def test_rollback_needs_a_backup_and_the_old_package():
     assert status("1.8.10", last=CHANGE, staged=STAGED)["rollback_to"] == "1.3.9"
+    assert not status("1.8.10", node={"rollback_obstacle": "format"}, last=CHANGE, staged=STAGED)["rollback_to"]
     assert "not staged" in status("1.8.10", last=CHANGE)["rollback_detail"]
     assert "no backup" in status("1.8.10", staged=STAGED)["rollback_detail"]
     assert "cannot be" in status("1.1.0", last={"id": "cloudant_db-1.0.0.5-1.1.0"})["rollback_detail"]
