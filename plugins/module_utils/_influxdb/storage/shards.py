@@ -52,6 +52,8 @@ FOLLOWED = {"data": (3,), "wal": (1, 2, 3)}
 
 It skips linked databases and policies in the data directory, but not in the WAL directory (tsdb/store.go, 0.10 to 1.8).
 """
+OWN_FILES = ("meta.db", "meta.dbtmp", "raft.db", "node.json", "peers.json", "client.json")
+"""The server opens no other file at the top of its directories, where operators leave their copies."""
 
 
 def is_skipped_link(data_dir, path):
@@ -155,7 +157,8 @@ class Tree(object):
             if found is None:
                 continue  # a running server removes files at any time
             is_directory = stat.S_ISDIR(found.st_mode)
-            self._note(path, found)
+            if parts or is_directory or name in OWN_FILES:
+                self._note(path, found)
             self._count(below, found, is_directory)
             if is_directory:
                 self._walk(path, below)

@@ -207,6 +207,7 @@ def test_owners(new):
 
 def test_files_of_others_are_counted(new, monkeypatch):
     monkeypatch.setattr(influxdb_shards, "owner_ids", lambda user, group: (os.getuid() + 1, None))
+    (new / "meta" / "meta.db.bak").write_bytes(b"not counted")
     meta = survey(new, user="somebody")["owners"]["meta"]
     assert (meta["foreign"], meta["first_foreign"]) == (2, str(new / "meta"))
     monkeypatch.setattr(influxdb_shards, "owner_ids", lambda user, group: (None, os.getgid() + 1))
