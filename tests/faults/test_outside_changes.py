@@ -164,7 +164,8 @@ def test_one_run_finishes_what_a_system_update_began(fleet, given):
     install(one, NEW)
     restart(one)
     status(one, "bypassed")
-    assert one.run().statuses() == {NODE: "nothing"}
+    run = one.run()
+    assert run.statuses() == {NODE: "nothing"} and f"Require influxdb2 at version {NEW}" in run.text, run.text
     status(one, "consistent")
 
 

@@ -93,3 +93,9 @@ def of_restart(service: Facts, settings: Sequence[str] = ()) -> list[Finding]:
         " or add restart-differs to fleet_accept to let an upgrade or rollback apply them",
     )
     return of_unit(service) + ([differs] if changes else [])
+
+
+def without_restart_advice(findings: list[Finding]) -> list[Finding]:
+    """The remedy of restart-differs is a restart, so it waits until one can succeed."""
+    fails = any(one["id"] in ("restart-fails", "restart-prevented") for one in findings)
+    return [one for one in findings if not (fails and one["id"] == "restart-differs")]

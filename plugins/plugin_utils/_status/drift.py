@@ -10,7 +10,13 @@ from collections.abc import Iterator, Sequence
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._node_state import FINDINGS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart, of_unit, some
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
+    finding,
+    of_restart,
+    of_unit,
+    some,
+    without_restart_advice,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.owners import unchecked_update
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import state_finding
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, NodeState
@@ -26,7 +32,7 @@ def drift(node: Facts, state: NodeState, checked: Sequence[Finding] = ()) -> lis
     if update := unchecked_update(node):
         own.append(update[1])
     if state["is_sound"]:
-        return [*own, *_next_start(node), *checked]
+        return without_restart_advice([*own, *_next_start(node), *checked])
     if state["running"] and state["running"].partition(".")[0] == state["installed"].partition(".")[0]:
         # What the other package's scripts changed outlasts the remedy. Its unit does not.
         return [*own, *(one for one in _next_start(node) if one["id"] != "restart-differs")]

@@ -11,7 +11,11 @@ import shlex
 from ansible.errors import AnsibleConnectionFailure
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages, of_signatures
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
+    blocker_messages,
+    of_signatures,
+    without_restart_advice,
+)
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_conffiles
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.sources import packages_of
@@ -136,7 +140,7 @@ def finish_preflight(fleet: Fleet) -> None:
         check_start(fleet)
     except (FleetError, AnsibleConnectionFailure) as error:  # as a finding, it reaches the plan
         fleet.findings += [inspection_finding({"msg": str(error)}, "Check what the next start needs")]
-    fleet.findings = with_state(fleet.findings, fleet.state, fleet.direction)
+    fleet.findings = with_state(without_restart_advice(fleet.findings), fleet.state, fleet.direction)
     fleet.findings += of_conffiles(fleet.unprotected_conffiles)
     fleet.findings += of_signatures(fleet.packages.values())
     handback.check(fleet)

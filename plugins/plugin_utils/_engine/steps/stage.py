@@ -52,7 +52,7 @@ def finish_stage(fleet: Fleet) -> None:
         )
     fleet.ready = True
     fleet.outcome = waves.nothing_to_do(fleet.plan_node) if fleet.plan_node["state"] == "nothing" else {}
-    if fleet.outcome and fleet.lock:  # for a hold, or after an interrupted run
+    if fleet.outcome and (fleet.lock or adopts(fleet)):  # the lock is for a hold, or after an interrupted run
         hand_back(fleet)
         fleet.ready = fleet.outcome["status"] == "nothing"
 

@@ -83,8 +83,8 @@ def test_which_runs_a_state_stops(node, id_, severities):
         assert fleet.has_finding("service-not-running") == (severity == "warning")
 
 
-@pytest.mark.parametrize(("installed", "running"), [(NEW, ""), (NEWER, NEW)])
-def test_status_names_an_obstacle_to_the_start_of_a_stopped_or_replaced_server(installed, running):
+@pytest.mark.parametrize(("installed", "running"), [(NEW, ""), (NEWER, NEW), (NEW, NEW)])
+def test_status_names_an_obstacle_to_the_start_and_advises_no_restart(installed, running):
     service = {**SERVICE, "active": bool(running), "restart": {"prevented": ["masked"], "differs": ["its unit"]}}
     node = upgraded(installed, running, service=service)
     assert drift(node, detected(node, "status")[0].state)[-1]["id"] == "restart-prevented"
