@@ -11,6 +11,8 @@ minor_changes:
   - The blocker ``start-needs`` names the files and addresses that a running service could not open again.
   - rollback - a single CouchDB node that is down can be rolled back with ``fleet_accept=verification-partial``.
 bugfixes:
+  - cloudant_db - a version that was installed from outside, and hides the documents of a newer one, stops every run (``data-stranded``).
+  - influxdb - a copy of ``meta.db`` that root owns no longer blocks an upgrade.
   - Test servers get the groups that the service's unit adds, such as one for a shared TLS key.
   - rollback - finishes the job if the old package was installed from outside. ``cleanup`` refuses such a node.
   - status - a node whose versions conflict is ``degraded``, and an answer from another process does not count.

@@ -56,7 +56,7 @@ data-gone:
 data-stranded:
   severity: error
   meaning: The installed version does not read the data that another one wrote.
-  action: Install that version again.
+  action: Stop the service, and install that version again. For CouchDB, accept the finding only if you have restored the older data yourself.
 detect-failed:
   severity: error
   meaning: Inspecting the node failed.
