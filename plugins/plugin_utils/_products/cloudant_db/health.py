@@ -17,6 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import s
 from .detection import DbNode
 from .lockout import with_lockout_named
 
+START_SECONDS = 30
 SINGLE = "shard-copy-single"
 IN_MAINTENANCE = "in-maintenance"
 EXPECTED_WHILE_OUT = ("member-down", "member-unreached", "shard-copies-missing", "database-unreadable", IN_MAINTENANCE)
@@ -61,6 +62,17 @@ def _hosts(cluster: Facts, names: Sequence[str]) -> set[str]:
     unreachable = [str(node["host"]) for node in cluster["nodes"] if not node["reached"]]
     known = {hosts[name] for name in names if name in hosts}
     return known | set(unreachable if len(unreachable) + len(known) <= len(names) else ())
+
+
+def is_down(node: DbNode) -> bool:
+    """Return whether the server is stopped or in a crash loop, during which its service is mostly active."""
+    if node["server"] or node["api"]["reason"] == "credentials":
+        return False
+    return not any(
+        node["machine"]["time"] - one["started"] > START_SECONDS
+        for one in node["processes"]
+        if one["service"] and one["started"]
+    )
 
 
 def own_name(node: DbNode) -> list[str]:

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from .. import preflight as checks
-from ..health import excused
+from ..health import excused, is_down
 from ..scope import CloudantDb
 from ..weatherreport import weatherreport_findings
 from .couchdb import check_stopped_rollback
@@ -31,10 +31,8 @@ def preflight(db: CloudantDb) -> None:
             package=db.package,
             scripts=db.candidate.get("scripts", []),
         )
-        is_stopped_alone = len(node["nodes"]) == 1 and not (
-            node["server"] or node["resume"] or node["service"]["active"]
-        )
-        if is_stopped_alone and fleet.direction == "rollback" and (last := fleet.recovery["last"]):
+        is_alone = len(node["nodes"]) == 1 and not node["resume"]
+        if is_alone and fleet.direction == "rollback" and is_down(node) and (last := fleet.recovery["last"]):
             check_stopped_rollback(db, last)
             return
     resumed = excused(node, db.host.hostvars)

@@ -257,7 +257,9 @@ def test_a_stopped_single_node_can_roll_back_if_the_old_version_reads_its_files(
     kept = {"unfinished": None, "last": {"id": "c1", "source": source, "target": target}}
     results = {"cloudant_cluster_info": NO_RESPONSE, "cloudant_config_info": {"files": []}}
     db, _modules = node(results, direction="rollback", fleet_kept=kept)
-    db.node = {**NODE, "nodes": NODES[:1], "server": None, "service": {"active": False}}
+    db.node = {**NODE, "nodes": NODES[:1], "server": None, "api": {"reason": "unreachable"}, "machine": {"time": 99}}
+    assert not preflight.is_down({**db.node, "processes": [{"service": True, "started": 1}]})
+    db.node = {**db.node, "processes": [{"service": True, "started": 97}]}
     preflight.preflight(db)
     assert db.fleet.findings[0]["id"] == first
 
