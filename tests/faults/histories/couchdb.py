@@ -14,6 +14,7 @@ from test_cloudant_db import Cluster
 from dbfleet_lab.clients.couchdb_api import PORT, Couch
 from dbfleet_lab.shell import LabError, wait_until
 from histories.host import Host
+from histories.model import release
 from histories.product import Observation, Product
 from histories.steps import Setting
 
@@ -97,6 +98,24 @@ class CouchDB(Product):
     def restart(self, host: Host) -> None:
         super().restart(host)
         wait_until(f"{host.name} has rejoined", lambda: len(self._node(host).members()[0]) == len(self.hosts), 120)
+
+    def install(self, host: Host, version: str) -> None:
+        """A version before 3.4 destroys the administrators' newer hashes. Follow the advice of status."""
+        files = f"{ETC}/local.ini {ETC}/local.d"
+        newer = (
+            host.sh(f"grep -rsHoP '^\\w+(?= *= *-pbkdf2:)' {files} || true").split()
+            if release(version) < (3, 4)
+            else []
+        )
+        super().install(host, version)
+        if not newer:
+            return
+        if self.model.has_record == {True}:
+            assert "[admins]" in self.fleet.run(playbook="status", **self.variables()).text
+        for file, user in (line.split(":") for line in newer):
+            host.set_key(file, "admins", user, self.model.passwords[user][-1])
+            host.sh(f"chown couchdb: {file}")
+        self.restart(host)
 
     def set_password(self, user: str, password: str, is_admin: bool) -> None:
         if is_admin:

@@ -12,11 +12,12 @@ from typing import Any
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.marked import FORMATS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import READS_BOTH
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, NodeState
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release
 
 from ..cloudant.copies import formats
 from .configuration import setting
+from .detection import SWAP_ID
 from .health import of_cluster
 
 NEW_DISK_FORMATS = ((2, 3), (3, 0))
@@ -36,6 +37,22 @@ def is_unreadable(former: str, target: str) -> bool:
     """Return whether the target can write files that the old version silently shows as empty, or as before the upgrade."""
     old, new = parse(former), parse(target)
     return old is not None and new is not None and old.release < READS_BOTH <= new.release
+
+
+def with_lost_passwords(state: NodeState, etc: str) -> NodeState:
+    """Before 3.4, CouchDB takes a later version's hash for a password, and replaces it with its hash. No installation undoes that."""
+    change = SWAP_ID.match(state["latest"])
+    if (
+        state["name"] not in ("downgraded", "stranded")
+        or not change
+        or not is_unreadable(state["installed"], change["target"])
+    ):
+        return state
+    lost = (
+        f"An administrator whose password was set under {change['target']} is locked out, until you write it in plain text to"
+        f" [admins] in {etc}/local.ini or local.d, and restart the service"
+    )
+    return {**state, "message": f"{state['message']}. {lost}"}
 
 
 def written_format_findings(files: Sequence[Facts], former: str, running: str) -> list[Finding]:

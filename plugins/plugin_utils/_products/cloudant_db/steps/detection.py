@@ -64,7 +64,8 @@ def detect(db: CloudantDb) -> None:
     fleet.recovery = recovery_state(node)
     fleet.node = summary(node, db.candidate, fleet.cluster, fleet.rank)
     installed = None if db.is_couchdb else node["running"]  # the packages of Cloudant Local have versions of their own
-    record_state(fleet, node_state(node, ["couchdb"], api_answer(node), installed, partial(_misreads, db)))
+    state = node_state(node, ["couchdb"], api_answer(node), installed, partial(_misreads, db))
+    record_state(fleet, formats.with_lost_passwords(state, db.etc_dir))
 
 
 def _misreads(db: CloudantDb, reader: str, writer: str) -> bool:

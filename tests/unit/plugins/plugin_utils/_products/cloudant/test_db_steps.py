@@ -18,7 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport
     http_error,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db import lockout
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db import formats, lockout
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.scope import CloudantDb
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.steps import (
     couchdb,
@@ -505,3 +505,12 @@ def test_preflight_reports_a_lockout_once_and_with_its_own_remedy():
 def test_repeated_wrong_passwords_in_the_log_are_a_warning(user, count, warnings):
     log = f"[warning] couch_httpd_auth: Authentication failed for user {user} from 127.0.0.1\n" * count
     assert len(lockout.failed_login_findings(log, "admin", "3.5.2")) == warnings
+
+
+@pytest.mark.parametrize(
+    ("name", "installed", "warns"),
+    [("downgraded", "3.3.1", True), ("downgraded", "3.4.3", False), ("consistent", "3.3.1", False)],
+)
+def test_a_downgrade_from_outside_can_lock_administrators_out(name, installed, warns):
+    state = {"name": name, "installed": installed, "latest": "couchdb-3.3.1-3.5.2", "message": ""}
+    assert ("[admins] in /etc/local.ini" in formats.with_lost_passwords(state, "/etc")["message"]) == warns
