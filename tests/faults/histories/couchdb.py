@@ -99,6 +99,12 @@ class CouchDB(Product):
         super().restart(host)
         wait_until(f"{host.name} has rejoined", lambda: len(self._node(host).members()[0]) == len(self.hosts), 120)
 
+    def _keeps_formats(self, host: Host) -> bool:
+        return bool(host.sh(f"find {ETC} -name 00-dbfleet-rollback.ini"))
+
+    def loses_data(self, host: Host, version: str) -> bool:
+        return release(version) < (3, 4) <= release(self.model.path[-1]) and not self._keeps_formats(host)
+
     def install(self, host: Host, version: str) -> None:
         """A version before 3.4 destroys the administrators' newer hashes. Follow the advice of status."""
         files = f"{ETC}/local.ini {ETC}/local.d"
@@ -108,6 +114,10 @@ class CouchDB(Product):
             else []
         )
         super().install(host, version)
+        if release(self.model.backups.get(version, version)) < (3, 4) <= release(version) and not self._keeps_formats(
+            host
+        ):
+            del self.model.backups[version]  # its version cannot read the new formats
         if not newer:
             return
         if self.model.has_record == {True}:

@@ -70,6 +70,7 @@ class InfluxDB2(InfluxDB):
             self._v1 = deepcopy(model)
             model.edits.update(file=model.settings, env={})
         elif model.path[-1] == V1 and v1:
+            self.hosts[0].sh("rm -f /etc/influxdb/config.toml")  # an edited one stays, and blocks the next conversion
             model.passwords, model.administrators, model.edits = v1.passwords, v1.administrators, v1.edits
             self._v1 = None
 

@@ -144,7 +144,7 @@ class Player:
         assert not self.model.drift, "a remedy must follow each installation"
         position = self.chain.index(former)
         position = {"oldest": 0, "older": max(position - 1, 0), "newer": min(position + 1, len(self.chain) - 1)}[which]
-        if (version := self.chain[position]) != former:
+        if (version := self.chain[position]) != former and not self.product.loses_data(host, version):
             self.product.install(host, version)
             self.model.drift = Drift(former, version, self.product.reads(version, former))
             if self.product.package_restarts:

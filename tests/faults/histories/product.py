@@ -93,6 +93,10 @@ class Product(ABC):
         """Return whether a version serves another one's data as it is."""
         return True
 
+    def loses_data(self, host: Host, version: str) -> bool:
+        """Return whether another owner's installation of a version would destroy data, which ends any comparison with the model."""
+        return False
+
     def arrived(self) -> None:  # noqa: B027 (most products keep everything)
         """Record what the change of the version has done to users and settings."""
 
