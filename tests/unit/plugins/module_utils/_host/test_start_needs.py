@@ -62,8 +62,8 @@ def test_a_full_file_system(unmet, monkeypatch):
 
 
 def test_an_address_that_the_host_no_longer_has(unmet):
-    [problem] = unmet(":", hosts=["127.0.0.1", "192.0.2.1"])
-    assert problem.startswith("it cannot listen on 192.0.2.1: ")
+    [problem] = unmet(":", hosts=["127.0.0.1", "203.0.113.77"])
+    assert problem.startswith("it cannot listen on 203.0.113.77: ")
 
 
 def test_a_certificate_needs_its_own_key(unmet):

@@ -214,18 +214,18 @@ def test_the_binary_runs_as_the_user_of_the_service(tmpdir, host):
     manager = ArchiveManager(host.binary, host.state, recording, service)
     manager.install(pack(tmpdir))
     manager.installed("")
-    assert accounts == [(54321, 54322)] * 3
+    assert accounts == [(54321, 54322, [])] * 3
 
 
 def test_without_a_service_the_process_decides(host, monkeypatch):
     processes = [{"exe": "/other/influxd", "user": "root"}, {"exe": os.path.realpath(host.binary), "user": "54321"}]
     monkeypatch.setattr(procfs, "find", lambda _program: processes)
-    assert account_for(host.binary) == (54321, 54321)
+    assert account_for(host.binary) == (54321, 54321, [])
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 def test_the_owner_is_the_last_resort_and_privileges_are_dropped(host):
     os.chown(host.binary, 54321, 0)
-    assert account_for(host.binary, {"user": "no-such-user", "exec": host.binary}) == (54321, 54321)
+    assert account_for(host.binary, {"user": "no-such-user", "exec": host.binary}) == (54321, 54321, [])
     assert account_for(host.binary, {"user": None, "exec": host.binary + " run"}).uid == 0
     assert run_command(["sh", "-c", "id -u; id -G"], account=Account(54321, 54322, [7])).out.split() == ["54321", "54322", "7"]
