@@ -149,7 +149,7 @@ PATHS = {
 def upgrade(request, tmp_path_factory):
     started = fleets(tmp_path_factory.mktemp(request.param), f"broken-{WORKER}-")
     try:
-        yield PATHS[request.param](next(started))
+        yield PATHS[request.param](next(started, None))
     finally:
         next(started, None)
 

@@ -138,7 +138,7 @@ class Jobs(object):
                 yield _text(words[start:])
                 if depth and program.startswith("/") and not SYSTEM_PATH.match(program) and "\0" not in read(self.root + program):
                     for inner in lines(self.root + program) if os.access(self.root + program, os.X_OK) or program.endswith(".sh") else ():
-                        for text in self._commands(inner, depth - 1):
+                        for text in self._commands(inner, depth - 1):  # pylint: disable=unknown-option-value,use-yield-from
                             yield text
 
 

@@ -82,8 +82,8 @@ class Host(base.Host):
         os.unlink(self.root + path)
         os.rename(self.root + DATA, self.root + path)
 
-    def read(self, path):
-        with open(self.root + path) as stream:
+    def read(self, name):
+        with open(self.root + name) as stream:
             return stream.read()
 
     def assert_intact(self, version):
