@@ -36,7 +36,8 @@ def unmet(needs):
     """Return a message for each problem, given the options of node_start_info."""
     found = list(_files(needs))
     found += ["the file system of {0} is full".format(path) for path in needs["write"] if _is_full(path)][:1]
-    found += ["it cannot listen on {0}: {1}".format(host, bind_error(host)) for host in needs["hosts"] if bind_error(host)]
+    errors = [(host, bind_error(host)) for host in needs["hosts"]]
+    found += ["it cannot listen on {0}: {1}".format(host, error) for host, error in errors if error]
     return found + list(_key_pair(needs["certificate"], needs["key"] or needs["certificate"]))
 
 

@@ -41,9 +41,11 @@ def footprint(facts: Facts) -> Iterator[str]:
 
 def health(node: Facts) -> Health:
     """An empty server responds, but serves no client."""
-    if node.get("other_bolt") and node["api"].get("version") and node["api"]["reason"] != "empty":
+    if node["api"]["reason"] == "empty":
+        return Health("down", node["api"]["message"])
+    if node.get("other_bolt") and node["api"].get("version"):
         return Health("degraded", "The server runs on other files than its configuration names")
-    return Health("down", node["api"]["message"]) if node["api"]["reason"] == "empty" else api_health(node)
+    return api_health(node)
 
 
 PRODUCT = Product(
