@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from importlib import import_module
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _bytecode
+from ..plugin_utils import _bytecode
 
 _bytecode.install()
 import_module("ansible_collections.dbfleet.upgrade.plugins.action.api")

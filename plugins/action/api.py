@@ -11,8 +11,8 @@ from typing import Any
 
 from ansible.plugins.action.normal import ActionModule as NormalAction
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ApiAction
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ..plugin_utils._in_process import ApiAction
+from ..plugin_utils._records import Result
 
 NAMES = (
     "cloudant_cluster_info",

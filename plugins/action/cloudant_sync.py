@@ -6,15 +6,15 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import ARGUMENTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_sync
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import FollowingAction
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import can_run_in_process, execute, routed
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._progress import duration
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ..module_utils._couchdb.sync import ARGUMENTS
+from ..module_utils._errors import FleetError
+from ..module_utils._host.progress import Deadline
+from ..module_utils._text import plural
+from ..modules import cloudant_sync
+from ..plugin_utils._follower import FollowingAction
+from ..plugin_utils._in_process import can_run_in_process, execute, routed
+from ..plugin_utils._progress import duration
+from ..plugin_utils._records import Result
 
 
 class ActionModule(FollowingAction):

@@ -6,9 +6,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_views
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ProgressAction
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ..modules import couchdb_views
+from ..plugin_utils._in_process import ProgressAction
+from ..plugin_utils._records import Result
 
 
 class ActionModule(ProgressAction):

@@ -13,19 +13,19 @@ from functools import partial
 from typing import Any
 from urllib.parse import urlsplit
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import ControllerAction
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.files import find_file
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import package_source
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import signature
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.checksum import parse_checksum
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.download import Fetched, file_name, get, obtain
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.model import Package
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.reading import digest_of, read_package
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import to_builtin
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
+from ..module_utils import _limits
+from ..module_utils._errors import FleetError
+from ..plugin_utils._action import ControllerAction
+from ..plugin_utils._inputs.files import find_file
+from ..plugin_utils._inputs.values import package_source
+from ..plugin_utils._package import signature
+from ..plugin_utils._package.checksum import parse_checksum
+from ..plugin_utils._package.download import Fetched, file_name, get, obtain
+from ..plugin_utils._package.model import Package
+from ..plugin_utils._package.reading import digest_of, read_package
+from ..plugin_utils._records import Result
+from ..plugin_utils._report.sanitize import to_builtin
+from ..plugin_utils._versions import same
 
 ARGUMENTS: dict[str, Any] = {
     "package": {

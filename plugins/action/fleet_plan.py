@@ -13,24 +13,18 @@ from typing import Any
 
 from ansible import constants as C
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import replacing
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import ControllerAction
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.files import find_file
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.model import (
-    DIRECTIONS,
-    FORWARD,
-    REFUSED,
-    Plan,
-    read_plan,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.planner import make_plan
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import plan_differences
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.artifacts import unpack
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import to_builtin
+from ..module_utils import _limits
+from ..module_utils._errors import FleetError
+from ..module_utils._host.files import replacing
+from ..plugin_utils._action import ControllerAction
+from ..plugin_utils._inputs.files import find_file
+from ..plugin_utils._plan.model import DIRECTIONS, FORWARD, REFUSED, Plan, read_plan
+from ..plugin_utils._plan.planner import make_plan
+from ..plugin_utils._plan.saved import plan_differences
+from ..plugin_utils._plan.table import table
+from ..plugin_utils._records import Result
+from ..plugin_utils._report.artifacts import unpack
+from ..plugin_utils._report.sanitize import to_builtin
 
 ARGUMENTS: dict[str, Any] = {
     "nodes": {"type": "list", "elements": "dict", "required": True},

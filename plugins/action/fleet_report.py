@@ -11,17 +11,17 @@ import time
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import ControllerAction
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.artifacts import artifact, unpack
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.decisions import decisions
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.merge import merge
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build, load
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.records import Report
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.run_info import with_defaults
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import to_builtin
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.summary import summary
+from ..plugin_utils._action import ControllerAction
+from ..plugin_utils._records import Facts, Result
+from ..plugin_utils._report import files
+from ..plugin_utils._report.artifacts import artifact, unpack
+from ..plugin_utils._report.decisions import decisions
+from ..plugin_utils._report.merge import merge
+from ..plugin_utils._report.model import build, load
+from ..plugin_utils._report.records import Report
+from ..plugin_utils._report.run_info import with_defaults
+from ..plugin_utils._report.sanitize import to_builtin
+from ..plugin_utils._report.summary import summary
 
 ARGUMENTS: dict[str, Any] = {
     "dest": {"type": "path"},

@@ -9,12 +9,12 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import ControllerAction
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.sanitize import to_builtin, without_secrets
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.hops import select_hops
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.table import table
+from ..plugin_utils._action import ControllerAction
+from ..plugin_utils._records import Result
+from ..plugin_utils._report import files
+from ..plugin_utils._report.sanitize import to_builtin, without_secrets
+from ..plugin_utils._status.hops import select_hops
+from ..plugin_utils._status.table import table
 
 ARGUMENTS: dict[str, Any] = {
     "nodes": {"type": "list", "elements": "dict", "required": True},

@@ -17,14 +17,14 @@ from typing import Any
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleError
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.role import FLEET
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import HEARTBEAT
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._heartbeat import WORKER
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import PRODUCTS, UTILITIES
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.executor import Executor
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
+from ..module_utils._errors import FleetError
+from ..plugin_utils._engine.role import FLEET
+from ..plugin_utils._follower import HEARTBEAT
+from ..plugin_utils._heartbeat import WORKER
+from ..plugin_utils._products.registry import PRODUCTS, UTILITIES
+from ..plugin_utils._records import Result
+from ..plugin_utils._steps.executor import Executor
+from ..plugin_utils._steps.host import Host
 
 # ansible-playbook imports this action before it forks. Otherwise each worker would compile the actions that its step calls.
 for _file in Path(__file__).parent.glob("[a-z]*.py"):

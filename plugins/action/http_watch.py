@@ -6,10 +6,10 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import Action
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import playbook_pid
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import routed
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ..plugin_utils._action import Action
+from ..plugin_utils._follower import playbook_pid
+from ..plugin_utils._in_process import routed
+from ..plugin_utils._records import Result
 
 
 class ActionModule(Action):

@@ -6,10 +6,10 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_cluster_rebalance
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ProgressAction
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._progress import format_progress
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ..modules import influxdb_cluster_rebalance
+from ..plugin_utils._in_process import ProgressAction
+from ..plugin_utils._progress import format_progress
+from ..plugin_utils._records import Result
 
 
 class ActionModule(ProgressAction):

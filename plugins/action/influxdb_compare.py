@@ -6,8 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.action import influxdb_transfer
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.compare import OPTIONS
+from ..module_utils._influxdb_transfer.compare import OPTIONS
+from . import influxdb_transfer
 
 
 class ActionModule(influxdb_transfer.ActionModule):

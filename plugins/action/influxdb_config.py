@@ -13,15 +13,15 @@ import shlex
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import Action
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb import keys
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.config import Merge, merge
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.config_rollback import carry_back
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import decode, mask
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
+from ..module_utils._errors import FleetError
+from ..module_utils._host.command import PATH
+from ..plugin_utils._action import Action
+from ..plugin_utils._products.influxdb import keys
+from ..plugin_utils._products.influxdb.config import Merge, merge
+from ..plugin_utils._products.influxdb.config_rollback import carry_back
+from ..plugin_utils._records import Result
+from ..plugin_utils._toml import decode, mask
+from ..plugin_utils._versions import release
 
 LINK = 'test "$(readlink -- "$1")" = "$0" || { ln -sfT -- "$0" "$1" && echo linked; }'
 """The module file would take most of a second."""

@@ -10,13 +10,13 @@ import contextlib
 import hashlib
 from pathlib import Path
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import replace
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.job import EARLIER_RUN
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import ResumingAction
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._progress import format_progress
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._skipped_alias import with_alias
+from ..module_utils._host.progress import speed
+from ..module_utils._host.store import replace
+from ..module_utils._influxdb_data.job import EARLIER_RUN
+from ..plugin_utils._follower import ResumingAction
+from ..plugin_utils._progress import format_progress
+from ..plugin_utils._records import Result
+from ..plugin_utils._skipped_alias import with_alias
 
 
 class ActionModule(ResumingAction):

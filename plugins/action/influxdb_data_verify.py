@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.action import influxdb_data_check
+from . import influxdb_data_check
 
 
 class ActionModule(influxdb_data_check.ActionModule):

@@ -6,9 +6,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_fingerprint
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import ApiAction
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._skipped_alias import SkippedAlias
+from ..modules import influxdb_fingerprint
+from ..plugin_utils._in_process import ApiAction
+from ..plugin_utils._skipped_alias import SkippedAlias
 
 
 class ActionModule(SkippedAlias, ApiAction):

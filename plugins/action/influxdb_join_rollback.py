@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import Action
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_to_enterprise.join_rollback import plan
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurp_text
+from ..module_utils._errors import FleetError
+from ..plugin_utils._action import Action
+from ..plugin_utils._products.influxdb_to_enterprise.join_rollback import plan
+from ..plugin_utils._records import Result
+from ..plugin_utils._toml import slurp_text
 
 ARGUMENTS: dict[str, Any] = {
     "state_dir": {"type": "str", "default": "/var/lib/dbfleet"},

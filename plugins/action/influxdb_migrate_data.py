@@ -6,12 +6,12 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline, speed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migration import OPTIONS, timeout_error
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import FollowingAction
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._progress import format_progress
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ..module_utils._errors import FleetError
+from ..module_utils._host.progress import Deadline, speed
+from ..module_utils._influxdb_legacy.migration import OPTIONS, timeout_error
+from ..plugin_utils._follower import FollowingAction
+from ..plugin_utils._progress import format_progress
+from ..plugin_utils._records import Result
 
 WAIT = 20.0
 """Seconds that one call waits on the node, at most. The first call needs START_LIMIT to notice a migration that never began."""

@@ -6,11 +6,11 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.action import influxdb_migrate_data
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.call import too_late
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.transfer import OPTIONS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ..module_utils._errors import FleetError
+from ..module_utils._influxdb_transfer.call import too_late
+from ..module_utils._influxdb_transfer.transfer import OPTIONS
+from ..plugin_utils._records import Result
+from . import influxdb_migrate_data
 
 
 class ActionModule(influxdb_migrate_data.ActionModule):

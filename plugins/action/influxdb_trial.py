@@ -6,8 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import ResumingAction
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ..plugin_utils._follower import ResumingAction
+from ..plugin_utils._records import Result
 
 
 class ActionModule(ResumingAction):

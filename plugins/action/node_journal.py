@@ -12,10 +12,10 @@ from typing import Any
 
 from ansible import constants as C
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.journal import ARGUMENTS, mask_secrets
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import Action
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import latest_timeline
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ..module_utils._host.journal import ARGUMENTS, mask_secrets
+from ..plugin_utils._action import Action
+from ..plugin_utils._engine.results import latest_timeline
+from ..plugin_utils._records import Result
 
 COLORS = {"ok": C.COLOR_OK, "failed": C.COLOR_ERROR, "skipped": C.COLOR_SKIP, "note": C.COLOR_VERBOSE}
 

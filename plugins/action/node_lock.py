@@ -14,12 +14,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.lock import ARGUMENTS, holder
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import Action
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import playbook_pid
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ..module_utils._errors import FleetError
+from ..module_utils._host import procfs
+from ..module_utils._host.lock import ARGUMENTS, holder
+from ..plugin_utils._action import Action
+from ..plugin_utils._follower import playbook_pid
+from ..plugin_utils._records import Result
 
 MODULE = "dbfleet.upgrade.node_lock"
 PROC = Path("/proc")

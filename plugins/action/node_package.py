@@ -9,8 +9,8 @@ from __future__ import annotations
 from os.path import splitext
 from shlex import quote
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import Action
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ..plugin_utils._action import Action
+from ..plugin_utils._records import Result
 
 NOT_AVAILABLE = "no-rollback-package"
 """The module's reason if no source has the package."""

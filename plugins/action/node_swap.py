@@ -10,13 +10,9 @@ import uuid
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import (
-    RECONNECT_TIMEOUT,
-    FollowingAction,
-    crashed,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ..module_utils._host.progress import Deadline
+from ..plugin_utils._follower import RECONNECT_TIMEOUT, FollowingAction, crashed
+from ..plugin_utils._records import Result
 
 STALL_TIMEOUT = 3600
 

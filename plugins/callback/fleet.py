@@ -32,8 +32,8 @@ from typing import Any
 from ansible import constants as C
 from ansible.plugins.callback.default import CallbackModule as Default
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._screen import Screen
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
+from ..plugin_utils._screen import Screen
+from ..plugin_utils._steps.errors import reason
 
 COLLECTION = Path(__file__).resolve().parents[2]
 PROGRESS = re.compile(r"^(\S+)  (?:swap|sync|migrate): (.*)$")

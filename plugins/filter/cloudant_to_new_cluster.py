@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.dispatch import filter_module
+from ..plugin_utils._deprecated.dispatch import filter_module
 
 DOCUMENTATION = r"""
 name: cloudant_to_new_cluster

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ._errors import FleetError
 
 _UNITS = {"MiB": 1 << 20, "GiB": 1 << 30, "files": 1}
 

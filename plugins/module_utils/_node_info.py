@@ -13,27 +13,15 @@ import platform
 import re
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import containers, procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.run_state import (
-    disk,
-    state,
-    wait_for_swap,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service_info import (
-    belongs,
-    init_system,
-    service,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners import survey
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.installed import (
-    architecture,
-    package,
-    unprotected_conffiles,
-)
+from . import _limits
+from ._errors import FleetError
+from ._host import containers, procfs
+from ._host.command import run_command
+from ._host.run_state import disk, state, wait_for_swap
+from ._host.service_info import belongs, init_system, service
+from ._owners import survey
+from ._packages.archive import installation
+from ._packages.installed import architecture, package, unprotected_conffiles
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

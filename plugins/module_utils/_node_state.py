@@ -14,7 +14,7 @@ __metaclass__ = type
 import collections
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import FORM, number
+from ._release import FORM, number
 
 try:
     from typing import Any, Callable, Dict, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)

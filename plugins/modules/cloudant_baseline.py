@@ -90,10 +90,10 @@ replicated:
   type: bool
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.baseline import Baseline
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect_locally
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.copies import ON_NODE_ARGUMENTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ..module_utils._cloudant.baseline import Baseline
+from ..module_utils._couchdb.client import connect_locally
+from ..module_utils._couchdb.copies import ON_NODE_ARGUMENTS
+from ..module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -199,9 +199,9 @@ reason:
   type: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import CLUSTER_ARGUMENTS, connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.cluster import read_cluster
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ..module_utils._couchdb.client import CLUSTER_ARGUMENTS, connect
+from ..module_utils._couchdb.cluster import read_cluster
+from ..module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

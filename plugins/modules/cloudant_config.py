@@ -79,8 +79,8 @@ preserve:
   elements: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import OwnSettings
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run_module
+from ..module_utils._cloudant.own_settings import OwnSettings
+from ..module_utils._errors import FleetError, run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

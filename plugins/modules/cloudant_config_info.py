@@ -99,13 +99,13 @@ vm_args:
 import io
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config_checks, erlang, package_scripts
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.config import LAST_KEY_WINS, ini_files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import api_version
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from ..module_utils import _limits
+from ..module_utils._cloudant import config_checks, erlang, package_scripts
+from ..module_utils._cloudant.config import LAST_KEY_WINS, ini_files
+from ..module_utils._couchdb.api import api_version
+from ..module_utils._errors import run_module
+from ..module_utils._host import procfs
+from ..module_utils._host.command import run_command
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)

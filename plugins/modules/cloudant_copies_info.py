@@ -106,9 +106,9 @@ reason:
   type: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect_locally
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.copies import ARGUMENTS, record
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ..module_utils._couchdb.client import connect_locally
+from ..module_utils._couchdb.copies import ARGUMENTS, record
+from ..module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -135,9 +135,9 @@ reason:
   type: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import Host
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.install import ARGUMENTS, Installation
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ..module_utils._cloudant.host import Host
+from ..module_utils._cloudant.install import ARGUMENTS, Installation
+from ..module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -262,11 +262,11 @@ reason:
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import ARGUMENTS, connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.maintenance import prepare
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import ADDRESS
+from ..module_utils._couchdb.client import ARGUMENTS, connect
+from ..module_utils._couchdb.maintenance import prepare
+from ..module_utils._errors import run_module
+from ..module_utils._host.command import run_command
+from ..module_utils._http.connection import ADDRESS
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -141,9 +141,9 @@ reason:
   type: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import ARGUMENTS, connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import read_node
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ..module_utils._couchdb.client import ARGUMENTS, connect
+from ..module_utils._couchdb.node import read_node
+from ..module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -69,11 +69,11 @@ differences:
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import CLUSTER_ARGUMENTS, connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import own_name
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.security_sync import SecuritySync
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list, run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import targets
+from ..module_utils._couchdb.client import CLUSTER_ARGUMENTS, connect
+from ..module_utils._couchdb.node import own_name
+from ..module_utils._couchdb.security_sync import SecuritySync
+from ..module_utils._errors import FleetError, name_list, run_module
+from ..module_utils._http.connection import targets
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

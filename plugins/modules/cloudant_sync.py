@@ -186,10 +186,10 @@ reason:
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import ARGUMENTS, compare
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import monotonic
+from ..module_utils._couchdb.client import connect
+from ..module_utils._couchdb.sync import ARGUMENTS, compare
+from ..module_utils._errors import run_module
+from ..module_utils._host.job import monotonic
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -146,9 +146,9 @@ hash_formats:
   elements: dict
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.inventory import SPEC, read
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ..module_utils._couchdb.client import connect
+from ..module_utils._couchdb.inventory import SPEC, read
+from ..module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -79,9 +79,9 @@ local:
   type: int
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata_copy import SPEC, copy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ..module_utils._couchdb.client import connect
+from ..module_utils._couchdb.metadata_copy import SPEC, copy
+from ..module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -57,8 +57,8 @@ error:
   type: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.validation import service_start, validate
+from ..module_utils._errors import run_module
+from ..module_utils._haproxy.validation import service_start, validate
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -153,8 +153,8 @@ reason:
   type: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.statistics import overview, read, spec
+from ..module_utils._errors import run_module
+from ..module_utils._haproxy.statistics import overview, read, spec
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

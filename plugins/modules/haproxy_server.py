@@ -109,9 +109,9 @@ reason:
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.server import STATES, ensure
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.statistics import spec
+from ..module_utils._errors import run_module
+from ..module_utils._haproxy.server import STATES, ensure
+from ..module_utils._haproxy.statistics import spec
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

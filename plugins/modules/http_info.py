@@ -51,8 +51,8 @@ status:
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import session
+from ..module_utils._errors import FleetError, run_module
+from ..module_utils._http import session
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

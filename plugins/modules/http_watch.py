@@ -131,15 +131,15 @@ import errno
 import os
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import detach, wait_until
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe, describe
+from ..module_utils._errors import FleetError, run_module
+from ..module_utils._host.job import detach, wait_until
+from ..module_utils._host.store import read_json, write_json
+from ..module_utils._http.ready import Probe, describe
 
 try:
     from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import ProbeResult  # noqa: F401
+    from ..module_utils._http.ready import ProbeResult  # noqa: F401
 
     Record = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing

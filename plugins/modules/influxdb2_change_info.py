@@ -160,8 +160,8 @@ disk:
   returned: with O(source)
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import inspection
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb2_change import inspection
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

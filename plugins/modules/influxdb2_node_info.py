@@ -86,12 +86,12 @@ v2:
 import os
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _node_info
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.run_state import wait_for_swap
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import inspection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
+from ..module_utils import _node_info
+from ..module_utils._errors import run_module
+from ..module_utils._host.command import run_command
+from ..module_utils._host.run_state import wait_for_swap
+from ..module_utils._influxdb2_change import inspection
+from ..module_utils._packages import installed
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -152,9 +152,9 @@ seconds:
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import KINDS, backup
+from ..module_utils._errors import run_module
+from ..module_utils._host.command import run_command
+from ..module_utils._influxdb.storage.backup import KINDS, backup
 
 ARGUMENTS = {
     "kind": {"type": "str", "choices": list(KINDS), "required": True},

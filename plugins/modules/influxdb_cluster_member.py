@@ -111,10 +111,10 @@ reason:
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.changes import AdminMetaNode, spec
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.member import set_member
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import ACCEPT
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb_cluster.changes import AdminMetaNode, spec
+from ..module_utils._influxdb_cluster.member import set_member
+from ..module_utils._influxdb_cluster.removal import ACCEPT
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

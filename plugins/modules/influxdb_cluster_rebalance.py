@@ -165,9 +165,9 @@ reason:
   type: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.changes import AdminMetaNode, spec
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.rebalance import Rebalance
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb_cluster.changes import AdminMetaNode, spec
+from ..module_utils._influxdb_cluster.rebalance import Rebalance
 
 try:
     from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)

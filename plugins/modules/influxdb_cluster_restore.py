@@ -101,11 +101,11 @@ reason:
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.influxd_ctl import arguments
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import local_meta_node
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.restore import restore
+from ..module_utils._errors import run_module
+from ..module_utils._host.command import run_command
+from ..module_utils._influxdb_cluster.influxd_ctl import arguments
+from ..module_utils._influxdb_cluster.meta import local_meta_node
+from ..module_utils._influxdb_cluster.restore import restore
 
 ARGUMENTS = arguments(backup={"type": "path", "required": True}, database={"type": "str"}, replication={"type": "int"})
 

@@ -93,10 +93,10 @@ reason:
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.changes import AdminMetaNode, spec
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import ACCEPT
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.shard import set_copy
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb_cluster.changes import AdminMetaNode, spec
+from ..module_utils._influxdb_cluster.removal import ACCEPT
+from ..module_utils._influxdb_cluster.shard import set_copy
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

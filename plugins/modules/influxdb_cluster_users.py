@@ -68,10 +68,10 @@ identical:
   elements: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import spec
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.users import copy_users
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
+from ..module_utils._influxdb_cluster.meta import spec
+from ..module_utils._influxdb_cluster.users import copy_users
 
 SPEC = spec(meta_dir=DIRECTORY_OPTIONS["meta_dir"], users={"type": "list", "elements": "str"})
 

@@ -108,12 +108,12 @@ progress:
   sample: {shards_done: 156, shards_total: 156, bytes_done: 125829120, bytes_total: 125829120}
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change.observer import Influxdb2Observer
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.check import Check
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import survey
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb2_change.observer import Influxdb2Observer
+from ..module_utils._influxdb_data import job
+from ..module_utils._influxdb_data.check import Check
+from ..module_utils._influxdb_data.observer import InfluxdbObserver
+from ..module_utils._service.baseline import survey
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -82,9 +82,9 @@ progress:
   type: dict
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.verify import Verification
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb_data import job
+from ..module_utils._influxdb_data.verify import Verification
 
 if __name__ == "__main__":
     job.lower_io_priority()

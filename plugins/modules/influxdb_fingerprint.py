@@ -206,12 +206,9 @@ reason:
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import ARGUMENTS, connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.fingerprint import (
-    LEVELS,
-    fingerprint,
-)
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb.client import ARGUMENTS, connect
+from ..module_utils._influxdb.verification.fingerprint import LEVELS, fingerprint
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

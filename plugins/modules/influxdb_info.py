@@ -177,10 +177,10 @@ reason:
   type: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import ARGUMENTS, connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import read_info
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.service import observe
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb.client import ARGUMENTS, connect
+from ..module_utils._influxdb.metadata import read_info
+from ..module_utils._influxdb.service import observe
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

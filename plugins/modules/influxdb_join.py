@@ -189,9 +189,9 @@ config:
 import os
 import signal
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.conversion import converge
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.directories import PARTS
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb_join.conversion import converge
+from ..module_utils._influxdb_join.directories import PARTS
 
 PATH = {"type": "path", "required": True}
 TEXT = {"type": "str", "required": True}

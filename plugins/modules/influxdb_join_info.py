@@ -94,9 +94,9 @@ checks:
     foreign_addresses: []
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.directories import PARTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.inspection import inspect
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb_join.directories import PARTS
+from ..module_utils._influxdb_join.inspection import inspect
 
 CHECK = dict(
     {part: {"type": "path", "required": True} for part in PARTS},

@@ -205,10 +205,10 @@ reason:
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import ARGUMENTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.connection import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint import LEVELS, fingerprint
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb_legacy.client import ARGUMENTS
+from ..module_utils._influxdb_legacy.connection import connect
+from ..module_utils._influxdb_legacy.fingerprint import LEVELS, fingerprint
 
 OPTIONS = dict(
     ARGUMENTS,

@@ -185,12 +185,12 @@ reason:
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import ARGUMENTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.connection import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.forecast import forecast
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.info import read_legacy, shards_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import STORAGE_ARGUMENTS, Storage
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb_legacy.client import ARGUMENTS
+from ..module_utils._influxdb_legacy.connection import connect
+from ..module_utils._influxdb_legacy.forecast import forecast
+from ..module_utils._influxdb_legacy.info import read_legacy, shards_of
+from ..module_utils._influxdb_legacy.storage import STORAGE_ARGUMENTS, Storage
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

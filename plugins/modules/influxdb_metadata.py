@@ -110,9 +110,9 @@ reason:
   type: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import ARGUMENTS, connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata_copy import copy_metadata, unconfirmed
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb.client import ARGUMENTS, connect
+from ..module_utils._influxdb.metadata_copy import copy_metadata, unconfirmed
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -114,10 +114,10 @@ on_disk:
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import backup
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
+from ..module_utils._errors import run_module
+from ..module_utils._host.command import run_command
+from ..module_utils._influxdb.metastore.backup import backup
+from ..module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
 
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS,

@@ -169,14 +169,10 @@ counts:
   sample: {databases: 4, retention_policies: 7, continuous_queries: 1, subscriptions: 1, shards: 21, users: 4}
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
-    counts,
-    load,
-    password_digests,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.stored_metadata import to_api_metadata
+from ..module_utils._errors import run_module
+from ..module_utils._host.paths import os_path
+from ..module_utils._influxdb.metastore.parser import counts, load, password_digests
+from ..module_utils._influxdb.metastore.stored_metadata import to_api_metadata
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -117,9 +117,9 @@ reason:
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.restore_task import restore
+from ..module_utils._errors import run_module
+from ..module_utils._host.command import run_command
+from ..module_utils._influxdb.metastore.restore_task import restore
 
 ARGUMENTS = {
     "backup": {"type": "path", "required": True},

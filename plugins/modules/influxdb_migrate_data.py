@@ -181,9 +181,9 @@ reason:
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.connection import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migration import OPTIONS, Migration
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb_legacy.connection import connect
+from ..module_utils._influxdb_legacy.migration import OPTIONS, Migration
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -111,9 +111,9 @@ reason:
   type: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migrated_shards import MigratedShards
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import STORAGE_ARGUMENTS
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb_legacy.migrated_shards import MigratedShards
+from ..module_utils._influxdb_legacy.storage import STORAGE_ARGUMENTS
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

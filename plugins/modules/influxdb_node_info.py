@@ -79,10 +79,10 @@ folders:
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _node_info as node
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.reverted import reverted_settings
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS, survey
+from ..module_utils import _node_info as node
+from ..module_utils._errors import FleetError, run_module
+from ..module_utils._influxdb.reverted import reverted_settings
+from ..module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS, survey
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

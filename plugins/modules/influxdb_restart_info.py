@@ -75,8 +75,8 @@ differs:
   elements: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import pending
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb_data import pending
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -180,8 +180,8 @@ disk:
   sample: {/var/lib/influxdb/data: {free: 1000000000, total: 2000000000, device: 2049}}
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS, survey
+from ..module_utils._errors import run_module
+from ..module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS, survey
 
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS,

@@ -95,12 +95,12 @@ next:
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, placement, snapshot
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
+from ..module_utils._errors import FleetError, run_module
+from ..module_utils._host.paths import os_path
+from ..module_utils._influxdb.metastore import parser
+from ..module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
+from ..module_utils._influxdb_data import job, placement, snapshot
+from ..module_utils._influxdb_data.restore import Restore
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

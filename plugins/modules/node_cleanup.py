@@ -100,8 +100,8 @@ reason:
   type: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.removal import clean
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ..module_utils._cleanup.removal import clean
+from ..module_utils._errors import run_module
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},

@@ -73,8 +73,8 @@ bytes:
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies
+from ..module_utils._errors import run_module
+from ..module_utils._host import copies
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)

@@ -84,8 +84,8 @@ hold_error:
   returned: if the hold failed
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners.handback import execute
+from ..module_utils._errors import run_module
+from ..module_utils._owners.handback import execute
 
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["recorded", "returned"], "required": True},

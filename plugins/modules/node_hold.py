@@ -50,11 +50,11 @@ RETURN = r""" # """
 
 import functools
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import finish, launch
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import manager
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import lock
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.lease import Lease
+from ..module_utils._errors import run_module
+from ..module_utils._host.job import finish, launch
+from ..module_utils._host.service import manager
+from ..module_utils._packages import lock
+from ..module_utils._swap.lease import Lease
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -164,8 +164,8 @@ files:
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _node_info as node
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ..module_utils import _node_info as node
+from ..module_utils._errors import run_module
 
 PRODUCT = {name: {"type": "str", "required": True} for name in ("package", "program", "service")}
 ARGUMENTS = dict(

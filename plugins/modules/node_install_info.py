@@ -224,9 +224,9 @@ fixed:
       type: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installable
+from ..module_utils._errors import run_module
+from ..module_utils._host.command import run_command
+from ..module_utils._packages import installable
 
 ARGUMENTS = {
     "name": {"type": "str", "required": True},

@@ -125,9 +125,9 @@ ansible_facts:
 import os
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.lock import of_host
+from ..module_utils._errors import run_module
+from ..module_utils._host import journal, lock
+from ..module_utils._packages.lock import of_host
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -116,8 +116,8 @@ age:
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import lock as locks
+from ..module_utils._errors import run_module
+from ..module_utils._host import lock as locks
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

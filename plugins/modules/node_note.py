@@ -55,9 +55,9 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.lock import private_dir
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import replace
+from ..module_utils._errors import run_module
+from ..module_utils._host.lock import private_dir
+from ..module_utils._host.store import replace
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -140,8 +140,8 @@ tried:
   returned: failure
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import service_files, staging
+from ..module_utils._errors import run_module
+from ..module_utils._packages import service_files, staging
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

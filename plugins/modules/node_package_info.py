@@ -104,8 +104,8 @@ why:
   returned: failure
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import repository, staging
+from ..module_utils._errors import run_module
+from ..module_utils._packages import repository, staging
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

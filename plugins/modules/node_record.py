@@ -47,8 +47,8 @@ RETURN = r""" # """
 
 import copy
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import change_record
+from ..module_utils._errors import run_module
+from ..module_utils._host import change_record
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

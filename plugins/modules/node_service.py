@@ -168,21 +168,15 @@ not_compared:
   elements: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.observer import (
-    CloudantObserver,
-    CouchdbObserver,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.observer import HaproxyObserver
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change.observer import Influxdb2Observer
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.cluster_observer import (
-    DataNodeObserver,
-    MetaNodeObserver,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.observer import JoinObserver
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer
+from ..module_utils._cloudant.observer import CloudantObserver, CouchdbObserver
+from ..module_utils._errors import run_module
+from ..module_utils._haproxy.observer import HaproxyObserver
+from ..module_utils._influxdb2_change.observer import Influxdb2Observer
+from ..module_utils._influxdb_data.cluster_observer import DataNodeObserver, MetaNodeObserver
+from ..module_utils._influxdb_data.observer import InfluxdbObserver
+from ..module_utils._influxdb_join.observer import JoinObserver
+from ..module_utils._service.baseline import STATES
+from ..module_utils._service.observer import Observer
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

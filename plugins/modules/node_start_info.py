@@ -78,8 +78,8 @@ problems:
   elements: str
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.start_needs import unmet
+from ..module_utils._errors import run_module
+from ..module_utils._host.start_needs import unmet
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -65,8 +65,8 @@ space:
   type: dict
 """
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.summary import summarize
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import run_module
+from ..module_utils._cleanup.summary import summarize
+from ..module_utils._errors import run_module
 
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},

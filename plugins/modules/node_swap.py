@@ -600,18 +600,18 @@ import os
 import time
 import uuid
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, run_module
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import detach
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_changes import data_changes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap_hooks import swap_hooks
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import conversion
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import snapshots as converted_snapshots
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import swap_snapshots
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.snapshot import FILE_OPTIONS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.node import node_from, request_from
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import Call
+from ..module_utils._errors import FleetError, run_module
+from ..module_utils._host.job import detach
+from ..module_utils._influxdb.data_changes import data_changes
+from ..module_utils._influxdb.swap_hooks import swap_hooks
+from ..module_utils._influxdb2_change import conversion
+from ..module_utils._influxdb2_change import snapshots as converted_snapshots
+from ..module_utils._influxdb_data import swap_snapshots
+from ..module_utils._influxdb_data.snapshot import FILE_OPTIONS
+from ..module_utils._swap.backup import Backup
+from ..module_utils._swap.journal import Store
+from ..module_utils._swap.node import node_from, request_from
+from ..module_utils._swap.run import Call
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -726,7 +726,7 @@ ARGUMENTS = {
 def _admission(options):
     # type: (Dict[str, Any]) -> Any
     """Imported here, so that the nodes of other products do not compile it."""
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.admission import Admission
+    from ..module_utils._cloudant.admission import Admission
 
     return Admission(options)
 

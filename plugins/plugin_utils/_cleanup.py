@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_list
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import names, size
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Role, Scope, Setting, flag, text
+from ..module_utils._verdict import accepted_ids
+from ._inputs.values import as_list
+from ._node.gates import fail_on
+from ._records import Facts, Result
+from ._report.formatting import names, size
+from ._steps.scope import Fact, Role, Scope, Setting, flag, text
 
 STATE_DIR = "/var/lib/dbfleet"
 

@@ -14,10 +14,10 @@ from typing import ClassVar
 
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._action import Action
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._heartbeat import WORKER
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
+from ..module_utils._host.progress import Deadline
+from ._action import Action
+from ._heartbeat import WORKER
+from ._records import Result
 
 RECONNECT_TIMEOUT = 300
 

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ._records import Facts
 
 UNITS = ("B", "KiB", "MiB", "GiB", "TiB")
 

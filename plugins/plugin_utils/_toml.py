@@ -13,8 +13,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ..module_utils import _limits
+from ..module_utils._errors import FleetError
 
 try:
     import tomlkit

@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import FORM
+from ..module_utils._errors import FleetError
+from ..module_utils._release import FORM
 
 Release = tuple[int, ...]
 

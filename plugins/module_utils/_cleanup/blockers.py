@@ -10,10 +10,10 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import journal, lock, run_state
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
+from .._errors import split_remedy
+from .._host import journal, lock, run_state
+from .._host.store import read_json
+from .._verdict import objection
 
 try:
     from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)

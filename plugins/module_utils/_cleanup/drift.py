@@ -10,14 +10,14 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import run_state
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import matches, os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import snapshot
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.integrity import is_internal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._node_state import FINDINGS, Evidence, state_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
+from .._host import run_state
+from .._host.paths import matches, os_path
+from .._host.store import read_json
+from .._influxdb_data import snapshot
+from .._influxdb_data.integrity import is_internal
+from .._node_state import FINDINGS, Evidence, state_of
+from .._packages import installed
+from .._release import number
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)

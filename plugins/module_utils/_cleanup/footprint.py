@@ -11,13 +11,13 @@ __metaclass__ = type
 import glob
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import leftovers
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import matches, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import REBUILT
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.rpm_file import BUILD_HOST
+from .._host import execution
+from .._host.job import Lock
+from .._host.paths import matches, path_text
+from .._host.store import read_json
+from .._packages.deb.conffiles import REBUILT
+from .._packages.rpm.rpm_file import BUILD_HOST
+from . import leftovers
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

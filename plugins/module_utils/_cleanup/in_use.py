@@ -10,9 +10,9 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.leftovers import walk
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
+from .._host import procfs
+from .._host.paths import path_text
+from .leftovers import walk
 
 try:
     from typing import Dict, List  # noqa: F401 (read by type comments)

@@ -13,19 +13,16 @@ __metaclass__ = type
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.change_record import (
-    has_new_copy,
-    old_copy_was_written,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shard_conversion import KEPT, Conversion
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import conversion
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.placement import SNAPSHOTS_SUFFIX
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.directories import SAVED
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.workspace import Workspace
+from .._host import procfs
+from .._host.change_record import has_new_copy, old_copy_was_written
+from .._host.copies import CLEANED
+from .._host.paths import list_dir, os_path
+from .._host.store import read_json
+from .._influxdb.storage.shard_conversion import KEPT, Conversion
+from .._influxdb2_change import conversion
+from .._influxdb_data.placement import SNAPSHOTS_SUFFIX
+from .._influxdb_join.directories import SAVED
+from .._influxdb_trial.workspace import Workspace
 
 try:
     from typing import Iterator, List, Optional, Set  # noqa: F401 (read by type comments)

@@ -14,16 +14,16 @@ import os
 import stat
 from collections import Counter
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import blockers, drift, in_use, leftovers
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import change_record, journal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import try_flock
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.workspace import Workspace
+from .._errors import FleetError
+from .._host import change_record, journal
+from .._host.command import run_command
+from .._host.copies import CLEANED
+from .._host.files import remove_entry
+from .._host.job import try_flock
+from .._host.paths import list_dir, os_path, path_text
+from .._host.store import make_dir, read_json, write_json
+from .._influxdb_trial.workspace import Workspace
+from . import blockers, drift, in_use, leftovers
 
 try:
     from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)

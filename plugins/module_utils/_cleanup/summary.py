@@ -10,11 +10,11 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup import blockers, footprint, leftovers, removal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import lock
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
+from .._host import lock
+from .._host.command import run_command
+from .._host.paths import os_path
+from .._host.store import read_json
+from . import blockers, footprint, leftovers, removal
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

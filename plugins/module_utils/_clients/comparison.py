@@ -11,7 +11,7 @@ __metaclass__ = type
 import collections
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import client_name, listing, span
+from .usage import client_name, listing, span
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

@@ -10,8 +10,8 @@ __metaclass__ = type
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.comparison import MAX_PAUSE, POLL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import identity, timing
+from .comparison import MAX_PAUSE, POLL
+from .usage import identity, timing
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

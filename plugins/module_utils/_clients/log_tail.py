@@ -21,8 +21,8 @@ import threading
 import time
 import zlib
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
+from .._host import procfs
+from .._host.command import PATH
 
 try:
     from typing import Any, Iterator, List, Optional  # noqa: F401 (read by type comments)

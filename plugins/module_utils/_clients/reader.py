@@ -10,10 +10,10 @@ __metaclass__ = type
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients import counters
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import new_usage, span
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from .._errors import FleetError, problem_of
+from .._host import procfs
+from . import counters
+from .usage import new_usage, span
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)

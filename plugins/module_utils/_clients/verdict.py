@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import collections
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import client_name, listing, span
+from .usage import client_name, listing, span
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

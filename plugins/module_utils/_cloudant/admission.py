@@ -13,13 +13,13 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.baseline import Baseline
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.observer import CouchdbObserver
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect_locally
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import KEY
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import baseline as service
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks
+from .._couchdb.client import connect_locally
+from .._couchdb.node import KEY
+from .._errors import FleetError, name_list, problem_of
+from .._service import baseline as service
+from .._swap.hooks import Hooks
+from .baseline import Baseline
+from .observer import CouchdbObserver
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

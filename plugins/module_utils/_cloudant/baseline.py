@@ -15,10 +15,10 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.sole_shards import SoleShards
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_samples import ViewSampler
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry, replacing
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
+from .._couchdb.view_samples import ViewSampler
+from .._host.files import remove_entry, replacing
+from .._host.store import make_dir, read_json, write_json
+from .sole_shards import SoleShards
 
 try:
     from typing import Any, Dict, Iterable, List, Optional  # noqa: F401 (read by type comments)

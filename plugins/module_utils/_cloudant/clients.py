@@ -14,12 +14,12 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients import log_tail
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.reader import Reader
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import Tally, new_usage, new_use, span
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import routes, search
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._clients import log_tail
+from .._clients.reader import Reader
+from .._clients.usage import Tally, new_usage, new_use, span
+from .._couchdb.api import url_path
+from .._errors import FleetError
+from . import routes, search
 
 try:
     from urllib.parse import unquote_plus

@@ -13,8 +13,8 @@ import glob
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from .._errors import FleetError
+from .._host import procfs
 
 try:
     from typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

@@ -10,24 +10,9 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import (
-    config,
-    damage,
-    defaults,
-    erlang,
-    ini,
-    live_file,
-    marked,
-    package_scripts,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import (
-    FORMATS,
-    FORMATS_FILE,
-    READS_BOTH,
-    OwnSettings,
-    release,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
+from .._errors import name_list
+from . import config, damage, defaults, erlang, ini, live_file, marked, package_scripts
+from .own_settings import FORMATS, FORMATS_FILE, READS_BOTH, OwnSettings, release
 
 try:
     from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)

@@ -11,7 +11,7 @@ __metaclass__ = type
 import glob
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config, defaults, ini, live_file, marked
+from . import config, defaults, ini, live_file, marked
 
 try:
     from typing import Dict, List, Set, Tuple  # noqa: F401 (read by type comments)

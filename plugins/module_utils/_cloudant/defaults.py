@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import ini
+from . import ini
 
 try:
     from typing import Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -11,8 +11,8 @@ __metaclass__ = type
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from .._host import procfs
+from . import config
 
 try:
     from typing import Dict, List  # noqa: F401 (read by type comments)

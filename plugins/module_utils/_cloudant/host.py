@@ -18,20 +18,14 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies, execution, links, procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result, run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import (
-    ownership,
-    remove_file,
-    restore_owner,
-    sync_path,
-    write_file,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Log, finish, launch, wait_until
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
+from .. import _limits
+from .._errors import FleetError
+from .._host import copies, execution, links, procfs
+from .._host.command import Result, run_command
+from .._host.files import ownership, remove_file, restore_owner, sync_path, write_file
+from .._host.job import Log, finish, launch, wait_until
+from .._host.store import read_json, write_json
+from .._packages import installed
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -14,8 +14,8 @@ __metaclass__ = type
 import collections
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
+from .._errors import FleetError, name_list
+from . import config
 
 try:
     from typing import Dict, Iterable, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)

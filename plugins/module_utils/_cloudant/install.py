@@ -18,21 +18,21 @@ import pwd
 import re
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import check_installer, read
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.node_types import BalancerNode, DatabaseNode
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies, execution
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.lock import private_dir
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.run_state import installation
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
+from .._errors import FleetError
+from .._host import copies, execution
+from .._host.files import digest_of
+from .._host.job import Lock
+from .._host.lock import private_dir
+from .._host.run_state import installation
+from .._host.store import read_json
+from . import config
+from .host import check_installer, read
+from .node_types import BalancerNode, DatabaseNode
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import Host  # noqa: F401 (read by type comments)
+    from .host import Host  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -11,10 +11,10 @@ __metaclass__ = type
 import json
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.paging import documents
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import digest
+from .._couchdb.api import url_path
+from .._service import rule
+from .._service.observer import digest
+from .paging import documents
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

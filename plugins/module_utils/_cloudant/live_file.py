@@ -18,10 +18,10 @@ import shutil
 import sys
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import ini
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
+from .. import _limits
+from .._errors import FleetError
+from .._host import files, links
+from . import ini
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Tuple  # noqa: F401 (read by type comments)

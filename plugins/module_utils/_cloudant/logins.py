@@ -10,9 +10,9 @@ __metaclass__ = type
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import READS_BOTH
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.paging import documents
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
+from .._couchdb.api import url_path
+from .own_settings import READS_BOTH
+from .paging import documents
 
 try:
     from typing import Any, Dict, Tuple  # noqa: F401 (read by type comments)

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config, ini
+from . import config, ini
 
 try:
     from typing import Iterator, Tuple  # noqa: F401 (read by type comments)

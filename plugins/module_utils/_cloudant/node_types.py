@@ -11,18 +11,18 @@ __metaclass__ = type
 import glob
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import owner_of, read
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.flag import CastFlag
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.validation import script_environment
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import copies
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
+from .._couchdb.flag import CastFlag
+from .._errors import FleetError
+from .._haproxy.validation import script_environment
+from .._host import copies
+from .._host.error_output import failure_text
+from . import config
+from .host import owner_of, read
 
 try:
     from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.host import Host  # noqa: F401 (read by type comments)
+    from .host import Host  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -12,36 +12,18 @@ import os
 import re
 import shutil
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import (
-    config,
-    defaults,
-    erlang,
-    ini,
-    jobs,
-    live_file,
-    logins,
-    ports,
-    search,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.clients import CouchdbReader
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import (
-    FORMATS,
-    FORMATS_TEXT,
-    READS_BOTH,
-    release,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import (
-    LOCAL_ALIAS,
-    connect_locally,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, restart
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer, conceal, digest
+from .._couchdb.client import LOCAL_ALIAS, connect_locally
+from .._errors import FleetError
+from .._host import procfs, restart
+from .._host.account import account_for
+from .._host.command import run_command
+from .._host.store import native
+from .._packages import staging
+from .._service import rule
+from .._service.observer import Observer, conceal, digest
+from . import config, defaults, erlang, ini, jobs, live_file, logins, ports, search
+from .clients import CouchdbReader
+from .own_settings import FORMATS, FORMATS_TEXT, READS_BOTH, release
 
 try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)

@@ -13,10 +13,10 @@ import functools
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config, damage, ini, live_file, marked
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import api_version
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, run_state, store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import package_manager
+from .._couchdb.api import api_version
+from .._host import files, run_state, store
+from .._packages import package_manager
+from . import config, damage, ini, live_file, marked
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -13,8 +13,8 @@ import glob
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import live_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
+from .._release import canonical
+from . import live_file
 
 try:
     from typing import Any, Callable, List, Tuple  # noqa: F401 (read by type comments)

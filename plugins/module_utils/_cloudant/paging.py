@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import json
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
+from .._couchdb.api import url_path
 
 try:
     from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)

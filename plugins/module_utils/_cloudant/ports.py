@@ -10,8 +10,8 @@ __metaclass__ = type
 
 import socket
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import NODE_PROXY
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.listeners import name_of
+from .._couchdb.client import NODE_PROXY
+from .._service.listeners import name_of
 
 try:
     from typing import Dict, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -13,9 +13,9 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.copies import held, named_node
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import sequence
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._couchdb.copies import held, named_node
+from .._couchdb.sync import sequence
+from .._errors import FleetError
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)

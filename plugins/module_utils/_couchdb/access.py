@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
+from .._service import rule
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)

@@ -14,9 +14,9 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import RETRY_PAUSE, SERVER, http_error
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection, session
+from .._errors import FleetError
+from .._http import connection, session
+from .transport import RETRY_PAUSE, SERVER, http_error
 
 try:
     from urllib.parse import quote

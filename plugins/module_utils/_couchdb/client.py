@@ -13,11 +13,11 @@ import re
 
 from ansible.module_utils.common.text.converters import to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import DatabaseApi
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import Transport
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from .._errors import FleetError
+from .._http import connection
+from .api import url_path
+from .database_api import DatabaseApi
+from .transport import Transport
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)

@@ -20,24 +20,14 @@ from multiprocessing.pool import ThreadPool
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import pair
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare_content import different_content
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare_functions import FunctionComparison
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare_revisions import (
-    PART,
-    RECENT,
-    SHOWN,
-    Side,
-    Tally,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare_views import compare_views
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import (
-    Metadata,
-    differing_properties,
-    effective_security,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import hashed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._errors import FleetError
+from . import pair
+from .compare_content import different_content
+from .compare_functions import FunctionComparison
+from .compare_revisions import PART, RECENT, SHOWN, Side, Tally
+from .compare_views import compare_views
+from .metadata import Metadata, differing_properties, effective_security
+from .view_digest import hashed
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)

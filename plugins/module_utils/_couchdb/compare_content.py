@@ -10,9 +10,9 @@ __metaclass__ = type
 
 import hashlib
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import document_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.long_ids import is_long
+from .api import url_path
+from .database_api import document_path
+from .long_ids import is_long
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

@@ -18,13 +18,13 @@ import json
 import re
 import uuid
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare_content import BATCH
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import BUILT_IN, SCRATCH
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.validation import FUNCTION as VALIDATION
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import failure, hashed, members
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_samples import VOLATILE
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
+from .._errors import FleetError, problem_of
+from .api import url_path
+from .compare_content import BATCH
+from .names import BUILT_IN, SCRATCH
+from .validation import FUNCTION as VALIDATION
+from .view_digest import failure, hashed, members
+from .view_samples import VOLATILE
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)

@@ -17,11 +17,11 @@ import io
 import os
 from zlib import crc32
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import users
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.changes import follow
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import BUILT_IN
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.validation import REMOVED
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import hashed
+from . import users
+from .changes import follow
+from .names import BUILT_IN
+from .validation import REMOVED
+from .view_digest import hashed
 
 try:
     from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

@@ -11,14 +11,8 @@ __metaclass__ = type
 import struct
 import tempfile
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import (
-    Reader,
-    difference,
-    failure,
-    hashed,
-    summarize,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
+from .._errors import FleetError, problem_of
+from .view_digest import Reader, difference, failure, hashed, summarize
 
 try:
     from typing import IO, Any, Dict, Iterator, List, Optional, Set  # noqa: F401 (read by type comments)

@@ -8,16 +8,16 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import api_version
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import NODE_LOCAL_ARGUMENTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import PAIR_KEYS, Node, sequence
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from .._errors import FleetError
+from .._http import connection
+from .api import api_version
+from .client import NODE_LOCAL_ARGUMENTS
+from .sync import PAIR_KEYS, Node, sequence
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import Copy  # noqa: F401
+    from .sync import Copy  # noqa: F401
 
     Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing

@@ -10,8 +10,8 @@ __metaclass__ = type
 
 import json
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import Api, url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._errors import FleetError
+from .api import Api, url_path
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)

@@ -10,8 +10,8 @@ __metaclass__ = type
 
 import collections
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import KEY, SECTIONS, read_flags
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._errors import FleetError
+from .node import KEY, SECTIONS, read_flags
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

@@ -8,21 +8,14 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import access, pair, settings, users, validation
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import ARGUMENTS, NODE_PROXY, release
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import document_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import Metadata, effective_security
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import (
-    AUTH_DESIGN,
-    REPLICATOR,
-    USERS,
-    is_cluster_local,
-    is_replicator,
-    matching,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import indexes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._errors import FleetError
+from . import access, pair, settings, users, validation
+from .api import url_path
+from .client import ARGUMENTS, NODE_PROXY, release
+from .database_api import document_path
+from .metadata import Metadata, effective_security
+from .names import AUTH_DESIGN, REPLICATOR, USERS, is_cluster_local, is_replicator, matching
+from .view_digest import indexes
 
 try:
     from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)

@@ -10,19 +10,12 @@ __metaclass__ = type
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect_locally
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.flag import VALUES, CastFlag, HttpFlag
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import SECTIONS, own_name
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observer import (
-    STATUS,
-    Balancer,
-    Node,
-    Observation,
-    Peer,
-    is_effective,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy import statistics as haproxy
+from .._errors import FleetError, problem_of
+from .._haproxy import statistics as haproxy
+from .client import connect_locally
+from .flag import VALUES, CastFlag, HttpFlag
+from .node import SECTIONS, own_name
+from .observer import STATUS, Balancer, Node, Observation, Peer, is_effective
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

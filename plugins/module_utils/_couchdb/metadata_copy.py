@@ -10,18 +10,12 @@ __metaclass__ = type
 
 import itertools
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import pair
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import (
-    LIMITS,
-    Metadata,
-    differing_properties,
-    local_documents,
-    properties,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import USERS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import is_partitioned
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._errors import FleetError
+from . import pair
+from .api import url_path
+from .metadata import LIMITS, Metadata, differing_properties, local_documents, properties
+from .names import USERS
+from .view_digest import is_partitioned
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

@@ -8,13 +8,13 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import release
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.statistics import resolve
+from .._haproxy.statistics import resolve
+from .client import release
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Client  # noqa: F401
+    from .client import Client  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -10,10 +10,10 @@ __metaclass__ = type
 
 import collections
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.flag import VALUES
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import SECTIONS, read_flags
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy import statistics as haproxy
+from .._errors import FleetError
+from .._haproxy import statistics as haproxy
+from .flag import VALUES
+from .node import SECTIONS, read_flags
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

@@ -12,9 +12,9 @@ from multiprocessing.pool import ThreadPool
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import ARGUMENTS as SERVER
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from .._errors import FleetError
+from .._text import plural
+from .client import ARGUMENTS as SERVER
 
 try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)

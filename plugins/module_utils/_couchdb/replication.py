@@ -18,26 +18,15 @@ from threading import Lock
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import (
-    long_ids,
-    pair,
-    unreadable,
-    users,
-    validation,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import ALL_REPLICAS, SCHEDULER
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import sequence_number
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata_copy import create_target
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import (
-    REPLICATOR,
-    USERS,
-    document_name,
-    is_cluster_local,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import monotonic
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from .._errors import FleetError, name_list
+from .._host.job import monotonic
+from .._text import plural
+from . import long_ids, pair, unreadable, users, validation
+from .api import url_path
+from .database_api import ALL_REPLICAS, SCHEDULER
+from .metadata import sequence_number
+from .metadata_copy import create_target
+from .names import REPLICATOR, USERS, document_name, is_cluster_local
 
 try:
     from urllib.parse import unquote

@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import pair
+from . import pair
 
 try:
     from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)

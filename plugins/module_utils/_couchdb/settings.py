@@ -13,9 +13,9 @@ __metaclass__ = type
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import LOCAL_ALIAS, release
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._errors import FleetError
+from .api import url_path
+from .client import LOCAL_ALIAS, release
 
 try:
     from typing import Any, Dict, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -18,14 +18,11 @@ from multiprocessing.pool import ThreadPool
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import (
-    CLUSTER_ARGUMENTS,
-    NODE_LOCAL_ARGUMENTS,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.cluster import member_problems
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import NODE_API, read_node
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from .._errors import FleetError
+from .._http import connection
+from .client import CLUSTER_ARGUMENTS, NODE_LOCAL_ARGUMENTS
+from .cluster import member_problems
+from .node import NODE_API, read_node
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

@@ -14,10 +14,10 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import session as http_session
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import StdlibSession
+from .._errors import FleetError
+from .._http import connection
+from .._http import session as http_session
+from .._http.client import StdlibSession
 
 try:
     from typing import Any, Callable, Dict, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -10,11 +10,11 @@ __metaclass__ = type
 
 import itertools
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.changes import follow
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import document_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.long_ids import RETRIES, is_long
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._errors import FleetError
+from .api import url_path
+from .changes import follow
+from .database_api import document_path
+from .long_ids import RETRIES, is_long
 
 try:
     from typing import Any, Iterator, List, Tuple  # noqa: F401 (read by type comments)

@@ -8,8 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import AUTH_DESIGN
+from .api import url_path
+from .names import AUTH_DESIGN
 
 try:
     from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)

@@ -17,11 +17,11 @@ import json
 import re
 import uuid
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.database_api import ALL_REPLICAS, document_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.metadata import CLUSTERED_PURGE, sequence_number
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import BUILT_IN
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._errors import FleetError
+from .api import url_path
+from .database_api import ALL_REPLICAS, document_path
+from .metadata import CLUSTERED_PURGE, sequence_number
+from .names import BUILT_IN
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

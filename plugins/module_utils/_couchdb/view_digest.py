@@ -23,15 +23,15 @@ import json
 import struct
 from zlib import crc32
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import url_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import release
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from .._errors import problem_of
+from .._text import plural
+from .api import url_path
+from .client import release
 
 try:
     from typing import Any, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError  # noqa: F401
+    from .._errors import FleetError  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

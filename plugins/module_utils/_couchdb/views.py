@@ -8,10 +8,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import pair
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import ARGUMENTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import Reader, index_path, is_timeout
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._errors import FleetError
+from . import pair
+from .client import ARGUMENTS
+from .view_digest import Reader, index_path, is_timeout
 
 try:
     from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)

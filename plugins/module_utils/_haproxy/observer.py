@@ -12,11 +12,11 @@ import glob
 import itertools
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import listeners
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer
+from .._errors import FleetError, problem_of
+from .._host import procfs
+from .._http.ready import Probe
+from .._service import listeners
+from .._service.observer import Observer
 
 try:
     from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)

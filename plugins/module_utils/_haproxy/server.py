@@ -10,22 +10,13 @@ __metaclass__ = type
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.statistics import (
-    describe,
-    is_up,
-    match,
-    query_socket,
-    read,
-    request_page,
-    servers,
-    shown,
-)
+from .._errors import FleetError
+from .statistics import describe, is_up, match, query_socket, read, request_page, servers, shown
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._haproxy.statistics import Row  # noqa: F401
+    from .statistics import Row  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -12,15 +12,9 @@ import collections
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import (
-    execution,
-    procfs,
-    restart,
-    unit_environment,
-    unit_files,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
+from .._host import execution, procfs, restart, unit_environment, unit_files
+from .._host.command import run_command
+from .._host.error_output import failure_text
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

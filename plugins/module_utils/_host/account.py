@@ -13,8 +13,8 @@ import grp
 import os
 import pwd
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, unit_environment, unit_files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from . import procfs, unit_environment, unit_files
+from .command import run_command
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

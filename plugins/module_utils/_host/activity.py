@@ -11,7 +11,7 @@ __metaclass__ = type
 import os
 import stat
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from . import procfs
 
 try:
     from typing import Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)

@@ -23,11 +23,11 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text, status
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._node_state import APPLIED, BEGUN, UNDONE
+from .._errors import FleetError
+from .._node_state import APPLIED, BEGUN, UNDONE
+from .files import remove_file
+from .paths import list_dir, os_path, path_text, status
+from .store import make_dir, read_json, write_json
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)

@@ -15,8 +15,8 @@ import subprocess
 import threading
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.activity import SAMPLE_PAUSE, io_mebibytes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
+from .activity import SAMPLE_PAUSE, io_mebibytes
+from .progress import Deadline
 
 try:
     from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from . import procfs
 
 try:
     from typing import Any, Callable, List  # noqa: F401 (read by type comments)

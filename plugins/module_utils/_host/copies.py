@@ -13,9 +13,9 @@ import os
 import shutil
 import stat
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of, remove_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, replace
+from .._errors import FleetError
+from .files import digest_of, remove_file
+from .store import read_json, replace
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

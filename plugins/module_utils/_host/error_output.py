@@ -13,7 +13,7 @@ import re
 try:
     from typing import List  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result  # noqa: F401 (read by type comments)
+    from .command import Result  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

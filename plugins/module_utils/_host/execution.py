@@ -13,9 +13,9 @@ import os
 import stat
 import tempfile
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, list_dir
+from .._errors import FleetError
+from . import files, links
+from .paths import free_space, list_dir
 
 try:
     from typing import Iterator, List  # noqa: F401 (read by type comments)

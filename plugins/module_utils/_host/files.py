@@ -16,8 +16,8 @@ import os
 import shutil
 import stat
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
+from .._errors import FleetError
+from . import links
 
 try:
     from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

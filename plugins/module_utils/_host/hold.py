@@ -13,8 +13,8 @@ import os
 import signal
 import subprocess
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links, procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
+from . import files, links, procfs
+from .command import PATH
 
 try:
     from typing import Any, Callable, List, Optional  # noqa: F401 (read by type comments)

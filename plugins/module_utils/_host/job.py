@@ -22,9 +22,9 @@ import sys
 import time
 import traceback
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import close_on_exec
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native, read_json
+from .command import PATH
+from .files import close_on_exec
+from .store import native, read_json
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

@@ -14,7 +14,7 @@ import json
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._errors import FleetError
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

@@ -17,7 +17,7 @@ import errno
 import os
 import stat
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._errors import FleetError
 
 try:
     from typing import Any, Iterator, List  # noqa: F401 (read by type comments)

@@ -15,11 +15,11 @@ import shutil
 import stat
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import bytecode, links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import try_flock, wait_until
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.journal import NAME as JOURNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
+from .._errors import FleetError
+from . import bytecode, links
+from .job import try_flock, wait_until
+from .journal import NAME as JOURNAL
+from .store import write_json
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)

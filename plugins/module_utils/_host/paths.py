@@ -16,8 +16,8 @@ import shutil
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
+from .._errors import FleetError
+from . import links
 
 try:
     from typing import Dict, List, Optional  # noqa: F401 (read by type comments)

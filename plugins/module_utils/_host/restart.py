@@ -14,7 +14,7 @@ __metaclass__ = type
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, unit_environment, unit_files
+from . import procfs, unit_environment, unit_files
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)

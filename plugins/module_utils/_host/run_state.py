@@ -10,11 +10,11 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import change_record, journal, lock
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.copies import CLEANED
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, wait_until
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
+from . import change_record, journal, lock
+from .copies import CLEANED
+from .job import Lock, wait_until
+from .paths import free_space
+from .store import read_json
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

@@ -14,16 +14,16 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import activity, links, procfs, service_info
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import excerpt
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.hold import ScriptHold, UnitHold
+from .._errors import FleetError
+from . import activity, links, procfs, service_info
+from .command import run_command
+from .error_output import excerpt
+from .hold import ScriptHold, UnitHold
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result  # noqa: F401 (read by type comments)
+    from .command import Result  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

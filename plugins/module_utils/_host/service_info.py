@@ -13,14 +13,8 @@ import os
 import pwd
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import (
-    procfs,
-    restart,
-    unit_environment,
-    unit_files,
-    unit_start,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.unit_files import properties
+from . import procfs, restart, unit_environment, unit_files, unit_start
+from .unit_files import properties
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

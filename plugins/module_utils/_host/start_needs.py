@@ -16,11 +16,11 @@ import ssl
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space
+from .._errors import name_list
+from . import procfs
+from .account import account_for
+from .command import run_command
+from .paths import free_space
 
 try:
     from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)

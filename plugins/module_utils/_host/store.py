@@ -13,8 +13,8 @@ import json
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import replacing
+from . import links
+from .files import replacing
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

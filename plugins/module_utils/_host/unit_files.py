@@ -14,7 +14,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from . import procfs
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

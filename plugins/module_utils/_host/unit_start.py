@@ -13,10 +13,10 @@ import os
 import re
 import stat
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import unit_files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.restart import start_command
+from . import unit_files
+from .account import account_for
+from .command import run_command
+from .restart import start_command
 
 try:
     from typing import Any, Callable, Dict, Iterator, List  # noqa: F401 (read by type comments)

@@ -14,8 +14,8 @@ import select
 import time
 import traceback
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from .._errors import FleetError
+from . import procfs
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)

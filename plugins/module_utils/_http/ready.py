@@ -23,10 +23,10 @@ except ImportError:  # Python 2.7
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import routing
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import USER_AGENT, tls_context
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
+from .._errors import FleetError
+from .._release import number
+from . import routing
+from .connection import USER_AGENT, tls_context
 
 try:
     from typing import Any, Callable, List, Optional, Tuple  # noqa: F401 (read by type comments)

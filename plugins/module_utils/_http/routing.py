@@ -22,7 +22,7 @@ import tempfile
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.relay import MARKER
+from .relay import MARKER
 
 try:
     from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)

@@ -15,9 +15,9 @@ import traceback
 
 from ansible.module_utils.basic import missing_required_lib
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection, routing
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import USER_AGENT
+from .._errors import FleetError
+from . import connection, routing
+from .connection import USER_AGENT
 
 IMPORT_ERROR = None
 TLS_ERRORS = NETWORK_ERRORS = ()  # type: Any

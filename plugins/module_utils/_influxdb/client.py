@@ -16,10 +16,10 @@ import traceback
 from ansible.module_utils.basic import missing_required_lib
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection, session
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import query
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
+from .._errors import FleetError
+from .._http import connection, session
+from .._release import canonical
+from . import query
 
 IMPORT_ERROR = None
 try:

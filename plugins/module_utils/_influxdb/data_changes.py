@@ -10,15 +10,15 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import move_aside, os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import META_DB, RAFT
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import shards_on_disk
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import load, shards_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.restore import refuse_stale
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.restore_task import restore
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shard_conversion import Conversion
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from .._host.paths import move_aside, os_path, path_text
+from .._swap.data import DataChange
+from .._text import plural
+from .metastore.backup import META_DB, RAFT
+from .metastore.completeness import shards_on_disk
+from .metastore.parser import load, shards_of
+from .metastore.restore import refuse_stale
+from .metastore.restore_task import restore
+from .storage.shard_conversion import Conversion
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

@@ -10,8 +10,8 @@ __metaclass__ = type
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import quote
+from .._errors import FleetError
+from .query import quote
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

@@ -13,15 +13,9 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import container_to_text, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import (
-    INTERNAL,
-    WRITE_LIMITS,
-    WRITE_LIMITS_SINCE,
-    read_metadata,
-    version_tuple,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import nanoseconds
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import literal, quote
+from .metadata import INTERNAL, WRITE_LIMITS, WRITE_LIMITS_SINCE, read_metadata, version_tuple
+from .metastore.completeness import nanoseconds
+from .query import literal, quote
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -22,22 +22,17 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import (
-    execution,
-    files,
-    links,
-    unit_environment,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import Account, unit_groups
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.activity import StartProgress
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import finish, monotonic
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.start_needs import bind_error
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import settings
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
+from .._errors import FleetError
+from .._host import execution, files, links, unit_environment
+from .._host.account import Account, unit_groups
+from .._host.activity import StartProgress
+from .._host.command import PATH, run_command
+from .._host.error_output import error_line
+from .._host.job import finish, monotonic
+from .._host.procfs import read_text
+from .._host.start_needs import bind_error
+from .._packages import staging
+from . import settings
 
 try:
     from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)

@@ -15,10 +15,10 @@ import glob
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import DIRECTORIES, tables
+from .._host.paths import list_dir
+from .._host.procfs import read_text
+from .._host.store import read_json
+from .settings import DIRECTORIES, tables
 
 try:
     from typing import Dict, List, Tuple  # noqa: F401 (read by type comments)

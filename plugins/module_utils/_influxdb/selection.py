@@ -17,8 +17,8 @@ import itertools
 import operator
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import version_tuple
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import UNQUOTABLE, quote, read_in_parts
+from .metadata import version_tuple
+from .query import UNQUOTABLE, quote, read_in_parts
 
 try:
     from typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -10,8 +10,8 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import settings, writers
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
+from .._service import rule
+from . import settings, writers
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

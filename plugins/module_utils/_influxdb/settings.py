@@ -13,9 +13,9 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import listeners, rule
+from .._errors import FleetError
+from .._host.command import run_command
+from .._service import listeners, rule
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)

@@ -10,17 +10,14 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import matches, os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.compaction_guard import CompactionGuard
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.reindex import Reindex
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import (
-    COMPACTS_SINCE,
-    SERIES,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import FORM
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks
+from .._errors import FleetError
+from .._host.paths import matches, os_path
+from .._release import FORM
+from .._swap.backup import Backup
+from .._swap.hooks import Hooks
+from .storage.compaction_guard import CompactionGuard
+from .storage.reindex import Reindex
+from .storage.series_file import COMPACTS_SINCE, SERIES
 
 try:
     from typing import Any, Callable, Dict, Tuple  # noqa: F401 (read by type comments)

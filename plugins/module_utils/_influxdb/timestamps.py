@@ -13,7 +13,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._errors import FleetError
 
 BILLION = 10**9
 DAY = 86400 * BILLION

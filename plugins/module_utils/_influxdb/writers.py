@@ -11,7 +11,7 @@ __metaclass__ = type
 import socket
 from multiprocessing.pool import ThreadPool
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from .._http import connection
 
 try:
     from typing import Any, Callable, Dict, Tuple  # noqa: F401 (read by type comments)

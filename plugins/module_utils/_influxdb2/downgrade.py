@@ -16,13 +16,13 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import matches, path_text, status
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import bolt, field_index
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import queues, store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange
+from .._errors import FleetError, name_list
+from .._host import files
+from .._host.paths import matches, path_text, status
+from .._host.store import make_dir
+from .._influxdb.storage import bolt, field_index
+from .._swap.data import DataChange
+from . import queues, store
 
 try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)

@@ -13,7 +13,7 @@ import itertools
 import json
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
+from .._host.store import native
 
 try:
     from typing import Any, Dict, Iterable, List  # noqa: F401 (read by type comments)

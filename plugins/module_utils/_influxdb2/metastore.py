@@ -20,16 +20,16 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import rehearsal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import encode
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import settings, store
+from .._errors import FleetError, name_list
+from .._host import links
+from .._host.command import run_command
+from .._host.error_output import failure_text
+from .._host.paths import os_path
+from .._influxdb import rehearsal
+from .._influxdb.metadata import INTERNAL
+from .._influxdb.metastore import parser
+from .._influxdb.metastore.parser import encode
+from . import settings, store
 
 try:
     from typing import Any, Dict, Iterable, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)

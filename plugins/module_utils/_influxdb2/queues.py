@@ -14,10 +14,10 @@ __metaclass__ = type
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, move_aside
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import store
+from .._errors import name_list
+from .._host import files, links
+from .._host.paths import list_dir, move_aside
+from . import store
 
 try:
     from typing import Callable, Dict, Optional  # noqa: F401 (read by type comments)

@@ -14,9 +14,9 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, unit_environment
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
+from .._errors import FleetError
+from .._host import procfs, unit_environment
+from .._host.command import run_command
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

@@ -10,8 +10,8 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import store
+from .._host.paths import path_text
+from . import store
 
 try:
     from typing import Dict, List  # noqa: F401 (read by type comments)

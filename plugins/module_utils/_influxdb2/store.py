@@ -20,12 +20,12 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import bolt
+from .._errors import FleetError
+from .._host import files, links
+from .._host.paths import path_text
+from .._host.store import native
+from .._influxdb.metastore import parser
+from .._influxdb.storage import bolt
 
 try:
     from typing import Any, Collection, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -11,7 +11,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import same
+from .._influxdb.settings import same
 
 try:
     from typing import Dict, List, Set  # noqa: F401 (read by type comments)

@@ -23,25 +23,19 @@ import io
 import os
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links, procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.change_record import old_copy_was_written
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
-    free_space,
-    list_dir,
-    matches,
-    os_path,
-    path_text,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import reindex
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import metastore, queues, store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import guard, losses, shards
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import placement, restore, snapshot
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import RESERVE, Mirror
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from .._errors import FleetError, name_list, problem_of
+from .._host import files, links, procfs
+from .._host.change_record import old_copy_was_written
+from .._host.paths import free_space, list_dir, matches, os_path, path_text
+from .._host.store import read_json, write_json
+from .._influxdb.metastore import parser
+from .._influxdb.storage import reindex
+from .._influxdb2 import metastore, queues, store
+from .._influxdb_data import placement, restore, snapshot
+from .._influxdb_data.mirror import RESERVE, Mirror
+from .._swap.data import DataChange
+from .._text import plural
+from . import guard, losses, shards
 
 try:
     from typing import Any, Callable, Dict, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -15,7 +15,7 @@ __metaclass__ = type
 import io
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
+from .._host import files, links
 
 NAME = "node.json"
 TEXT = b"""This server was converted to InfluxDB 2 by dbfleet.upgrade. The data of 1.x lacks everything that was written since,

@@ -11,26 +11,26 @@ __metaclass__ = type
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, restart, unit_environment
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import matches, os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import survey
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import metastore, settings, startup, store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2.downgrade import Downgrade
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import conversion, losses
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change.last_writer import last_writer
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import pending, snapshot
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api2 import Api2
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.catalog import Catalog
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.queries import read_only_manager
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import digest
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
+from .._errors import FleetError, problem_of
+from .._host import procfs, restart, unit_environment
+from .._host.account import account_for
+from .._host.command import run_command
+from .._host.paths import matches, os_path, path_text
+from .._host.store import read_json
+from .._http.ready import Probe
+from .._influxdb.metastore import parser
+from .._influxdb.storage.shards import survey
+from .._influxdb2 import metastore, settings, startup, store
+from .._influxdb2.downgrade import Downgrade
+from .._influxdb_data import pending, snapshot
+from .._influxdb_data.api2 import Api2
+from .._influxdb_data.catalog import Catalog
+from .._influxdb_data.observer import InfluxdbObserver
+from .._packages.queries import read_only_manager
+from .._service.observer import digest
+from .._swap.backup import Backup
+from . import conversion, losses
+from .last_writer import last_writer
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

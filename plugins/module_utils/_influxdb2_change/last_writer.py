@@ -11,12 +11,12 @@ __metaclass__ = type
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, matches, os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import tables
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import guard
+from .._errors import FleetError
+from .._host.paths import list_dir, matches, os_path, path_text
+from .._host.procfs import read_text
+from .._influxdb.settings import tables
+from .._influxdb2 import store
+from . import guard
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)

@@ -17,10 +17,10 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import metastore, store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import catalog, snapshot
+from .._host.paths import os_path
+from .._influxdb.metastore import parser
+from .._influxdb2 import metastore, store
+from .._influxdb_data import catalog, snapshot
 
 try:
     from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

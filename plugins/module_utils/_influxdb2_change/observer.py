@@ -8,15 +8,15 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import rehearsal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import settings as v1_settings
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import settings, translation
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_clients.reader_v2 import V2Reader
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api2 import Api2
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import REQUESTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import listeners, rule
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer, digest
+from .._host.account import account_for
+from .._influxdb import rehearsal
+from .._influxdb import settings as v1_settings
+from .._influxdb2 import settings, translation
+from .._influxdb_clients.reader_v2 import V2Reader
+from .._influxdb_data.api2 import Api2
+from .._influxdb_data.observer import REQUESTS
+from .._service import listeners, rule
+from .._service.observer import Observer, digest
 
 try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)

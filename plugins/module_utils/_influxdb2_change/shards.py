@@ -10,14 +10,14 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, move_aside, os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import reindex
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import SERIES
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import mirror
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.snapshot import file_path, is_same_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
+from .._host import files, links
+from .._host.paths import list_dir, move_aside, os_path
+from .._influxdb.metadata import INTERNAL
+from .._influxdb.storage import reindex
+from .._influxdb.storage.series_file import SERIES
+from .._influxdb_data import mirror
+from .._influxdb_data.snapshot import file_path, is_same_file
+from .._tsm import tombstones, tsm_file, wal
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

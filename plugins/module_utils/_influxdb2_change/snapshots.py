@@ -10,12 +10,12 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import shards
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change.conversion import Conversion
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import snapshot
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.swap_snapshots import SwapSnapshots
+from .._host.files import remove_entry
+from .._host.store import make_dir, write_json
+from .._influxdb_data import snapshot
+from .._influxdb_data.swap_snapshots import SwapSnapshots
+from . import shards
+from .conversion import Conversion
 
 try:
     from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)

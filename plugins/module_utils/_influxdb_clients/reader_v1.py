@@ -14,14 +14,14 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients import log_tail
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.reader import Reader
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import Tally, new_usage, new_use, span
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import USER_AGENT
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_clients import request_log, routes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_clients.request_log import parameter
+from .._clients import log_tail
+from .._clients.reader import Reader
+from .._clients.usage import Tally, new_usage, new_use, span
+from .._errors import FleetError
+from .._http.connection import USER_AGENT
+from .._influxdb.metadata import INTERNAL
+from . import request_log, routes
+from .request_log import parameter
 
 try:
     from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

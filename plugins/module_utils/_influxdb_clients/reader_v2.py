@@ -18,11 +18,11 @@ try:
 except ImportError:  # Python 2.7
     from httplib import HTTPException  # type: ignore[import-not-found, no-redef]
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.reader import Reader
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import MAX_USES, new_usage, new_use
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import USER_AGENT
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_clients import routes
+from .._clients.reader import Reader
+from .._clients.usage import MAX_USES, new_usage, new_use
+from .._errors import FleetError
+from .._http.connection import USER_AGENT
+from . import routes
 
 try:
     from typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)

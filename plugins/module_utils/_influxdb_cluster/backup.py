@@ -14,16 +14,11 @@ __metaclass__ = type
 import gzip
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
-    free_space,
-    list_dir,
-    os_path,
-    path_text,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import (
+from .._errors import FleetError, name_list
+from .._host.error_output import failure_text
+from .._host.paths import free_space, list_dir, os_path, path_text
+from .._influxdb.metadata import INTERNAL
+from .._influxdb.storage.backup import (
     broken,
     digest,
     make_empty,
@@ -33,7 +28,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.
     refuse_foreign,
     write_marker,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.influxd_ctl import InfluxdCtl
+from .influxd_ctl import InfluxdCtl
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

@@ -19,7 +19,7 @@ import tarfile
 
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection, routing
+from .._http import connection, routing
 
 try:
     from typing import Any, Dict, Generator, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

@@ -14,12 +14,12 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import execute
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import data_nodes, meta
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.influxd_ctl import PROGRAM, command_line
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
+from .._errors import FleetError, problem_of
+from .._host.command import run_command
+from .._influxdb.storage.backup import execute
+from .._release import is_open_cluster
+from . import data_nodes, meta
+from .influxd_ctl import PROGRAM, command_line
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

@@ -11,11 +11,11 @@ __metaclass__ = type
 import collections
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import survival
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
+from .._errors import FleetError, name_list
+from .._http import connection
+from .._influxdb.metadata import INTERNAL
+from . import survival
+from .data_nodes import DataNodes
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Set, Tuple  # noqa: F401 (read by type comments)

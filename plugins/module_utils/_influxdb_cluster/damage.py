@@ -8,14 +8,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.replicas import Comparison, Pair
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import (
-    holders,
-    lost_replicas,
-    readable,
-)
+from .._errors import FleetError
+from .._influxdb.timestamps import parse_time
+from .replicas import Comparison, Pair
+from .survival import holders, lost_replicas, readable
 
 try:
     from typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)

@@ -10,12 +10,12 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection, session
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import backup_service
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.local_reader import LocalReader
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical, is_open_cluster
+from .._errors import FleetError
+from .._http import connection, session
+from .._influxdb.client import connect
+from .._release import canonical, is_open_cluster
+from . import backup_service
+from .local_reader import LocalReader
 
 try:
     from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)

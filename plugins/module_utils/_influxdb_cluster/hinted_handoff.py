@@ -8,9 +8,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from .._errors import FleetError
+from .._host.progress import Deadline
+from .._http import connection
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

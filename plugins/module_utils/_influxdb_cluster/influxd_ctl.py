@@ -13,11 +13,11 @@ __metaclass__ = type
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import execute
+from .._errors import FleetError
+from .._host.error_output import failure_text
+from .._host.paths import os_path, path_text
+from .._http import connection
+from .._influxdb.storage.backup import execute
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

@@ -8,13 +8,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import Selection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.buckets import (
-    FIRST_TIME,
-    LAST_TIME,
-)
+from .._influxdb.query import quote
+from .._influxdb.selection import Selection
+from .._influxdb.timestamps import parse_time
+from .._influxdb.verification.buckets import FIRST_TIME, LAST_TIME
 
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)

@@ -8,16 +8,16 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import find_leader, meta_target
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.hinted_handoff import read_queues
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import require_redundant
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import has_majority
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
+from .._errors import FleetError, name_list
+from .._http import connection
+from .._influxdb.metadata import INTERNAL
+from .._text import plural
+from .._verdict import ACCEPT_PARTIAL
+from .cluster import find_leader, meta_target
+from .data_nodes import DataNodes
+from .hinted_handoff import read_queues
+from .removal import require_redundant
+from .survival import has_majority
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

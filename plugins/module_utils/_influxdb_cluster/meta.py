@@ -16,11 +16,11 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import session as http_session
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import StdlibSession
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
+from .._errors import FleetError
+from .._http import connection
+from .._http import session as http_session
+from .._http.client import StdlibSession
+from .._release import canonical
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

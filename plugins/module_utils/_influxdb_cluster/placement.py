@@ -8,8 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import lost, readable
+from .._influxdb.timestamps import BILLION, parse_time
+from .survival import lost, readable
 
 try:
     from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

@@ -15,30 +15,19 @@ import time
 from collections import Counter
 from multiprocessing.pool import ThreadPool
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import find_leader, read_cluster
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.damage import damaged_replicas
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.hinted_handoff import await_delivery
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.placement import (
-    COPY,
-    MOVE,
-    QUIET,
-    Placement,
-    is_closed,
-    is_cold,
-    is_quiet,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import (
-    remove_replica,
-    require_redundant,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.replicas import require_equal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.shard import copy_of, reject_bad_copy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import lost_replicas, readable
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.truncation import truncate
+from .._errors import FleetError, name_list
+from .._host.progress import speed
+from .._influxdb.metadata import INTERNAL
+from .cluster import find_leader, read_cluster
+from .damage import damaged_replicas
+from .data_nodes import DataNodes
+from .hinted_handoff import await_delivery
+from .placement import COPY, MOVE, QUIET, Placement, is_closed, is_cold, is_quiet
+from .removal import remove_replica, require_redundant
+from .replicas import require_equal
+from .shard import copy_of, reject_bad_copy
+from .survival import lost_replicas, readable
+from .truncation import truncate
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

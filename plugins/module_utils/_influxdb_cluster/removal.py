@@ -8,15 +8,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.replicas import (
-    ACCEPT_DIFFERENT,
-    MISSED_DELETION,
-    Comparison,
-    Pair,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import holders, lost, readable
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
+from .._errors import FleetError, name_list
+from .._verdict import ACCEPT_PARTIAL
+from .replicas import ACCEPT_DIFFERENT, MISSED_DELETION, Comparison, Pair
+from .survival import holders, lost, readable
 
 try:
     from typing import Any, Dict, List, Sequence, Set, Tuple  # noqa: F401 (read by type comments)

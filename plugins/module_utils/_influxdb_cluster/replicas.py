@@ -18,26 +18,15 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import SHORTEST, within_limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import (
-    BILLION,
-    format_time,
-    parse_time,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.buckets import (
-    QUERY_LENGTH,
-    batches,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.hinted_handoff import await_delivery
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.local_reader import bounds, whole_shard
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.routing import (
-    Routing,
-    groups_of,
-    series_key,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
+from .._errors import FleetError
+from .._influxdb.selection import SHORTEST, within_limits
+from .._influxdb.timestamps import BILLION, format_time, parse_time
+from .._influxdb.verification.buckets import QUERY_LENGTH, batches
+from .._text import plural
+from .._verdict import objection
+from .hinted_handoff import await_delivery
+from .local_reader import bounds, whole_shard
+from .routing import Routing, groups_of, series_key
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

@@ -11,20 +11,16 @@ __metaclass__ = type
 import collections
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import (
-    read_manifest,
-    read_marker,
-    unpack_meta,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, format_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.backup import KIND
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.influxd_ctl import InfluxdCtl
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.member import PAUSE, POLLS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
+from .._errors import FleetError, name_list
+from .._host.paths import os_path, path_text
+from .._host.store import read_json, write_json
+from .._influxdb.metadata import INTERNAL
+from .._influxdb.storage.backup import read_manifest, read_marker, unpack_meta
+from .._influxdb.timestamps import BILLION, format_time
+from .._release import is_open_cluster
+from .backup import KIND
+from .influxd_ctl import InfluxdCtl
+from .member import PAUSE, POLLS
 
 try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)

@@ -10,8 +10,8 @@ __metaclass__ = type
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.local_reader import bounds
+from .._influxdb.timestamps import parse_time
+from .local_reader import bounds
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -8,16 +8,13 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import find_leader
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.damage import confirmed_losses
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.placement import is_closed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.removal import (
-    remove_replica,
-    require_redundant,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.replicas import Comparison, Pair
+from .._errors import FleetError
+from .cluster import find_leader
+from .damage import confirmed_losses
+from .data_nodes import DataNodes
+from .placement import is_closed
+from .removal import remove_replica, require_redundant
+from .replicas import Comparison, Pair
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

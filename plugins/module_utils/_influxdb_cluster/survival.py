@@ -11,7 +11,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
+from .._influxdb.metadata import INTERNAL
 
 try:
     from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)

@@ -8,18 +8,14 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import within_limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import (
-    BILLION,
-    format_time,
-    parse_time,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import find_leader
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.local_reader import whole_shard
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.routing import groups_of
+from .._errors import FleetError, name_list
+from .._influxdb.metadata import INTERNAL
+from .._influxdb.selection import within_limits
+from .._influxdb.timestamps import BILLION, format_time, parse_time
+from .cluster import find_leader
+from .data_nodes import DataNodes
+from .local_reader import whole_shard
+from .routing import groups_of
 
 try:
     from typing import Any, Callable, Dict, Iterator, List  # noqa: F401 (read by type comments)

@@ -19,13 +19,13 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import HttpClient
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser as metastore
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.cluster import find_leader
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.meta import SERVER, MetaNode
+from .._errors import FleetError, name_list
+from .._host.paths import os_path
+from .._http import connection
+from .._http.client import HttpClient
+from .._influxdb.metastore import parser as metastore
+from .cluster import find_leader
+from .meta import SERVER, MetaNode
 
 try:
     from typing import Any, Dict, Tuple  # noqa: F401 (read by type comments)

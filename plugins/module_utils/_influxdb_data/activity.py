@@ -15,12 +15,12 @@ import bisect
 import itertools
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, wait_until
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, wal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import names, unless_removed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import Cursor, Sorter
+from .._host.job import Lock, wait_until
+from .._host.paths import path_text
+from .._host.store import read_json
+from .._tsm import tombstones, wal
+from .._tsm.shard import names, unless_removed
+from .._tsm.sorting import Cursor, Sorter
 
 try:
     from typing import Any, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)

@@ -20,18 +20,12 @@ except ImportError:  # Python 2.7
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import basic_auth
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import USER_AGENT
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import OTHER_CERTIFICATE, Probe, describe
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import read_shards, version_tuple
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import (
-    FORM,
-    QueryFailed,
-    QueryReader,
-    body_of,
-    encode_form,
-)
+from .._errors import FleetError
+from .._http.client import basic_auth
+from .._http.connection import USER_AGENT
+from .._http.ready import OTHER_CERTIFICATE, Probe, describe
+from .._influxdb.metadata import read_shards, version_tuple
+from .._influxdb.query import FORM, QueryFailed, QueryReader, body_of, encode_form
 
 try:
     from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)

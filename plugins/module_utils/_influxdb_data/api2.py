@@ -16,13 +16,13 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import listing, store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
+from .._errors import FleetError
+from .._host.paths import os_path
+from .._host.store import native
+from .._influxdb.query import QueryFailed
+from .._influxdb.timestamps import format_time
+from .._influxdb2 import listing, store
+from .api import Api
 
 try:
     from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

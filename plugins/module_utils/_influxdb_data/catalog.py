@@ -10,21 +10,12 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import (
-    INTERNAL,
-    read_metadata,
-    read_shards,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser as metastore
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2.metastore import (
-    BOUNDS,
-    POLICY,
-    portable_v1,
-    portable_v2,
-)
+from .._host.paths import path_text
+from .._host.store import native
+from .._influxdb.metadata import INTERNAL, read_metadata, read_shards
+from .._influxdb.metastore import parser as metastore
+from .._influxdb2 import store
+from .._influxdb2.metastore import BOUNDS, POLICY, portable_v1, portable_v2
 
 try:
     from typing import Any, Dict, Iterator, List, Sequence, Set, Tuple  # noqa: F401 (read by type comments)

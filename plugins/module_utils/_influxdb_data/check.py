@@ -13,15 +13,15 @@ import contextlib
 import functools
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import field_index
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, job, memory, placement
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.unserved import ScreeningJob, Search
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import shard as shards
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.outline import Outline
+from .._host.paths import list_dir, os_path, path_text
+from .._influxdb.storage import field_index
+from .._tsm import shard as shards
+from .._tsm import tsm_file
+from .._tsm.errors import Damaged
+from .._tsm.outline import Outline
+from . import integrity, job, memory, placement
+from .probes import Probes
+from .unserved import ScreeningJob, Search
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

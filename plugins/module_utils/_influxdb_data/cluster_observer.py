@@ -8,9 +8,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import repeated
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
+from .._influxdb.query import repeated
+from .api import Api
+from .observer import InfluxdbObserver
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

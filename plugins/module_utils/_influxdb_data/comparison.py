@@ -16,15 +16,15 @@ import os
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text, status
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.activity import Activity
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.snapshot import file_path, is_same_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, keys, tsm_file, wal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard, storage_files, unless_removed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import Cursor
+from .._host.paths import os_path, path_text, status
+from .._influxdb.timestamps import format_time
+from .._tsm import column, keys, tsm_file, wal
+from .._tsm.errors import Damaged
+from .._tsm.shard import Shard, storage_files, unless_removed
+from .._tsm.sorting import Cursor
+from . import integrity
+from .activity import Activity
+from .snapshot import file_path, is_same_file
 
 try:
     from typing import Any, Dict, List, Optional, Sequence, Set  # noqa: F401 (read by type comments)

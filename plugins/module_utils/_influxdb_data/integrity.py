@@ -15,12 +15,12 @@ import os
 import re
 import stat
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, keys, tsm_file, wal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged, parsing
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import names, unless_removed
+from .._host import procfs
+from .._host.paths import list_dir, path_text
+from .._influxdb.metadata import INTERNAL
+from .._tsm import column, keys, tsm_file, wal
+from .._tsm.errors import Damaged, parsing
+from .._tsm.shard import names, unless_removed
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

@@ -17,24 +17,18 @@ import zlib
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import workers
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import (
-    api,
-    api2,
-    catalog,
-    snapshot,
-    tag_index,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.task import Paused, Task
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import storage_files
+from .._errors import FleetError, problem_of
+from .._host import workers
+from .._host.command import run_command
+from .._host.paths import os_path
+from .._host.store import native
+from .._influxdb.metadata import INTERNAL
+from .._influxdb.query import QueryFailed
+from .._influxdb.storage.shards import DIRECTORY_OPTIONS
+from .._influxdb2 import store
+from .._tsm.shard import storage_files
+from . import api, api2, catalog, snapshot, tag_index
+from .task import Paused, Task
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)

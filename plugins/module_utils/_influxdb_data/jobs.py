@@ -12,9 +12,9 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import query_name
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.rule import RUNS
+from .._influxdb.query import QueryFailed
+from .._influxdb.settings import query_name
+from .._service.rule import RUNS
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)

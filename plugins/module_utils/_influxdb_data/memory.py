@@ -16,13 +16,13 @@ import zlib
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text, status
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import varint
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import is_skipped_link
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
+from .._host import procfs
+from .._host.paths import list_dir, os_path, path_text, status
+from .._influxdb.metastore.parser import varint
+from .._influxdb.query import QueryFailed
+from .._influxdb.storage.shards import is_skipped_link
+from .._influxdb.timestamps import BILLION, parse_time
+from .._tsm.shard import unless_removed
 
 try:
     from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)

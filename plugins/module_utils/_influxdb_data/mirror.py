@@ -17,12 +17,12 @@ import os
 import stat
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, list_dir, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
+from .._errors import FleetError
+from .._host import links
+from .._host.files import remove_entry
+from .._host.paths import free_space, list_dir, path_text
+from .._tsm import tombstones, tsm_file, wal
+from .._tsm.shard import unless_removed
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)

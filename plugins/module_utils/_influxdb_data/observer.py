@@ -13,20 +13,17 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, unit_environment
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import rehearsal, settings
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import (
-    WRITE_LIMITS_SINCE,
-    version_tuple,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_clients.reader_v1 import V1Reader
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import catalog, jobs, policies
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer
+from .._errors import FleetError
+from .._host import procfs, unit_environment
+from .._host.account import account_for
+from .._host.command import run_command
+from .._influxdb import rehearsal, settings
+from .._influxdb.metadata import WRITE_LIMITS_SINCE, version_tuple
+from .._influxdb_clients.reader_v1 import V1Reader
+from .._service import rule
+from .._service.observer import Observer
+from . import catalog, jobs, policies
+from .api import Api
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

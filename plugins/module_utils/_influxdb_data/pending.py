@@ -12,15 +12,15 @@ import glob
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import settings
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import settings as v2_settings
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.cluster_observer import MixedClusterApi
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import concealed
+from .._errors import FleetError
+from .._host import procfs
+from .._host.paths import list_dir
+from .._influxdb import settings
+from .._influxdb2 import settings as v2_settings
+from .._service import rule
+from .._service.observer import concealed
+from .cluster_observer import MixedClusterApi
+from .observer import InfluxdbObserver
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

@@ -10,11 +10,11 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2.queues import with_queues
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import IMMUTABLE, RESERVE
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
+from .._host import procfs
+from .._host.paths import free_space, path_text
+from .._influxdb2.queues import with_queues
+from .._tsm.shard import unless_removed
+from .mirror import IMMUTABLE, RESERVE
 
 try:
     from typing import Any, Dict, Iterator, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -13,9 +13,9 @@ import operator
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import WRITE_LIMITS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import nanoseconds
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed, quote
+from .._influxdb.metadata import WRITE_LIMITS
+from .._influxdb.metastore.completeness import nanoseconds
+from .._influxdb.query import QueryFailed, quote
 
 try:
     from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)

@@ -17,10 +17,10 @@ import collections
 import itertools
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser as metastore
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import UNQUOTABLE
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, keys
+from .._errors import FleetError
+from .._influxdb.metastore import parser as metastore
+from .._influxdb.query import UNQUOTABLE
+from .._tsm import column, keys
 
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)

@@ -10,21 +10,16 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import copy_entry, remove_entry, sync_tree
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
-    free_space,
-    list_dir,
-    os_path,
-    path_text,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import queues
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, placement, snapshot
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import RESERVE, Mirror
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
+from .._errors import FleetError
+from .._host.files import copy_entry, remove_entry, sync_tree
+from .._host.paths import free_space, list_dir, os_path, path_text
+from .._host.store import make_dir, read_json, write_json
+from .._influxdb2 import queues
+from .._swap.data import DataChange
+from .._tsm import tsm_file
+from .._tsm.errors import Damaged
+from . import integrity, placement, snapshot
+from .mirror import RESERVE, Mirror
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

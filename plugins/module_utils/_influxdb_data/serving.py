@@ -17,12 +17,12 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed, halves, literal, quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import Selection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probe  # noqa: F401 (read by type comments)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
+from .._influxdb.metadata import NAMES_KEPT_SINCE
+from .._influxdb.query import QueryFailed, halves, literal, quote
+from .._influxdb.selection import Selection
+from .._influxdb.timestamps import format_time
+from .._tsm import keys
+from .probes import Probe  # noqa: F401 (read by type comments)
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)

@@ -19,17 +19,17 @@ import os
 import tempfile
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, format_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import queues
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, placement
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import Mirror
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
+from .._errors import FleetError
+from .._host import links
+from .._host.files import remove_entry
+from .._host.paths import list_dir, os_path, path_text
+from .._host.store import make_dir, read_json, write_json
+from .._influxdb.timestamps import BILLION, format_time
+from .._influxdb2 import queues
+from .._tsm import tombstones, tsm_file, wal
+from .._tsm.shard import unless_removed
+from . import integrity, placement
+from .mirror import Mirror
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

@@ -24,21 +24,17 @@ import socket
 import sys
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, detach
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, status
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, replace, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import bolt
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import catalog, integrity, mirror
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.snapshot import (
-    VERDICTS,
-    Snapshot,
-    is_same_file,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import ATTEMPTS, names, unless_removed
+from .._errors import FleetError
+from .._host.files import remove_entry
+from .._host.job import Lock, detach
+from .._host.paths import os_path, status
+from .._host.store import make_dir, replace, write_json
+from .._influxdb.storage import bolt
+from .._influxdb2 import store
+from .._tsm import tombstones, tsm_file, wal
+from .._tsm.shard import ATTEMPTS, names, unless_removed
+from . import catalog, integrity, mirror
+from .snapshot import VERDICTS, Snapshot, is_same_file
 
 try:
     from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)

@@ -11,13 +11,13 @@ __metaclass__ = type
 import contextlib
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry, sync_tree
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2.downgrade import Downgrade
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, job, snapshot, start
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS, Snapshots
+from .._errors import FleetError, name_list
+from .._host.files import remove_entry, sync_tree
+from .._host.store import read_json
+from .._influxdb2.downgrade import Downgrade
+from .._swap.data import NO_SNAPSHOTS, Snapshots
+from . import integrity, job, snapshot, start
+from .restore import Restore
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)

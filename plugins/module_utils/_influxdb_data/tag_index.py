@@ -20,8 +20,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import UNQUOTABLE, literal, quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
+from .._influxdb.query import UNQUOTABLE, literal, quote
+from .._tsm import keys
 
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity
+from . import integrity
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

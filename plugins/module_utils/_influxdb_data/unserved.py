@@ -20,15 +20,15 @@ import struct
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import integrity, job, serving
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probes, ScreeningProbes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.task import Paused
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.outline import Outline
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard
+from .._host.paths import os_path
+from .._influxdb.timestamps import parse_time
+from .._tsm import keys
+from .._tsm.errors import Damaged
+from .._tsm.outline import Outline
+from .._tsm.shard import Shard
+from . import integrity, job, serving
+from .probes import Probes, ScreeningProbes
+from .task import Paused
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)

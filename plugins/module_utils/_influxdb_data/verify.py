@@ -12,29 +12,23 @@ import collections
 import os
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import change_record
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text, status
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import is_compacted
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import (
-    catalog,
-    integrity,
-    job,
-    serving,
-    snapshot,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.activity import Period
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.comparison import Comparison
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.unserved import Search
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.outline import AS_STORED, Outline
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import names, set_aside
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import RESTORED
+from .._errors import FleetError, name_list, problem_of
+from .._host import change_record
+from .._host.paths import os_path, path_text, status
+from .._host.store import read_json
+from .._influxdb.storage.series_file import is_compacted
+from .._influxdb.timestamps import BILLION, parse_time
+from .._text import plural
+from .._tsm import tsm_file
+from .._tsm.errors import Damaged
+from .._tsm.outline import AS_STORED, Outline
+from .._tsm.shard import names, set_aside
+from .._verdict import RESTORED
+from . import catalog, integrity, job, serving, snapshot
+from .activity import Period
+from .comparison import Comparison
+from .probes import Probes
+from .unserved import Search
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

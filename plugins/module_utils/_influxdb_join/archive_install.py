@@ -14,17 +14,14 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.service_files import make_parent
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation, tar_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive.manager import (
-    ArchiveManager,
-    copy_attributes,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import read_bytes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import DISPENSABLE
+from .._errors import FleetError
+from .._host import files
+from .._packages import staging
+from .._packages.archive import installation, tar_file
+from .._packages.archive.manager import ArchiveManager, copy_attributes
+from .._packages.conffiles import read_bytes
+from .._packages.package_manager import DISPENSABLE
+from .service_files import make_parent
 
 try:
     from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)

@@ -17,26 +17,21 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import literal, quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.compaction_guard import CompactionGuard
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import (
-    archive_install,
-    directories,
-    record,
-    service_files,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.state import State
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import read_bytes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import runtime
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.conffiles import ConffileGuard
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import SELINUX, Starting
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.node import SAFE_ID, node_from
+from .._errors import FleetError, name_list
+from .._host import files, links
+from .._host.store import make_dir
+from .._influxdb.metastore import parser
+from .._influxdb.query import literal, quote
+from .._influxdb.storage.compaction_guard import CompactionGuard
+from .._influxdb_data.api import Api
+from .._influxdb_transfer.state import State
+from .._packages.conffiles import read_bytes
+from .._swap import runtime
+from .._swap.conffiles import ConffileGuard
+from .._swap.context import SELINUX, Starting
+from .._swap.journal import Store
+from .._swap.node import SAFE_ID, node_from
+from . import archive_install, directories, record, service_files
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

@@ -14,7 +14,7 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links, procfs
+from .._host import files, links, procfs
 
 try:
     from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)

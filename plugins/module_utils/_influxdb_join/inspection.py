@@ -12,12 +12,12 @@ import contextlib
 import os
 import socket
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.run_state import disk
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser, stored_metadata
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import archive_install, directories, record
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
+from .._errors import FleetError
+from .._host.command import run_command
+from .._host.run_state import disk
+from .._influxdb.metastore import parser, stored_metadata
+from .._packages import installed
+from . import archive_install, directories, record
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

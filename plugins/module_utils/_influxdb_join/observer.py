@@ -8,8 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import listeners
+from .._influxdb_data.observer import InfluxdbObserver
+from .._service import listeners
 
 try:
     from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)

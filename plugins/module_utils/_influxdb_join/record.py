@@ -10,10 +10,10 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import sync_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import directories
+from .._errors import FleetError
+from .._host.files import sync_path
+from .._host.store import read_json, write_json
+from . import directories
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

@@ -11,9 +11,9 @@ __metaclass__ = type
 import glob
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import has_digest
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import LEFT_BESIDE
+from .._host import files, links
+from .._packages.conffiles import has_digest
+from .._packages.package_manager import LEFT_BESIDE
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

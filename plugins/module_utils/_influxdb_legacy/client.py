@@ -19,8 +19,8 @@ except ImportError:  # Python 2.7
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
+from .._errors import FleetError
+from .._http import connection
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -17,10 +17,10 @@ except ImportError:  # Python 2.7
 
 from ansible.module_utils.common.text.converters import to_bytes, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import StdlibSession, basic_auth
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import extract_version
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import Client, Response
+from .._http import connection
+from .._http.client import StdlibSession, basic_auth
+from .._http.ready import extract_version
+from .client import Client, Response
 
 try:
     from typing import Any, Dict, Tuple  # noqa: F401 (read by type comments)

@@ -15,30 +15,16 @@ import zlib
 
 from ansible.module_utils.common.text.converters import container_to_text, to_bytes, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time, parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.comparison import (
-    Comparison,
-    alternating,
-    check_options,
-    uncovered,
-    unread,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.digests import Digests, outcomes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import require_legacy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint_counts import (
-    HOUR,
-    SECOND,
-    bucket_list,
-    count,
-    count_within,
-    shard_spans,
-    spaces_by_series,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint_values import read_values
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.retention import add_expiry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import duration
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from .._errors import FleetError
+from .._influxdb.timestamps import format_time, parse_time
+from .._influxdb.verification.comparison import Comparison, alternating, check_options, uncovered, unread
+from .._influxdb.verification.digests import Digests, outcomes
+from .._text import plural
+from .client import require_legacy
+from .fingerprint_counts import HOUR, SECOND, bucket_list, count, count_within, shard_spans, spaces_by_series
+from .fingerprint_values import read_values
+from .retention import add_expiry
+from .shard_space import duration
 
 try:
     from typing import Any, Dict, Iterator, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -20,15 +20,11 @@ import re
 
 from ansible.module_utils.common.text.converters import to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import HAS_SPACES, parse_version
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.info import shards_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_regex import query_regex
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import (
-    MICROSECONDS,
-    ordered,
-    same_length,
-)
+from .._errors import FleetError
+from .client import HAS_SPACES, parse_version
+from .info import shards_of
+from .shard_regex import query_regex
+from .shard_space import MICROSECONDS, ordered, same_length
 
 try:
     from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -8,21 +8,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.buckets import batches
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.digests import (
-    ACTIVE,
-    RECENT_SECONDS,
-    SETTLED,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint_counts import (
-    KEYS,
-    SECOND,
-    group_by_space,
-    is_within,
-    regexes,
-    split_at_shards,
-    within,
-)
+from .._influxdb.verification.buckets import batches
+from .._influxdb.verification.digests import ACTIVE, RECENT_SECONDS, SETTLED
+from .fingerprint_counts import KEYS, SECOND, group_by_space, is_within, regexes, split_at_shards, within
 
 try:
     from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -15,9 +15,9 @@ import re
 
 from ansible.module_utils.common.text.converters import to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint_counts import SECOND, one_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.leveldb import keys_from
+from .._host.paths import os_path
+from .fingerprint_counts import SECOND, one_of
+from .leveldb import keys_from
 
 try:
     from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)

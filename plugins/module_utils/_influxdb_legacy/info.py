@@ -10,14 +10,10 @@ __metaclass__ = type
 
 from operator import itemgetter
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import (
-    HAS_SPACES,
-    parse_version,
-    require_legacy,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import MigrationLog, RotatingLog
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import ordered
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import Storage
+from .client import HAS_SPACES, parse_version, require_legacy
+from .log import MigrationLog, RotatingLog
+from .shard_space import ordered
+from .storage import Storage
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

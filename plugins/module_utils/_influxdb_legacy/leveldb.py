@@ -15,9 +15,9 @@ import io
 import os
 import struct
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import snappy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import parsing
+from .._host.paths import list_dir
+from .._tsm import snappy
+from .._tsm.errors import parsing
 
 try:
     from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)

@@ -19,8 +19,8 @@ import re
 
 from ansible.module_utils.common.text.converters import to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, status, unreadable
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import MARKER, OLD
+from .._host.paths import list_dir, os_path, status, unreadable
+from .storage import MARKER, OLD
 
 try:
     from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

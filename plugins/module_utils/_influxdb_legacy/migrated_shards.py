@@ -15,18 +15,13 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import RotatingLog
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import (
-    OLD,
-    Storage,
-    describe_shard,
-    file_sizes,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from .._errors import FleetError, name_list
+from .._host import links
+from .._host.files import remove_entry
+from .._host.paths import list_dir, os_path, path_text
+from .._text import plural
+from .log import RotatingLog
+from .storage import OLD, Storage, describe_shard, file_sizes
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

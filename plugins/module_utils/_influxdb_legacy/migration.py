@@ -17,20 +17,13 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import (
-    ARGUMENTS,
-    STILL_0_7,
-    parse_version,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.forecast import (
-    expected_errors,
-    read_indexes,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.log import RotatingLog
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.storage import STORAGE_ARGUMENTS, Storage
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from .._errors import FleetError, name_list
+from .._host.progress import speed
+from .._text import plural
+from .client import ARGUMENTS, STILL_0_7, parse_version
+from .forecast import expected_errors, read_indexes
+from .log import RotatingLog
+from .storage import STORAGE_ARGUMENTS, Storage
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -10,13 +10,10 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import container_to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import HAS_SPACES, parse_version
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint_counts import (
-    SECOND,
-    space_of_series,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.info import shards_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import duration, ordered
+from .client import HAS_SPACES, parse_version
+from .fingerprint_counts import SECOND, space_of_series
+from .info import shards_of
+from .shard_space import duration, ordered
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

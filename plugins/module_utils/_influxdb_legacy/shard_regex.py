@@ -17,7 +17,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._errors import FleetError
 
 try:
     from typing import Any, FrozenSet, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

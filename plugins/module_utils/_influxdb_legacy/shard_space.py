@@ -19,22 +19,10 @@ from fractions import Fraction
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import (
-    CHANGES_SPACES,
-    HAS_SPACES,
-    parse_version,
-    require_legacy,
-    segment,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_regex import (
-    EVERYTHING,
-    check_regex,
-    parts_of,
-    relation,
-    shape,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from .._errors import FleetError
+from .._text import plural
+from .client import CHANGES_SPACES, HAS_SPACES, parse_version, require_legacy, segment
+from .shard_regex import EVERYTHING, check_regex, parts_of, relation, shape
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -21,14 +21,8 @@ import os
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
-    list_dir,
-    os_path,
-    path_text,
-    status,
-    unreadable,
-)
+from .._errors import FleetError
+from .._host.paths import list_dir, os_path, path_text, status, unreadable
 
 try:
     from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -11,13 +11,13 @@ __metaclass__ = type
 import os
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import wait_until
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import speed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.job import PROGRESS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.state import State
+from .._errors import FleetError
+from .._host.job import wait_until
+from .._host.paths import path_text
+from .._host.progress import speed
+from .._host.store import make_dir
+from .job import PROGRESS
+from .state import State
 
 try:
     from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)

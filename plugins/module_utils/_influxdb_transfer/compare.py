@@ -11,23 +11,17 @@ __metaclass__ = type
 import functools
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list, split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import (
-    digests,
-    job,
-    narrowing,
-    tally,
-    unsent,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.content import Content
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.rollups import Rollups
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import checksum
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.tally import Tally
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
+from .._errors import name_list, split_remedy
+from .._influxdb.query import QueryFailed
+from .._influxdb.timestamps import BILLION
+from .._tsm import keys
+from .._tsm.errors import Damaged
+from .._verdict import objection
+from . import digests, job, narrowing, tally, unsent
+from .content import Content
+from .rollups import Rollups
+from .source import checksum
+from .tally import Tally
 
 try:
     from typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)

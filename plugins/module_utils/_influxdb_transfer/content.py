@@ -14,12 +14,12 @@ import collections
 import itertools
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import SYSTEM_FIELDS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import line_protocol
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.line_protocol import Unsigned, Value
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, keys
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import merged
+from .._influxdb_data.probes import SYSTEM_FIELDS
+from .._tsm import column, keys
+from .._tsm.shard import Shard
+from .._tsm.sorting import merged
+from . import line_protocol
+from .line_protocol import Unsigned, Value
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)

@@ -12,16 +12,16 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.workers import Throttle
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.probes import Probes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.task import Task
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.unserved import Search
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import NodeApi
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.replicas import Replicas
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.state import Baseline
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.outline import Outline
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.pieces import Cutter
+from .._host.paths import path_text
+from .._host.workers import Throttle
+from .._influxdb_data.probes import Probes
+from .._influxdb_data.task import Task
+from .._influxdb_data.unserved import Search
+from .._tsm.outline import Outline
+from .._tsm.pieces import Cutter
+from .nodes import NodeApi
+from .replicas import Replicas
+from .state import Baseline
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)

@@ -13,20 +13,20 @@ import time
 import traceback
 from multiprocessing.pool import ThreadPool
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.workers import Throttle
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import retried
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.files import Files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import TRANSIENT, Nodes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.reader import Reader
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import Source, checksum
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.strays import Survey
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.target import Target
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import SPILL_DIRECTORY
+from .._errors import FleetError
+from .._host.paths import path_text
+from .._host.workers import Throttle
+from .._http import connection
+from .._influxdb.query import retried
+from .._influxdb.storage.shards import DIRECTORY_OPTIONS
+from .._influxdb.timestamps import BILLION
+from .._tsm.sorting import SPILL_DIRECTORY
+from .files import Files
+from .nodes import TRANSIENT, Nodes
+from .reader import Reader
+from .source import Source, checksum
+from .strays import Survey
+from .target import Target
 
 try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)

@@ -11,7 +11,7 @@ __metaclass__ = type
 import collections
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
+from .._tsm import keys
 
 try:
     from typing import Any, Iterable, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)

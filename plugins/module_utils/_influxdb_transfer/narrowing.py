@@ -18,10 +18,10 @@ import marshal
 import struct
 import zlib
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import line_protocol
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.digests import EMPTY
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import Sorter
+from .._tsm import keys
+from .._tsm.sorting import Sorter
+from . import line_protocol
+from .digests import EMPTY
 
 try:
     from typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)

@@ -18,11 +18,11 @@ except ImportError:  # Python 2.7
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.progress import Deadline
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import HttpClient
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import query
+from .._errors import FleetError
+from .._host.progress import Deadline
+from .._http import connection
+from .._http.client import HttpClient
+from .._influxdb import query
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)

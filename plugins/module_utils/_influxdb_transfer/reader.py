@@ -14,25 +14,16 @@ import time
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.client import HttpClient
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import query
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import (
-    UNQUOTABLE,
-    QueryFailed,
-    halves,
-    quote,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import (
-    SERIES_LIMIT,
-    Selection,
-    thinned,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import digests, line_protocol, msgpack
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.content import CHUNK_SIZE, Chunk
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import TRANSIENT, Nodes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
+from .._errors import FleetError
+from .._http.client import HttpClient
+from .._influxdb import query
+from .._influxdb.query import UNQUOTABLE, QueryFailed, halves, quote
+from .._influxdb.selection import SERIES_LIMIT, Selection, thinned
+from .._release import is_open_cluster
+from .._tsm import keys
+from . import digests, line_protocol, msgpack
+from .content import CHUNK_SIZE, Chunk
+from .nodes import TRANSIENT, Nodes
 
 try:
     from typing import Any, Callable, Dict, Iterable, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)

@@ -18,16 +18,16 @@ import zlib
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import read_shards, version_tuple
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.backup_service import BackupService
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import write_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import Place, extent
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import pieces
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.tsm_file import CHUNK
+from .._errors import FleetError, problem_of
+from .._host.store import native
+from .._influxdb.metadata import read_shards, version_tuple
+from .._influxdb.timestamps import parse_time
+from .._influxdb_cluster.backup_service import BackupService
+from .._release import is_open_cluster
+from .._tsm import pieces
+from .._tsm.tsm_file import CHUNK
+from .nodes import write_path
+from .source import Place, extent
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)

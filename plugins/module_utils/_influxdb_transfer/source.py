@@ -15,14 +15,14 @@ import os
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser as metastore
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.strays import HOUR, may_be_between
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import set_aside, storage_files
+from .._errors import FleetError, name_list
+from .._host.paths import os_path, path_text
+from .._influxdb.metadata import INTERNAL
+from .._influxdb.metastore import parser as metastore
+from .._influxdb.timestamps import BILLION, parse_time
+from .._tsm import tsm_file
+from .._tsm.shard import set_aside, storage_files
+from .strays import HOUR, may_be_between
 
 try:
     from typing import Any, Dict, Iterable, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)

@@ -14,10 +14,10 @@ import os
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, wait_until
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.digests import Digest
+from .._host.job import Lock, wait_until
+from .._host.paths import os_path
+from .._host.store import make_dir, read_json, write_json
+from .digests import Digest
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -15,12 +15,12 @@ import bisect
 import contextlib
 from itertools import chain
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, index, tsm_file, wal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import ATTEMPTS, storage_files, unless_removed
+from .._errors import FleetError
+from .._host.paths import path_text
+from .._influxdb.timestamps import BILLION
+from .._tsm import column, index, tsm_file, wal
+from .._tsm.errors import Damaged
+from .._tsm.shard import ATTEMPTS, storage_files, unless_removed
 
 try:
     from typing import Any, Dict, Iterable, List  # noqa: F401 (read by type comments)

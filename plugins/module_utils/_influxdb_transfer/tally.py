@@ -8,10 +8,10 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import unsent
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.outline import AS_STORED
+from .._errors import name_list
+from .._text import plural
+from .._tsm.outline import AS_STORED
+from . import unsent
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)

@@ -11,13 +11,13 @@ __metaclass__ = type
 import bisect
 import collections
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import read_metadata, read_shards
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import nanoseconds
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import Place, extent, intervals
+from .._errors import FleetError, name_list
+from .._host.store import native
+from .._influxdb.metadata import read_metadata, read_shards
+from .._influxdb.metastore.completeness import nanoseconds
+from .._influxdb.query import quote
+from .._influxdb.timestamps import BILLION, parse_time
+from .source import Place, extent, intervals
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)

@@ -15,25 +15,19 @@ __metaclass__ = type
 import bisect
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list, split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import (
-    digests,
-    job,
-    line_protocol,
-    narrowing,
-    unsent,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.content import Content
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.source import YEAR_ONE, Place
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.state import Baseline
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.strays import HOUR
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.writer import Writer
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
+from .._errors import FleetError, name_list, split_remedy
+from .._host.paths import path_text
+from .._influxdb.query import QueryFailed
+from .._influxdb.timestamps import BILLION
+from .._text import plural
+from .._tsm.errors import Damaged
+from .._verdict import ACCEPT_PARTIAL
+from . import digests, job, line_protocol, narrowing, unsent
+from .content import Content
+from .source import YEAR_ONE, Place
+from .state import Baseline
+from .strays import HOUR
+from .writer import Writer
 
 try:
     from typing import Any, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

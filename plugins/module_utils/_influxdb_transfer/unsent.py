@@ -15,9 +15,9 @@ import threading
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import content, line_protocol
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
+from .._host.store import make_dir
+from .._tsm import keys
+from . import content, line_protocol
 
 try:
     from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)

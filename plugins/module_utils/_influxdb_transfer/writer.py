@@ -19,18 +19,12 @@ except ImportError:  # Python 2.7
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import line_protocol
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.line_protocol import Value
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.nodes import (
-    FULL,
-    REFUSAL,
-    TOO_FEW,
-    Nodes,
-    write_path,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
+from .._errors import FleetError, name_list
+from .._http import connection
+from .._tsm import keys
+from . import line_protocol
+from .line_protocol import Value
+from .nodes import FULL, REFUSAL, TOO_FEW, Nodes, write_path
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)

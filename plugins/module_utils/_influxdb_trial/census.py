@@ -17,21 +17,16 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import (
-    UNQUOTABLE,
-    QueryFailed,
-    quote,
-    repeated,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import Selection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import catalog
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.count import Count, Sample, sample_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file, wal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard, names, unless_removed
+from .._host.paths import os_path
+from .._influxdb.metadata import INTERNAL
+from .._influxdb.query import UNQUOTABLE, QueryFailed, quote, repeated
+from .._influxdb.selection import Selection
+from .._influxdb.timestamps import BILLION, parse_time
+from .._influxdb_data import catalog
+from .._tsm import tsm_file, wal
+from .._tsm.errors import Damaged
+from .._tsm.shard import Shard, names, unless_removed
+from .count import Count, Sample, sample_of
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

@@ -10,19 +10,15 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import move_matches_aside, os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import is_skipped_link
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap_hooks import reindex_for
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2.downgrade import (
-    apply_field_logs,
-    earlier_store,
-    revert,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import snapshot
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.mirror import Mirror
+from .._host import files
+from .._host.command import run_command
+from .._host.paths import move_matches_aside, os_path, path_text
+from .._influxdb.storage.shards import is_skipped_link
+from .._influxdb.swap_hooks import reindex_for
+from .._influxdb2 import store
+from .._influxdb2.downgrade import apply_field_logs, earlier_store, revert
+from .._influxdb_data import snapshot
+from .._influxdb_data.mirror import Mirror
 
 try:
     from typing import Any, Dict, Set  # noqa: F401 (read by type comments)

@@ -11,22 +11,19 @@ __metaclass__ = type
 import os
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import detach
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, replace
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import rehearsal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import conversion
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import catalog, job, snapshot
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import resources
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.statements import validate
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.supervisor import (
-    Supervisor,
-    wait_for_exit,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.workspace import Workspace
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
+from .._errors import FleetError, name_list
+from .._host.files import remove_entry
+from .._host.job import detach
+from .._host.paths import path_text
+from .._host.store import make_dir, read_json, replace
+from .._influxdb import rehearsal
+from .._influxdb2_change import conversion
+from .._influxdb_data import catalog, job, snapshot
+from .._tsm.shard import unless_removed
+from . import resources
+from .statements import validate
+from .supervisor import Supervisor, wait_for_exit
+from .workspace import Workspace
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

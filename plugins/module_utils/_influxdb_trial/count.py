@@ -10,9 +10,9 @@ __metaclass__ = type
 
 import collections
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import halves, quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import thinned
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, keys
+from .._influxdb.query import halves, quote
+from .._influxdb.selection import thinned
+from .._tsm import column, keys
 
 try:
     from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)

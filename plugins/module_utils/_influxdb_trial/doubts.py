@@ -18,16 +18,16 @@ import time
 
 from ansible.module_utils.common.text.converters import to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import wait_until
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, status
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.count import parse_key
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.outline import Outline
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import names, storage_files
+from .._host import procfs
+from .._host.job import wait_until
+from .._host.paths import list_dir, os_path, status
+from .._influxdb.timestamps import BILLION, parse_time
+from .._influxdb_data import job
+from .._tsm import tombstones, tsm_file, wal
+from .._tsm.errors import Damaged
+from .._tsm.outline import Outline
+from .._tsm.shard import names, storage_files
+from .count import parse_key
 
 try:
     from typing import Any, Dict, Iterable, Iterator, List, Optional, Set  # noqa: F401 (read by type comments)

@@ -15,10 +15,10 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import monotonic
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.statements import closed
+from .._errors import FleetError, problem_of
+from .._host.job import monotonic
+from .._influxdb.timestamps import BILLION
+from .statements import closed
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

@@ -10,10 +10,10 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import free_space, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import numbers, read_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import mirror, placement
+from .._errors import FleetError
+from .._host.paths import free_space, path_text
+from .._host.procfs import numbers, read_text
+from .._influxdb_data import mirror, placement
 
 try:
     from typing import Any, Dict, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -10,12 +10,12 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.unserved import ScreeningJob
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import wal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.outline import Outline
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import storage_files
+from .._host.paths import os_path
+from .._influxdb_data.unserved import ScreeningJob
+from .._tsm import wal
+from .._tsm.errors import Damaged
+from .._tsm.outline import Outline
+from .._tsm.shard import storage_files
 
 try:
     from typing import Any, Dict, Iterable, List  # noqa: F401 (read by type comments)

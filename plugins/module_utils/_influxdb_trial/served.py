@@ -22,15 +22,10 @@ import time
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import doubts
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.census import (
-    Census,
-    Metadata,
-    listed_shards,
-    overlap,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from .._influxdb.query import QueryFailed
+from .._text import plural
+from . import doubts
+from .census import Census, Metadata, listed_shards, overlap
 
 try:
     from typing import Any, Callable, Dict, Iterable, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)

@@ -14,16 +14,16 @@ import re
 import resource
 import signal
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import service_info
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import ownership, remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import monotonic
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import rehearsal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import settings, translation
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change.shards import make_owned
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import resources
+from .._errors import FleetError
+from .._host import service_info
+from .._host.command import PATH, run_command
+from .._host.files import ownership, remove_entry
+from .._host.job import monotonic
+from .._host.procfs import read_text
+from .._influxdb import rehearsal
+from .._influxdb2 import settings, translation
+from .._influxdb2_change.shards import make_owned
+from . import resources
 
 try:
     from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)

@@ -12,9 +12,9 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import UNQUOTABLE
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time
+from .._errors import FleetError
+from .._influxdb.query import UNQUOTABLE
+from .._influxdb.timestamps import format_time
 
 try:
     from typing import Any, List, Tuple  # noqa: F401 (read by type comments)

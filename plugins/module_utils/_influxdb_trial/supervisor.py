@@ -13,12 +13,12 @@ import signal
 import subprocess
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import fork, wait_until
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import status
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import resources
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.worker import Worker
+from .._host import procfs
+from .._host.job import fork, wait_until
+from .._host.paths import status
+from .._host.store import read_json, write_json
+from . import resources
+from .worker import Worker
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -11,25 +11,25 @@ __metaclass__ = type
 import os
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import replace, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.rehearsal import Exited
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change.conversion import RECORD, Conversion
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, snapshot, start
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api2 import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.check import Check
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.verify import Verification
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import clone
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.doubts import Caches
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.queries import Queries
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.screening import Screening
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.served import Served
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.server import Server, Server2
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
+from .._errors import FleetError, name_list
+from .._host import execution
+from .._host.files import remove_entry
+from .._host.paths import path_text
+from .._host.store import replace, write_json
+from .._http.ready import Probe
+from .._influxdb.rehearsal import Exited
+from .._influxdb2_change.conversion import RECORD, Conversion
+from .._influxdb_data import job, snapshot, start
+from .._influxdb_data.api2 import connect
+from .._influxdb_data.check import Check
+from .._influxdb_data.verify import Verification
+from .._packages import staging
+from . import clone
+from .doubts import Caches
+from .queries import Queries
+from .screening import Screening
+from .served import Served
+from .server import Server, Server2
 
 try:
     from typing import Any, Dict, Set, Tuple  # noqa: F401 (read by type comments)

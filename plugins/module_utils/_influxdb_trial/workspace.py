@@ -18,14 +18,14 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_entry
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, wait_until
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import placement
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import unless_removed
+from .._errors import FleetError
+from .._host import execution
+from .._host.files import remove_entry
+from .._host.job import Lock, wait_until
+from .._host.paths import list_dir, os_path, path_text
+from .._host.store import make_dir
+from .._influxdb_data import placement
+from .._tsm.shard import unless_removed
 
 NAME = "trial"
 STOP_SECONDS = 300

@@ -11,16 +11,16 @@ __metaclass__ = type
 import os
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import remove_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners import settings
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners.hold import Hold
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.policy import pins
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.queries import read_only_manager
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.policy import Policy
+from .._errors import FleetError
+from .._host import store
+from .._host.command import run_command
+from .._host.files import remove_file
+from .._packages import installed
+from .._packages.deb.policy import pins
+from .._packages.queries import read_only_manager
+from .._packages.rpm.policy import Policy
+from . import settings
+from .hold import Hold
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

@@ -16,11 +16,11 @@ import stat
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import write_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners.jobs import lines, read
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.policy import LOCK_PLUGINS, MARK
+from .._errors import FleetError
+from .._host.error_output import failure_text
+from .._host.files import write_file
+from .._packages.rpm.policy import LOCK_PLUGINS, MARK
+from .jobs import lines, read
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

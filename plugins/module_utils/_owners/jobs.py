@@ -15,7 +15,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from .._host import procfs
 
 try:
     from typing import Iterator, List, Optional  # noqa: F401 (read by type comments)

@@ -14,7 +14,7 @@ import re
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners.jobs import lines, paths
+from .jobs import lines, paths
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

@@ -12,10 +12,10 @@ import fnmatch
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners import settings
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners.hold import Hold
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners.jobs import Jobs, lines, paths, read
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners.updates import updaters
+from . import settings
+from .hold import Hold
+from .jobs import Jobs, lines, paths, read
+from .updates import updaters
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)

@@ -13,8 +13,8 @@ import fnmatch
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners.jobs import lines, paths, read
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import is_newer, sort_key
+from .._packages.order import is_newer, sort_key
+from .jobs import lines, paths, read
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)

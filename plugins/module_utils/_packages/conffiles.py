@@ -19,7 +19,7 @@ import hashlib
 import os
 import stat
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
+from .._host.store import read_json
 
 try:
     from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)

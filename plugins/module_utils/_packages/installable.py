@@ -14,13 +14,13 @@ import io
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.execution import is_noexec
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed, layout, overlay, service_files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import dependencies as deb_dependencies
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.queries import read_only_manager
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import dependencies as rpm_dependencies
+from .._host import links
+from .._host.execution import is_noexec
+from . import installed, layout, overlay, service_files
+from .archive import installation
+from .deb import dependencies as deb_dependencies
+from .queries import read_only_manager
+from .rpm import dependencies as rpm_dependencies
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

@@ -13,10 +13,10 @@ import io
 import os
 import platform
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _release
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import staged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import DebConffiles
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.conffiles import RpmConffiles
+from .. import _release
+from .conffiles import staged
+from .deb.conffiles import DebConffiles
+from .rpm.conffiles import RpmConffiles
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

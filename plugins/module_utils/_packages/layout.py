@@ -14,8 +14,8 @@ __metaclass__ = type
 import collections
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
+from .._host import files, links
+from .._host.store import read_json, write_json
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

@@ -19,11 +19,11 @@ import os
 import struct
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import close_on_exec
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import wait_until
+from .._errors import FleetError
+from .._host import procfs
+from .._host.command import run_command
+from .._host.files import close_on_exec
+from .._host.job import wait_until
 
 try:
     from typing import Any, Callable, Dict, Iterator, Sequence  # noqa: F401 (read by type comments)

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from .._host import procfs
 
 try:
     from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)

@@ -11,10 +11,10 @@ __metaclass__ = type
 import collections
 import contextlib
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.layout import Change, LinkGuard  # noqa: F401 (read by type comments)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.lock import LIMIT, PackageLock
+from .._errors import FleetError
+from .._host.command import run_command
+from .layout import Change, LinkGuard  # noqa: F401 (read by type comments)
+from .lock import LIMIT, PackageLock
 
 try:
     from typing import Any, Callable, Iterable, Iterator, List  # noqa: F401 (read by type comments)

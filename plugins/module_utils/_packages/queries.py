@@ -8,8 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.manager import Dpkg
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
+from .deb.manager import Dpkg
+from .rpm.manager import Rpm
 
 try:
     from typing import Any, Callable, Union  # noqa: F401 (read by type comments)

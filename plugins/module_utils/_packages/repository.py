@@ -11,10 +11,10 @@ __metaclass__ = type
 import shutil
 import tempfile
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _release
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import signing_keys, staging
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import is_newer
+from .. import _release
+from .._errors import FleetError, split_remedy
+from . import signing_keys, staging
+from .order import is_newer
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -11,11 +11,11 @@ __metaclass__ = type
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import service_info
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import listed_files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.queries import read_only_manager
+from .._errors import FleetError
+from .._host import service_info
+from .._host.procfs import read_text
+from .deb.conffiles import listed_files
+from .queries import read_only_manager
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

@@ -21,18 +21,18 @@ import re
 import shutil
 import tempfile
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _release
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import lock, run_state
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command, run_with_proxies
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive.rebuild import Archives
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebuild import Debs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import sort_key
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.rebuild import Rpms
+from .. import _release
+from .._errors import FleetError
+from .._host import lock, run_state
+from .._host.command import run_command, run_with_proxies
+from .._host.files import digest_of
+from .._host.store import read_json
+from . import installed
+from .archive import installation
+from .archive.rebuild import Archives
+from .deb.rebuild import Debs
+from .order import sort_key
+from .rpm.rebuild import Rpms
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

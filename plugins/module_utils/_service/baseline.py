@@ -15,18 +15,18 @@ __metaclass__ = type
 import os
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.comparison import look_again
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import new_usage
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import lock, procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import concealed, digest
+from .._clients.comparison import look_again
+from .._clients.usage import new_usage
+from .._errors import FleetError, problem_of
+from .._host import lock, procfs
+from .._host.store import make_dir, read_json, write_json
+from . import rule
+from .observer import concealed, digest
 
 try:
     from typing import Any, Dict, Type  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer  # noqa: F401
+    from .observer import Observer  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -14,9 +14,9 @@ import socket
 import ssl
 import struct
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import tls_context
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.rule import ALERT, FAILS, OFF, ON, is_loopback
+from .._host import procfs
+from .._http.connection import tls_context
+from .rule import ALERT, FAILS, OFF, ON, is_loopback
 
 try:
     from typing import Any, Dict, Optional, Set  # noqa: F401 (read by type comments)

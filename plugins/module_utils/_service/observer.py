@@ -20,12 +20,12 @@ except ImportError:  # Python 2.7
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, service_info
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import USER_AGENT
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import listeners, rule
+from .._errors import FleetError, problem_of
+from .._host import procfs, service_info
+from .._host.command import run_command
+from .._http.connection import USER_AGENT
+from .._http.ready import Probe
+from . import listeners, rule
 
 try:
     from typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)

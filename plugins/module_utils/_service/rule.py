@@ -25,9 +25,9 @@ __metaclass__ = type
 import collections
 import operator
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import MASK, mask_logins
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL, accepted_ids
+from .._errors import name_list
+from .._host.procfs import MASK, mask_logins
+from .._verdict import ACCEPT_PARTIAL, accepted_ids
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Optional  # noqa: F401 (read by type comments)

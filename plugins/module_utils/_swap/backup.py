@@ -22,11 +22,11 @@ __metaclass__ = type
 import os
 import shutil
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import LEFT_BESIDE
+from .._errors import FleetError
+from .._host import files as tools
+from .._host import links
+from .._host.store import make_dir, read_json, write_json
+from .._packages.package_manager import LEFT_BESIDE
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

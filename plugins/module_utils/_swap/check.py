@@ -10,21 +10,16 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import describe
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields, Installed
+from .._errors import FleetError
+from .._host import files as tools
+from .._http.ready import describe
+from .._packages.package_manager import Fields, Installed
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Context  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import (  # noqa: F401
-        FileSpec,
-        Observation,
-        Package,
-        Request,
-    )
+    from .context import Context  # noqa: F401
+    from .request import FileSpec, Observation, Package, Request  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -15,11 +15,11 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import staging
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import PADDING, has_digest, read_bytes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import LEFT_BESIDE, Installed
+from .._host import files as tools
+from .._host.store import make_dir, read_json, write_json
+from .._packages import staging
+from .._packages.conffiles import PADDING, has_digest, read_bytes
+from .._packages.package_manager import LEFT_BESIDE, Installed
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

@@ -10,33 +10,29 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.activity import StartProgress
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import move_matches_aside, os_path
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import failure
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import wait_ready
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.conffiles import ConffileGuard
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import (
-    Observation,
-    Package,
-    wanted_properties,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.service_state import ServiceState
+from .._errors import FleetError
+from .._host import files as tools
+from .._host.activity import StartProgress
+from .._host.error_output import error_line
+from .._host.paths import move_matches_aside, os_path
+from .._host.service import failure
+from .._host.store import native
+from .._http.ready import wait_ready
+from .._packages.package_manager import Installed
+from .conffiles import ConffileGuard
+from .data import NO_SNAPSHOTS
+from .hooks import Hooks
+from .request import Observation, Package, wanted_properties
+from .service_state import ServiceState
 
 try:
     from typing import Any, Callable, List, Optional, Sequence  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange, Snapshots  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import FileSpec, Node, Request  # noqa: F401
+    from .._host.service import State  # noqa: F401
+    from .._http.ready import Probe  # noqa: F401
+    from .backup import Backup  # noqa: F401
+    from .data import DataChange, Snapshots  # noqa: F401
+    from .request import FileSpec, Node, Request  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -14,19 +14,19 @@ __metaclass__ = type
 
 import functools
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Starting
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.downtime import watch_downtime
+from .._host import files as tools
+from .._packages.package_manager import Installed
+from .context import Starting
+from .data import NO_SNAPSHOTS
+from .downtime import watch_downtime
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Context  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Observation  # noqa: F401
+    from .context import Context  # noqa: F401
+    from .data import DataChange  # noqa: F401
+    from .journal import Journal  # noqa: F401
+    from .request import Observation  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

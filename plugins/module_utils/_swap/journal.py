@@ -10,8 +10,8 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, Log
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
+from .._host.job import Lock, Log
+from .._host.store import read_json, write_json
 
 try:
     from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)

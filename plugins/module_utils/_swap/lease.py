@@ -13,9 +13,9 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock, detach, wait_until
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, write_json
+from .._host import files
+from .._host.job import Lock, detach, wait_until
+from .._host.store import make_dir, write_json
 
 try:
     from typing import Any, Callable  # noqa: F401 (read by type comments)

@@ -13,24 +13,19 @@ import os
 import re
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs, service_info
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Log, finish, launch, monotonic
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import Systemd, manager
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import Probe
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import lock
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive.manager import ArchiveManager
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.manager import Dpkg
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.layout import LinkGuard
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import (
-    Node,
-    Request,
-    file_from,
-    package_from,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.sleep import without_sleep
+from .._errors import FleetError
+from .._host import procfs, service_info
+from .._host.command import PATH, run_command
+from .._host.job import Log, finish, launch, monotonic
+from .._host.service import Systemd, manager
+from .._http.ready import Probe
+from .._packages import lock
+from .._packages.archive.manager import ArchiveManager
+from .._packages.deb.manager import Dpkg
+from .._packages.layout import LinkGuard
+from .._packages.rpm.manager import Rpm
+from .request import Node, Request, file_from, package_from
+from .sleep import without_sleep
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -13,7 +13,7 @@ import grp
 import os
 import pwd
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from .._errors import FleetError
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)

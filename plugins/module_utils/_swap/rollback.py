@@ -11,19 +11,19 @@ __metaclass__ = type
 import functools
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Starting
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.downtime import watch_downtime
+from .._errors import FleetError, problem_of
+from .._packages.package_manager import Installed
+from .backup import Backup
+from .context import Starting
+from .downtime import watch_downtime
 
 try:
     from typing import Callable, List, Optional  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Context  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Observation  # noqa: F401
+    from .context import Context  # noqa: F401
+    from .data import DataChange  # noqa: F401
+    from .journal import Journal  # noqa: F401
+    from .request import Observation  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -10,26 +10,26 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import change_record
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.activity import io_mebibytes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import wait_until
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Context
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import NO_SNAPSHOTS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal, new_record, result_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.lease import Lease
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.swap import Swap
+from .._errors import FleetError
+from .._host import change_record
+from .._host.activity import io_mebibytes
+from .._host.job import wait_until
+from .._host.store import make_dir
+from . import check
+from .backup import Backup
+from .context import Context
+from .data import NO_SNAPSHOTS
+from .journal import Journal, new_record, result_of
+from .lease import Lease
+from .swap import Swap
 
 try:
     from typing import Any, Callable, Dict, Optional, Sequence  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.data import DataChange, Snapshots  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.hooks import Hooks  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Store  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Node, Observation, Request  # noqa: F401
+    from .data import DataChange, Snapshots  # noqa: F401
+    from .hooks import Hooks  # noqa: F401
+    from .journal import Store  # noqa: F401
+    from .request import Node, Observation, Request  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -14,8 +14,8 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
+from .._host import files, links
+from .._host.procfs import read_text
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)

@@ -14,15 +14,15 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links, procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import runtime
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.backup import Backup
+from .._host import files as tools
+from .._host import links, procfs
+from . import runtime
+from .backup import Backup
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Node, Request  # noqa: F401
+    from .request import Node, Request  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -12,8 +12,8 @@ import contextlib
 import os
 import shutil
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
+from .._host.command import PATH
+from .._host.store import make_dir
 
 try:
     from typing import Iterator, List  # noqa: F401 (read by type comments)

@@ -11,22 +11,22 @@ __metaclass__ = type
 import os
 import traceback
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import error_line
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.uncompressed import uncompressed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import Forward
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Package
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import Rollback, describe_state
+from .._errors import FleetError, problem_of
+from .._host.error_output import error_line
+from .._host.paths import list_dir
+from .._packages.deb.uncompressed import uncompressed
+from .._packages.package_manager import Fields
+from . import check
+from .forward import Forward
+from .request import Package
+from .rollback import Rollback, describe_state
 
 try:
     from typing import Optional  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Context  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal  # noqa: F401
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import Observation  # noqa: F401
+    from .context import Context  # noqa: F401
+    from .journal import Journal  # noqa: F401
+    from .request import Observation  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

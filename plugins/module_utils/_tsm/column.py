@@ -15,10 +15,10 @@ __metaclass__ = type
 import bisect
 import operator
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encoding, index, wal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import MALFORMED, Damaged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.index import ENTRY
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.tombstones import RANGE
+from . import encoding, index, wal
+from .errors import MALFORMED, Damaged
+from .index import ENTRY
+from .tombstones import RANGE
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)

@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import struct
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.snappy import decompress, varint
+from .snappy import decompress, varint
 
 try:
     from typing import Any, List, Sequence, Tuple  # noqa: F401 (read by type comments)

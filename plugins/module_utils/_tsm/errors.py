@@ -12,8 +12,8 @@ import contextlib
 import struct
 import zlib
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
+from .._errors import FleetError
+from .._host.paths import path_text
 
 try:
     from typing import Any, Iterator  # noqa: F401 (read by type comments)

@@ -13,8 +13,8 @@ __metaclass__ = type
 
 import struct
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.encoding import UNSIGNED
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.keys import SEPARATOR
+from .encoding import UNSIGNED
+from .keys import SEPARATOR
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -8,9 +8,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column, index, keys, wal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import Cursor
+from . import column, index, keys, wal
+from .shard import Shard
+from .sorting import Cursor
 
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)

@@ -10,9 +10,9 @@ __metaclass__ = type
 
 import struct
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import keys
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.index import ENTRY, KEY_LENGTH, RECORD
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.tsm_file import CHUNK, FOOTER, HEADER
+from . import keys
+from .index import ENTRY, KEY_LENGTH, RECORD
+from .tsm_file import CHUNK, FOOTER, HEADER
 
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)

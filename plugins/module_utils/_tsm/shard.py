@@ -12,11 +12,11 @@ import contextlib
 import errno
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, path_text, status
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tombstones, tsm_file, wal
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import Damaged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.sorting import Cursor, Sorter, merged
+from .._errors import FleetError
+from .._host.paths import list_dir, path_text, status
+from . import tombstones, tsm_file, wal
+from .errors import Damaged
+from .sorting import Cursor, Sorter, merged
 
 try:
     from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -12,7 +12,7 @@ import io
 import struct
 import zlib
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import parsing
+from .errors import parsing
 
 try:
     from typing import IO, Iterable, Iterator, Tuple  # noqa: F401 (read by type comments)

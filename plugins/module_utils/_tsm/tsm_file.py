@@ -16,9 +16,9 @@ import struct
 import zlib
 from itertools import chain
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encoding
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import MALFORMED, Damaged, parsing
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.index import ENTRY, Parser, times
+from . import encoding
+from .errors import MALFORMED, Damaged, parsing
+from .index import ENTRY, Parser, times
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)

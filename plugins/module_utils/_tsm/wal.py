@@ -15,9 +15,9 @@ import io
 import os
 import struct
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.errors import MALFORMED, Damaged
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.snappy import decompress
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.tombstones import ALL_TIME, RANGE
+from .errors import MALFORMED, Damaged
+from .snappy import decompress
+from .tombstones import ALL_TIME, RANGE
 
 try:
     from typing import IO, Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import baseline, marked
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import LEFT_BESIDE, PACKAGED
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.balancers import without_login
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.formats import is_unreadable, record
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_lb.detection import configuration
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeInfo
+from ...module_utils._cloudant import baseline, marked
+from ...module_utils._cloudant.own_settings import LEFT_BESIDE, PACKAGED
+from .._products.cloudant_db.balancers import without_login
+from .._products.cloudant_db.formats import is_unreadable, record
+from .._products.cloudant_lb.detection import configuration
+from .._records import Facts, NodeInfo
 
 
 def changed_security(before: Facts, after: Facts) -> list[str]:

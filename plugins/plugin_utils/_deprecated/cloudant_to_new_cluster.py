@@ -12,22 +12,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import api_version
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import REPLICATOR, USERS, document_name
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_to_new_cluster import (
-    batch,
-    differences,
-    findings,
-    results,
-    state,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
-    Facts,
-    Finding,
-    NodeInfo,
-    NodeSummary,
-    Verification,
-)
+from ...module_utils._couchdb.api import api_version
+from ...module_utils._couchdb.names import REPLICATOR, USERS, document_name
+from .._products.cloudant_to_new_cluster import batch, differences, findings, results, state
+from .._records import Facts, Finding, NodeInfo, NodeSummary, Verification
 
 
 def differing(result: Facts, accept: Sequence[str]) -> list[str]:

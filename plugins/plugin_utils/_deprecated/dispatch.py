@@ -12,7 +12,7 @@ from typing import Any
 
 from ansible.errors import AnsibleFilterError
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ...module_utils._errors import FleetError
 
 PACKAGE = "ansible_collections.dbfleet.upgrade.plugins.plugin_utils"
 

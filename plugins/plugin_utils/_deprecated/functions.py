@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.records import InfluxNode
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.rollback import rollback_state
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
+from .._node.query_record import query_record
+from .._products.influxdb.records import InfluxNode
+from .._products.influxdb.rollback import rollback_state
+from .._records import Facts, Verification
 
 
 def chain(paths: Sequence[str], etc: str) -> list[str]:

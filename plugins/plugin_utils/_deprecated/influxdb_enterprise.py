@@ -6,8 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise.checks import all_members_up
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from .._products.influxdb_enterprise.checks import all_members_up
+from .._records import Facts
 
 
 def is_draining(handoff: Facts, cluster: Facts) -> bool:

@@ -6,9 +6,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy import preflight as current
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy.node import LegacyNode
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+from .._products.influxdb_legacy import preflight as current
+from .._products.influxdb_legacy.node import LegacyNode
+from .._records import Facts, Finding
 
 KEYS = {"room": "df", "proofs": "records", "way_back": "rollback_package"}
 

@@ -10,23 +10,16 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._node_state import APPLIED
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number as release_number
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import target_version
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over, read_note
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.inventory import cluster_of
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import BY_ROLE
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
-    Facts,
-    Finding,
-    HostVars,
-    NodeSummary,
-    Recovery,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse
-
+from ...module_utils._node_state import APPLIED
+from ...module_utils._release import number as release_number
+from ...module_utils._verdict import accepted_ids
+from .._inputs.values import target_version
+from .._node.changes import is_over, read_note
+from .._node.inventory import cluster_of
+from .._plan.paths import PATHS
+from .._products.registry import BY_ROLE
+from .._records import Facts, Finding, HostVars, NodeSummary, Recovery
+from .._versions import parse
 from .hooks import configured
 from .packages import moves
 

@@ -10,9 +10,9 @@ import re
 from collections.abc import Mapping
 from typing import Any, get_args
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.catalogue import ID, finding_ids
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding, Severity
+from .._node.checks import finding
+from .._plan.catalogue import ID, finding_ids
+from .._records import Finding, Severity
 
 _KEYS = ("id", "severity", "message", "remedy")
 

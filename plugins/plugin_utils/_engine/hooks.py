@@ -11,9 +11,8 @@ from pathlib import Path
 
 from ansible import context
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars, Outcome
-
+from ...module_utils._errors import FleetError
+from .._records import Facts, HostVars, Outcome
 from .settings import requested
 
 _SUCCESS = ("done", "nothing", "waiting")

@@ -9,12 +9,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import FROM_PACKAGE
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.sources import package_sources
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars
-
+from ...module_utils._errors import FleetError
+from .._inputs.values import FROM_PACKAGE
+from .._node.sources import package_sources
+from .._plan.paths import PATHS
+from .._records import Facts, HostVars
 from .settings import requested
 
 

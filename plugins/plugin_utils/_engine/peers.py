@@ -13,20 +13,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_list
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_over
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocking_findings, finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.inventory import clusters
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
-    Facts,
-    Finding,
-    HostVars,
-    Outcome,
-    Severity,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
-
+from ...module_utils._errors import FleetError
+from .._inputs.values import as_list
+from .._node.changes import is_over
+from .._node.checks import blocking_findings, finding
+from .._node.inventory import clusters
+from .._records import Facts, Finding, HostVars, Outcome, Severity
+from .._steps.errors import reason
 from .settings import requested
 
 

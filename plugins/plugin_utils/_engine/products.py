@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import PRODUCTS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from .._products.registry import PRODUCTS
+from .._records import Facts
 
 INSTALLATIONS = [
     {

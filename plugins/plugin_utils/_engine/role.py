@@ -6,10 +6,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.packages import stage_installer
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Role
-
+from .._node.fleet import Fleet
+from .._node.packages import stage_installer
+from .._steps.scope import Role
 from .steps import change, controller, inspection, report, restart, stage
 
 FLEET = Role(

@@ -12,10 +12,10 @@ from difflib import get_close_matches
 from functools import cache
 from pathlib import Path
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.facts import RELEASED_NAMES
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet, Run
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import PRODUCTS, UTILITIES
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Scope
+from .._deprecated.facts import RELEASED_NAMES
+from .._node.fleet import Fleet, Run
+from .._products.registry import PRODUCTS, UTILITIES
+from .._steps.scope import Scope
 
 _ROOT = Path(__file__).parents[3]
 _PREFIXES = ("fleet", "influxdb", "cloudant", "cleanup")

@@ -8,11 +8,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.inventory import in_slice
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.artifacts import job_name
-
+from ...module_utils._errors import FleetError
+from .._node.inventory import in_slice
+from .._records import Facts, HostVars
+from .._report.artifacts import job_name
 from .hooks import hook_files
 from .packages import packages
 from .peers import outside_peers

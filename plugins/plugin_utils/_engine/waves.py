@@ -9,14 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._outcome import passes_gate
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
-    Facts,
-    HostVars,
-    NodeSummary,
-    Outcome,
-    Recovery,
-)
+from .._outcome import passes_gate
+from .._records import Facts, HostVars, NodeSummary, Outcome, Recovery
 
 
 def planned(plan: Facts, hostvars: HostVars) -> list[str]:

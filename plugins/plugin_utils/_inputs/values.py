@@ -17,7 +17,7 @@ from urllib.parse import unquote, urlsplit
 import yaml
 from ansible.module_utils.common.validation import check_type_dict
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ...module_utils._errors import FleetError
 
 FROM_PACKAGE = "from-package"
 """The requested target of a host that leaves fleet_target_version undefined."""

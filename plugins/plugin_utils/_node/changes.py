@@ -11,16 +11,9 @@ import json
 import re
 from typing import Any, Literal
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import is_newer
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
-    Change,
-    Facts,
-    Node,
-    NodeInfo,
-    NodeSummary,
-    Recovery,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import revision_tag, revisions_of, same
+from ...module_utils._packages.order import is_newer
+from .._records import Change, Facts, Node, NodeInfo, NodeSummary, Recovery
+from .._versions import revision_tag, revisions_of, same
 
 PACKAGE = ("name", "version", "arch", "sha256", "size")
 """The package fields in plans and reports."""

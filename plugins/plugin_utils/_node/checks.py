@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
+from ...module_utils._errors import name_list, problem_of
+from ...module_utils._verdict import accepted_ids
+from .._records import Facts, Finding, Severity
 
 
 def finding(id_: str, severity: Severity, message: str, remedy: str) -> Finding:

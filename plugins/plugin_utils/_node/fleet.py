@@ -9,19 +9,10 @@ from __future__ import annotations
 from collections import ChainMap
 from functools import cached_property
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
-    Facts,
-    Finding,
-    NodeState,
-    NodeSummary,
-    Outcome,
-    Recovery,
-    Result,
-    Verification,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Scope, Setting, flag, raw, text
+from ...module_utils._errors import FleetError
+from ...module_utils._verdict import accepted_ids
+from .._records import Facts, Finding, NodeState, NodeSummary, Outcome, Recovery, Result, Verification
+from .._steps.scope import Fact, Scope, Setting, flag, raw, text
 
 
 class Run(Scope):

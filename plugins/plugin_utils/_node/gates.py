@@ -12,11 +12,10 @@ from typing import Any
 
 from ansible.utils.display import Display
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, HostVars, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
-
+from ...module_utils._errors import FleetError, problem_of
+from ...module_utils._verdict import objection
+from .._records import Facts, Finding, HostVars, Result
+from .._steps.host import Host
 from .checks import blocker_messages
 from .fleet import Fleet
 

@@ -10,9 +10,8 @@ import re
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Result
-
+from ...module_utils._errors import split_remedy
+from .._records import Facts, Finding, Result
 from .checks import finding, some
 
 _REMEDIES: Mapping[str, str] = {

@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars
+from ...module_utils._errors import FleetError
+from .._records import Facts, HostVars
 
 
 def cluster_of(name: str, facts: Facts) -> str:

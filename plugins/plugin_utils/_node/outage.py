@@ -11,8 +11,7 @@ from __future__ import annotations
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Outcome
-
+from .._records import Facts, Outcome
 from .fleet import Fleet
 
 

@@ -6,9 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-
+from ...module_utils._release import canonical
+from .._records import Facts, Finding
 from .checks import finding
 
 _EFFECTS = {

@@ -10,9 +10,8 @@ import posixpath
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError
-
+from .._records import Facts, Result
+from .._steps.errors import ModuleError
 from . import outage
 from .changes import swaps
 from .fleet import Fleet

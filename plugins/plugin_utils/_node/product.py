@@ -10,10 +10,10 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple, TypedDict
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import target_version
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Role, S
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, parse
+from .._inputs.values import target_version
+from .._records import Facts
+from .._steps.scope import Role, S
+from .._versions import Release, parse
 
 
 class Installation(NamedTuple):

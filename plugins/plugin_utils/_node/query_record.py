@@ -6,10 +6,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
-
+from ...module_utils._text import plural
+from ...module_utils._verdict import gaps
+from .._records import Facts, Verification
 from .checks import some
 
 

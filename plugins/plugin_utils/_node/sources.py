@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import package_source
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ...module_utils._errors import FleetError
+from .._inputs.values import package_source
+from .._records import Facts
 
 
 def package_sources(settings: Facts, name: str) -> Facts:

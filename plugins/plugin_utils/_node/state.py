@@ -8,11 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._node_state import FINDINGS, Evidence, state_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, NodeState, Severity
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, same
-
+from ...module_utils._node_state import FINDINGS, Evidence, state_of
+from ...module_utils._release import number
+from .._records import Facts, Finding, NodeState, Severity
+from .._versions import parse, same
 from .checks import finding
 from .fleet import Fleet
 

@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from typing import BinaryIO
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import tar_file
-
+from ...module_utils._packages.archive import tar_file
 from .model import Package
 
 MAGIC = b"\x1f\x8b"

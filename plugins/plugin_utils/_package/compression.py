@@ -14,9 +14,8 @@ import zlib
 from collections.abc import Callable
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-
+from ...module_utils import _limits
+from ...module_utils._errors import FleetError
 from .model import damaged
 
 try:

@@ -13,10 +13,9 @@ from collections.abc import Container, Iterator
 from dataclasses import dataclass
 from typing import Any, BinaryIO
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebuild import RELATIONS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
-
+from ...module_utils._errors import FleetError
+from ...module_utils._packages.deb.rebuild import RELATIONS
+from ...module_utils._release import canonical
 from .compression import Payload
 from .model import DEFAULTS, Package, damaged
 

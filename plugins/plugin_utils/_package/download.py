@@ -15,9 +15,8 @@ from contextlib import suppress
 from dataclasses import dataclass
 from urllib.parse import unquote, urlsplit
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-
+from ...module_utils import _limits
+from ...module_utils._errors import FleetError
 from .checksum import Checksum
 from .reading import digest_of
 

@@ -13,7 +13,7 @@ import os
 import re
 from typing import NamedTuple
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ...module_utils._errors import FleetError
 
 SUFFIX = ".bin"
 PROGRAMS = (b"#!", b"\x7fELF")

@@ -12,12 +12,11 @@ from dataclasses import asdict
 from functools import cache
 from pathlib import Path
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _release
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import tar_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import rebuild as deb_rebuild
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
-
+from ...module_utils import _release
+from ...module_utils._host.store import read_json, write_json
+from ...module_utils._packages.archive import tar_file
+from ...module_utils._packages.deb import rebuild as deb_rebuild
+from ...module_utils._packages.rpm import rpm_file
 from . import archive, debian, installer, model, redhat
 
 _READERS = (_release, deb_rebuild, rpm_file, tar_file, archive, debian, installer, model, redhat)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ...module_utils._errors import FleetError
 
 DEFAULTS = "/opt/couchdb/etc/default.ini"
 """CouchDB's defaults, which its packages do not declare as a configuration file."""

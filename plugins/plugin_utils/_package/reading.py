@@ -21,9 +21,8 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import BinaryIO
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-
+from ...module_utils import _limits
+from ...module_utils._errors import FleetError
 from . import archive, debian, redhat
 from .installer import SUFFIX, read_installer
 from .metadata_cache import load, store

@@ -10,9 +10,8 @@ import hashlib
 from collections.abc import Mapping
 from typing import Any, BinaryIO
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
-
+from ...module_utils._packages.rpm import rpm_file
+from ...module_utils._release import canonical
 from .compression import Payload
 from .model import DEFAULTS, Package, damaged
 

@@ -14,7 +14,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ...module_utils._errors import FleetError
 
 _ARMOR = re.compile(rb"-----BEGIN PGP PUBLIC KEY BLOCK-----.*?\r?\n[ \t]*\r?\n([A-Za-z0-9+/\s]*=*)", re.DOTALL)
 _PROBLEMS = {

@@ -9,10 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.catalogue import finding_ids
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
-
+from ...module_utils._errors import FleetError
+from .._versions import same
+from .catalogue import finding_ids
 from .model import (
     Finding,
     Node,

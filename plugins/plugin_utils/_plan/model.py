@@ -10,9 +10,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.normalize import HOOKS
-
+from ...module_utils._errors import FleetError
+from .._report.normalize import HOOKS
 from .path import Step
 
 SCHEMA = 1

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, Version, dotted, parse
+from .._versions import Release, Version, dotted, parse
 
 
 @dataclass(frozen=True)

@@ -12,8 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release
-
+from .._versions import Release
 from .path import Gap, Note, Path, Span, Step
 
 PRODUCTS: Mapping[str, str] = {

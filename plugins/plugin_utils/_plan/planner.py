@@ -11,9 +11,8 @@ from dataclasses import replace
 from datetime import datetime, timezone
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import revision_tag, revisions_of
-
+from ...module_utils._release import number
+from .._versions import revision_tag, revisions_of
 from .checks import (
     check_names,
     flag_duplicate_machines,

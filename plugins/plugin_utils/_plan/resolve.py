@@ -9,9 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, Version, dotted, parse, release
-
+from ...module_utils._release import is_open_cluster
+from .._versions import Release, Version, dotted, parse, release
 from .path import Path
 from .paths import (
     DOWNGRADE_ADVICE,

@@ -9,9 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import revisions_of
-
+from ...module_utils._release import number
+from .._versions import revisions_of
 from .model import (
     NOTHING,
     REFUSED,

@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-
+from ...module_utils._text import plural
 from .model import UPGRADE, Plan
 from .paths import PATHS
 

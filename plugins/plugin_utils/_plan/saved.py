@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
-
+from .._versions import same
 from .model import (
     LATER,
     NOTHING,

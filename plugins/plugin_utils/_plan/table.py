@@ -9,8 +9,7 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import snapshot_space
-
+from .._report.formatting import snapshot_space
 from .model import (
     FORWARD,
     NOTHING,

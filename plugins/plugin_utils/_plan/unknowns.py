@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding as NodeFinding
-
+from .._records import Finding as NodeFinding
 from .model import NOTHING, Finding, PlannedNode
 from .path import Path
 from .verdict import names

@@ -9,9 +9,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-
+from ...module_utils._errors import name_list
+from ...module_utils._text import plural
 from .model import (
     FORWARD,
     GO,

@@ -8,10 +8,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cleanup import CLEANUP
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import Product
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Role
-
+from .._cleanup import CLEANUP
+from .._node.product import Product
+from .._steps.scope import Role
 from .cloudant_db.product import PRODUCT as CLOUDANT_DB
 from .cloudant_lb.product import PRODUCT as CLOUDANT_LB
 from .cloudant_to_new_cluster.product import PRODUCT as CLOUDANT_TO_NEW_CLUSTER

@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ...module_utils._verdict import ACCEPT_PARTIAL
+from .._records import Facts
 from . import formatting as fmt
 from . import status
 from .handback import TITLE, handback

@@ -17,8 +17,8 @@ import zlib
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ...module_utils import _limits
+from ...module_utils._errors import FleetError
 
 PREFIX = "fleet_artifact_"
 

@@ -6,8 +6,7 @@
 
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from .._records import Facts
 from .records import NodeReport
 
 TITLE = "Clients need attention"

@@ -11,11 +11,10 @@ import os
 from collections.abc import Mapping
 from pathlib import Path
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import replacing
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ...module_utils import _limits
+from ...module_utils._errors import FleetError
+from ...module_utils._host.files import replacing
+from .._records import Facts
 from .html import page
 from .junit import junit
 from .markdown import markdown

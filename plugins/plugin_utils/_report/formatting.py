@@ -10,16 +10,10 @@ import datetime
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.rule import (
-    ACCEPTED,
-    ANNOUNCED,
-    EDITED,
-    UNEXPECTED,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import gaps, objection, summary
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ...module_utils._service.rule import ACCEPTED, ANNOUNCED, EDITED, UNEXPECTED
+from ...module_utils._text import plural
+from ...module_utils._verdict import gaps, objection, summary
+from .._records import Facts
 from .normalize import HOOKS
 
 # The number of names to list in a sentence.

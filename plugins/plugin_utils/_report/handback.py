@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ...module_utils._errors import name_list
+from .._records import Facts
 from . import formatting as fmt
 from .records import NodeReport
 from .status import was_changed

@@ -12,8 +12,7 @@ from __future__ import annotations
 import xml.etree.ElementTree as ET
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from .._records import Facts
 from . import formatting as fmt
 from .records import NodeReport, Report
 from .status import GOOD, WAITING

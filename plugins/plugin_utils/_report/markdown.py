@@ -9,8 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from .._records import Facts
 from . import clients, handback
 from . import formatting as fmt
 from .records import NodeReport, Report

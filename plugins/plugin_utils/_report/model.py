@@ -11,11 +11,10 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import revisions_of
-
+from ...module_utils._errors import FleetError
+from ...module_utils._verdict import coverage
+from .._records import Facts
+from .._versions import revisions_of
 from . import normalize
 from .advice import advice
 from .clients import problems as client_problems

@@ -14,8 +14,7 @@ import math
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from .._records import Facts
 from .sanitize import without_secrets
 
 Reader = Callable[[Any], Any]

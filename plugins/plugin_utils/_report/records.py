@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TypedDict
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Outcome, Verification
+from .._records import Facts, Outcome, Verification
 
 NodeReport = TypedDict(
     "NodeReport",

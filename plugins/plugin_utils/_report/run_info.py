@@ -13,7 +13,7 @@ import platform
 import re
 from pathlib import Path
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from .._records import Facts
 
 _GALAXY_VERSION = re.compile(r"^version:\s*[\"']?([^\s\"']+)", re.MULTILINE)
 

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage, depth, objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ...module_utils._verdict import coverage, depth, objection
+from .._records import Facts
 
 GOOD = ("done", "nothing")
 WAITING = ("planned", "later", "waiting")

@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterator, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-
+from ...module_utils._errors import split_remedy
+from ...module_utils._text import plural
 from . import clients, handback
 from . import formatting as fmt
 from .advice import disk_warning

@@ -15,9 +15,8 @@ from itertools import groupby
 
 from markupsafe import Markup
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ...module_utils._text import plural
+from .._records import Facts
 from . import formatting as fmt
 from .normalize import HOOKS, PHASES
 from .records import NodeReport, Report

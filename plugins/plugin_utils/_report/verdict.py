@@ -9,11 +9,10 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import RESTORED, depth
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ...module_utils._errors import split_remedy
+from ...module_utils._text import plural
+from ...module_utils._verdict import RESTORED, depth
+from .._records import Facts
 from . import formatting as fmt
 from . import status
 from .normalize import HOOKS

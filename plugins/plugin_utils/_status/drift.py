@@ -8,18 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._node_state import FINDINGS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
-    finding,
-    of_restart,
-    of_unit,
-    some,
-    without_restart_advice,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.owners import unchecked_update
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import state_finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, NodeState
+from ...module_utils._errors import problem_of
+from ...module_utils._node_state import FINDINGS
+from .._node.checks import finding, of_restart, of_unit, some, without_restart_advice
+from .._node.owners import unchecked_update
+from .._node.state import state_finding
+from .._records import Facts, Finding, NodeState
 
 UNCONFIGURED = ("half-installed", "unpacked", "half-configured")
 

@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Version, parse
-
+from ...module_utils._errors import FleetError
+from .._versions import Version, parse
 from .node import Status
 
 

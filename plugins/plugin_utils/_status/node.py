@@ -8,22 +8,15 @@ from __future__ import annotations
 
 from typing import Any, TypedDict
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.owners import owner_names, unchecked_update
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PATHS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import dead_end, route
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import BY_ROLE
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
-    Facts,
-    NodeInfo,
-    NodeState,
-    NodeSummary,
-    Recovery,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
-
+from ...module_utils._errors import problem_of
+from ...module_utils._verdict import accepted_ids
+from .._node.owners import owner_names, unchecked_update
+from .._plan.paths import PATHS
+from .._plan.resolve import dead_end, route
+from .._products.registry import BY_ROLE
+from .._records import Facts, NodeInfo, NodeState, NodeSummary, Recovery
+from .._steps.errors import reason
+from .._versions import same
 from .drift import drift
 
 CONVERSION = "An influxdb2 package as fleet_package converts 1.7 or later to InfluxDB 2. The route leaves that out"

@@ -9,9 +9,8 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import columns, size
-
+from ...module_utils._errors import name_list
+from .._report.formatting import columns, size
 from .node import Status
 
 _HEADER = ("NODE", "CLUSTER", "PRODUCT", "VERSION", "HEALTH", "RESTART", "UNFINISHED", "ROLLBACK", "SPACE", "ROUTE")

@@ -23,10 +23,9 @@ from ansible.plugins.action import ActionBase
 from ansible.plugins.loader import action_loader, connection_loader, module_loader
 from ansible.release import __version__
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import bytecode
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import playbook_alive
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-
+from ...module_utils._host import bytecode
+from .._follower import playbook_alive
+from .._records import Facts, Result
 from . import payload
 
 ANSIBLE_CORE = tuple(int(part) for part in __version__.split(".")[:2])

@@ -13,10 +13,9 @@ from collections import ChainMap
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.facts import RELEASED_NAMES
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, HostVars, Result
-
+from ...module_utils._errors import FleetError
+from .._deprecated.facts import RELEASED_NAMES
+from .._records import Facts, HostVars, Result
 from .errors import CRASHED, ModuleError, reason
 from .executor import Executor
 

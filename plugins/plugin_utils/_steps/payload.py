@@ -25,8 +25,8 @@ from zipfile import ZipFile
 from ansible import constants as C
 from ansible.executor import module_common
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import bytecode
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import replacing
+from ...module_utils._host import bytecode
+from ...module_utils._host.files import replacing
 
 Files = dict[str, bytes]
 """Sources by their path in the archive."""

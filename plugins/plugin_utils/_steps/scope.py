@@ -13,10 +13,9 @@ from typing import Any, ClassVar, Generic, TypeVar
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.facts import RELEASED_NAMES
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ...module_utils._errors import FleetError
+from .._deprecated.facts import RELEASED_NAMES
+from .._records import Facts
 from .host import Host
 
 T = TypeVar("T")

@@ -16,29 +16,13 @@ import hashlib
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of, remove_entry, sync_tree
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.completeness import (
-    differences,
-    named_on_disk,
-    shards_on_disk,
-    unknown_on_disk,
-    unknown_to_backup,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
-    content_of,
-    counts,
-    load,
-    parse,
-    shards_of,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import (
-    MARKER,
-    execute,
-    expected_shards,
-)
+from ..._errors import FleetError
+from ..._host.files import digest_of, remove_entry, sync_tree
+from ..._host.paths import os_path, path_text
+from ..._host.store import make_dir, read_json, write_json
+from ..storage.backup import MARKER, execute, expected_shards
+from .completeness import differences, named_on_disk, shards_on_disk, unknown_on_disk, unknown_to_backup
+from .parser import content_of, counts, load, parse, shards_of
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

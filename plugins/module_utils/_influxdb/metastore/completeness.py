@@ -17,12 +17,12 @@ import re
 
 from ansible.module_utils.common.text.converters import container_to_text, to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import mask_logins
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import shards_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import subdirectories
+from ..._errors import FleetError
+from ..._host.paths import list_dir, path_text
+from ..._host.procfs import mask_logins
+from ..metadata import INTERNAL
+from ..storage.shards import subdirectories
+from .parser import shards_of
 
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)

@@ -12,10 +12,10 @@ import errno
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import path_text
+from ..._errors import FleetError
+from ..._host import procfs
+from ..._host.job import Lock
+from ..._host.paths import path_text
 
 try:
     from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)

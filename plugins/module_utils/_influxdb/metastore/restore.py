@@ -17,27 +17,16 @@ import os
 import pwd
 import stat
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import (
-    META_DB,
-    RAFT,
-    single_backup,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
-    content_of,
-    counts,
-    load,
-    metastore_in,
-    parse,
-    same_passwords,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.process import refuse_running
+from ..._errors import FleetError
+from ..._host import files as tools
+from ..._host import links
+from ..._host.error_output import failure_text
+from ..._host.files import digest_of
+from ..._host.paths import os_path, path_text
+from ..._host.store import make_dir, read_json, write_json
+from .backup import META_DB, RAFT, single_backup
+from .parser import content_of, counts, load, metastore_in, parse, same_passwords
+from .process import refuse_running
 
 try:
     from typing import Any, Callable, Dict, Tuple  # noqa: F401 (read by type comments)

@@ -10,16 +10,12 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.backup import (
-    META_DB,
-    RAFT,
-    is_migrated,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.restore import Restore
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import MARKER
+from ..._errors import FleetError, problem_of
+from ..._host.paths import os_path, path_text
+from ..._host.store import read_json
+from ..storage.backup import MARKER
+from .backup import META_DB, RAFT, is_migrated
+from .restore import Restore
 
 try:
     from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)

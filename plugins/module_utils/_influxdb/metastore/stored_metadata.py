@@ -8,8 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import WRITE_LIMITS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION
+from ..metadata import WRITE_LIMITS
+from ..timestamps import BILLION
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -23,22 +23,13 @@ import zlib
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import TIMED_OUT
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import os_path, path_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native, replace, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
-    BYTES,
-    content_of,
-    encode,
-    fields,
-    load,
-    only_database,
-    parse_metastore,
-    shards_of,
-)
+from ..._errors import FleetError
+from ..._host.command import TIMED_OUT
+from ..._host.error_output import failure_text
+from ..._host.files import digest_of
+from ..._host.paths import os_path, path_text
+from ..._host.store import native, replace, write_json
+from ..metastore.parser import BYTES, content_of, encode, fields, load, only_database, parse_metastore, shards_of
 
 try:
     from typing import Any, BinaryIO, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

@@ -18,8 +18,8 @@ __metaclass__ = type
 import io
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir
+from ..._host import files, links
+from ..._host.paths import list_dir
 
 FUNCTIONS = b"""\
 # Installed by dbfleet.upgrade; loaded by the InfluxDB start scripts only.

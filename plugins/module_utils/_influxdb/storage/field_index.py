@@ -16,9 +16,9 @@ import io
 import os
 import struct
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import move_aside
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import content_of, fields
+from ..._host import files
+from ..._host.paths import move_aside
+from ..metastore.parser import content_of, fields
 
 try:
     from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)

@@ -15,20 +15,11 @@ __metaclass__ = type
 
 import os
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
-    list_dir,
-    move_aside,
-    os_path,
-    path_text,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import field_index
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import (
-    COMPACTS_SINCE,
-    SERIES,
-    is_compacted,
-)
+from ..._host import files, links
+from ..._host.error_output import failure_text
+from ..._host.paths import list_dir, move_aside, os_path, path_text
+from . import field_index
+from .series_file import COMPACTS_SINCE, SERIES, is_compacted
 
 try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)

@@ -11,7 +11,7 @@ __metaclass__ = type
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import list_dir, status
+from ..._host.paths import list_dir, status
 
 SERIES = "_series"
 """The series file of a database, from 1.5: sparse, rebuilt from the shards if it is missing, and in no backup."""

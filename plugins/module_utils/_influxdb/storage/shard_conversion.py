@@ -19,23 +19,14 @@ import signal
 import stat
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import execution, links, procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files as tools
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
-    free_space,
-    list_dir,
-    move_aside,
-    os_path,
-    path_text,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir, read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.shards import (
-    file_format,
-    subdirectories,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ..._errors import FleetError
+from ..._host import execution, links, procfs
+from ..._host import files as tools
+from ..._host.error_output import failure_text
+from ..._host.paths import free_space, list_dir, move_aside, os_path, path_text
+from ..._host.store import make_dir, read_json, write_json
+from ..._text import plural
+from .shards import file_format, subdirectories
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

@@ -19,19 +19,12 @@ import pwd
 import stat
 import struct
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.paths import (
-    free_space,
-    list_dir,
-    os_path,
-    path_text,
-    status,
-    unreadable,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import native
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import bolt
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import SERIES, is_compacted
+from ..._errors import FleetError
+from ..._host import procfs
+from ..._host.paths import free_space, list_dir, os_path, path_text, status, unreadable
+from ..._host.store import native
+from . import bolt
+from .series_file import SERIES, is_compacted
 
 try:
     from typing import Any, BinaryIO, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

@@ -9,12 +9,9 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import (
-    literal,
-    quote,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import Selection, within_limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, parse_time
+from ..query import literal, quote
+from ..selection import Selection, within_limits
+from ..timestamps import BILLION, parse_time
 
 try:
     from typing import Any, Callable, Dict, Iterable, Iterator, List, Tuple  # noqa: F401 (read by type comments)

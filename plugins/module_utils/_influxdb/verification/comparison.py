@@ -10,9 +10,9 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.digests import SETTLED
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ..._errors import FleetError
+from ..._text import plural
+from .digests import SETTLED
 
 try:
     from typing import Any, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)

@@ -13,58 +13,18 @@ import json
 
 from ansible.module_utils.common.text.converters import container_to_text, to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import (
-    INTERNAL,
-    NAMES_KEPT_SINCE,
-    read_metadata,
-    read_shards,
-    version_tuple,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import (
-    BILLION,
-    format_time,
-    parse_time,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.buckets import (
-    LAST_TIME,
-    describe,
-    expired,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.comparison import (
-    Comparison,
-    check_options,
-    uncovered,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.digests import Digests, outcomes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.fingerprint_counts import (
-    Contents,
-    compare_counts,
-    recount_bucket,
-    shard_groups,
-    take_counts,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.fingerprint_samples import (
-    sample_differences,
-    sampled,
-    take_samples,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.fingerprint_series import (
-    compare_series,
-    count_series,
-    expiring_series,
-    take_series,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.fingerprint_values import (
-    read_values,
-    unread_values,
-    unreadable_measurements,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.metadata_diff import (
-    metadata_additions,
-    metadata_differences,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from ..._errors import FleetError
+from ..._text import plural
+from ..metadata import INTERNAL, NAMES_KEPT_SINCE, read_metadata, read_shards, version_tuple
+from ..timestamps import BILLION, format_time, parse_time
+from .buckets import LAST_TIME, describe, expired
+from .comparison import Comparison, check_options, uncovered
+from .digests import Digests, outcomes
+from .fingerprint_counts import Contents, compare_counts, recount_bucket, shard_groups, take_counts
+from .fingerprint_samples import sample_differences, sampled, take_samples
+from .fingerprint_series import compare_series, count_series, expiring_series, take_series
+from .fingerprint_values import read_values, unread_values, unreadable_measurements
+from .metadata_diff import metadata_additions, metadata_differences
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

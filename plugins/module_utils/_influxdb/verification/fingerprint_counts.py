@@ -10,11 +10,12 @@ __metaclass__ = type
 
 import collections
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL, version_tuple
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed, quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import Selection, within_limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import format_time, parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.buckets import (
+from ..._text import plural
+from ..metadata import INTERNAL, version_tuple
+from ..query import QueryFailed, quote
+from ..selection import Selection, within_limits
+from ..timestamps import format_time, parse_time
+from .buckets import (
     BUCKET,
     FIRST_TIME,
     LAST_TIME,
@@ -27,8 +28,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verifica
     selection_of,
     tag_condition,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.comparison import alternating
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
+from .comparison import alternating
 
 try:
     from typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

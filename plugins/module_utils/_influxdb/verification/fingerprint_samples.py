@@ -14,14 +14,8 @@ import json
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.buckets import (
-    BUCKET,
-    expired,
-    first_rows,
-    selection_of,
-    tag_condition,
-)
+from ..timestamps import parse_time
+from .buckets import BUCKET, expired, first_rows, selection_of, tag_condition
 
 try:
     from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)

@@ -11,14 +11,9 @@ __metaclass__ = type
 import collections
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import QueryFailed, quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, DAY
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.buckets import (
-    LAST_TIME,
-    expired,
-    first_rows,
-    selection_of,
-)
+from ..query import QueryFailed, quote
+from ..timestamps import BILLION, DAY
+from .buckets import LAST_TIME, expired, first_rows, selection_of
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -12,23 +12,14 @@ import functools
 import json
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE, version_tuple
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.query import quote
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.selection import within_limits
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import BILLION, DAY, parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.buckets import (
-    bucket_key,
-    describe,
-    selection_of,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.comparison import unread
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.digests import (
-    ACTIVE,
-    RECENT_SECONDS,
-    REWRITTEN,
-    SETTLED,
-)
+from ..._errors import FleetError
+from ..metadata import NAMES_KEPT_SINCE, version_tuple
+from ..query import quote
+from ..selection import within_limits
+from ..timestamps import BILLION, DAY, parse_time
+from .buckets import bucket_key, describe, selection_of
+from .comparison import unread
+from .digests import ACTIVE, RECENT_SECONDS, REWRITTEN, SETTLED
 
 try:
     from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)

@@ -12,7 +12,7 @@ import json
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import mask_logins
+from ..._host.procfs import mask_logins
 
 try:
     from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)

@@ -11,10 +11,10 @@ __metaclass__ = type
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _release
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import account_for
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import tar_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import staged
+from ... import _release
+from ..._host.account import account_for
+from ..conffiles import staged
+from . import tar_file
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

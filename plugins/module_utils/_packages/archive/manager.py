@@ -11,14 +11,14 @@ __metaclass__ = type
 import os
 import stat
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json, write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation, tar_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import NoConffiles
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.lock import PackageLock
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields, Installed
+from ..._errors import FleetError
+from ..._host import files
+from ..._host.command import run_command
+from ..._host.store import read_json, write_json
+from ..conffiles import NoConffiles
+from ..lock import PackageLock
+from ..package_manager import Fields, Installed
+from . import installation, tar_file
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

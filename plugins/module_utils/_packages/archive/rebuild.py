@@ -13,11 +13,11 @@ import hashlib
 import os
 import tarfile
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.archive import installation, tar_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import NoConffiles
+from ..._errors import FleetError
+from ..._host import links
+from ..._host.command import run_command
+from ..conffiles import NoConffiles
+from . import installation, tar_file
 
 try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)

@@ -21,8 +21,8 @@ import struct
 import tarfile
 import zlib
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits, _release
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ... import _limits, _release
+from ..._errors import FleetError
 
 try:
     from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)

@@ -13,14 +13,9 @@ import re
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import (
-    Conffile,
-    Conffiles,
-    has_digest,
-    read_bytes,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import deb_file
+from ..._errors import FleetError
+from ..conffiles import Conffile, Conffiles, has_digest, read_bytes
+from . import deb_file
 
 try:
     from typing import Dict, List, Tuple  # noqa: F401 (read by type comments)

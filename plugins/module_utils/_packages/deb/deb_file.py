@@ -13,8 +13,8 @@ import re
 import subprocess
 import tarfile
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH
+from ..._errors import FleetError
+from ..._host.command import PATH
 
 try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)

@@ -15,9 +15,9 @@ import re
 import shutil
 import tempfile
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.compression import is_readable
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.policy import pins
+from ..._host.error_output import failure_text
+from .compression import is_readable
+from .policy import pins
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

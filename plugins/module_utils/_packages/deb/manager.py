@@ -13,29 +13,17 @@ import os
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import DebConffiles, listed_files
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.layout import (
-    ASIDE,
-    DIRECTORY,
-    FILE,
-    LINK,
-    Change,
-    kind_of,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import (
-    DISPENSABLE,
-    Fields,
-    Installed,
-    PackageManager,
-)
+from ..._errors import FleetError
+from ..._host.command import run_command
+from ..._host.procfs import read_text
+from ..layout import ASIDE, DIRECTORY, FILE, LINK, Change, kind_of
+from ..package_manager import DISPENSABLE, Fields, Installed, PackageManager
+from .conffiles import DebConffiles, listed_files
 
 try:
     from typing import Any, Callable, List, Set  # noqa: F401 (read by type comments)
 
-    from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result  # noqa: F401 (read by type comments)
+    from ..._host.command import Result  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -14,7 +14,7 @@ import tempfile
 
 from ansible.module_utils.common.text.converters import to_bytes
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import is_newer
+from ..order import is_newer
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

@@ -15,18 +15,14 @@ import re
 import shutil
 import stat
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import deb_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conffiles import (
-    REBUILT,
-    DebConffiles,
-    listed_files,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import newest_first
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import DISPENSABLE
+from ..._errors import FleetError
+from ..._host import links
+from ..._host.command import run_command
+from .. import installed
+from ..order import newest_first
+from ..package_manager import DISPENSABLE
+from . import deb_file
+from .conffiles import REBUILT, DebConffiles, listed_files
 
 try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)

@@ -12,8 +12,8 @@ import contextlib
 import os
 import shutil
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import make_dir
+from ..._host.command import run_command
+from ..._host.store import make_dir
 
 try:
     from typing import IO, Iterator  # noqa: F401 (read by type comments)

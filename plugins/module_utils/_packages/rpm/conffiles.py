@@ -10,9 +10,9 @@ __metaclass__ = type
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.conffiles import LINK, Conffile, Conffiles
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
+from ..._errors import FleetError
+from ..conffiles import LINK, Conffile, Conffiles
+from . import rpm_file
 
 try:
     from typing import Dict, List  # noqa: F401 (read by type comments)

@@ -13,9 +13,9 @@ import re
 import shutil
 import tempfile
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.policy import Policy
+from ..._host.error_output import failure_text
+from . import rpm_file
+from .policy import Policy
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)

@@ -19,22 +19,12 @@ import stat
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.installed import RPM_VERSION
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.layout import (
-    DIRECTORY,
-    FILE,
-    LINK,
-    Change,
-    kind_of,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import (
-    Fields,
-    Installed,
-    PackageManager,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.conffiles import RpmConffiles
+from ..._host.store import read_json
+from ..installed import RPM_VERSION
+from ..layout import DIRECTORY, FILE, LINK, Change, kind_of
+from ..package_manager import Fields, Installed, PackageManager
+from . import rpm_file
+from .conffiles import RpmConffiles
 
 try:
     from typing import List  # noqa: F401 (read by type comments)

@@ -16,11 +16,11 @@ import glob
 import os
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.error_output import failure_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import read_text
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.signing_keys import rpm_remedy
+from ..._errors import FleetError
+from ..._host.error_output import failure_text
+from ..._host.procfs import read_text
+from ..signing_keys import rpm_remedy
+from . import rpm_file
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)

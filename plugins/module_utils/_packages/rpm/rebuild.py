@@ -17,16 +17,16 @@ import shutil
 import stat
 import subprocess
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import links
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import PATH, run_command
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import installed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.layout import DIRECTORY, LINK, kind_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import newest_first
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import DISPENSABLE
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm import rpm_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.conffiles import RpmConffiles
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.policy import Policy
+from ..._errors import FleetError
+from ..._host import links
+from ..._host.command import PATH, run_command
+from .. import installed
+from ..layout import DIRECTORY, LINK, kind_of
+from ..order import newest_first
+from ..package_manager import DISPENSABLE
+from . import rpm_file
+from .conffiles import RpmConffiles
+from .policy import Policy
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)

@@ -6,21 +6,13 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import (
-    fail_on,
-    require_together,
-    turn,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._outcome import failure, node_objection, rollback_outcome
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import (
-    hook_reason,
-    reason,
-)
-
+from ....module_utils._errors import FleetError
+from ..._node import outage
+from ..._node.fleet import Fleet
+from ..._node.gates import fail_on, require_together, turn
+from ..._outcome import failure, node_objection, rollback_outcome
+from ..._records import Facts
+from ..._steps.errors import hook_reason, reason
 from .. import waves
 from ..hooks import after_hook_failure, hooks_finished
 from .handback import hand_back, record_baseline

@@ -12,13 +12,10 @@ from datetime import datetime, timezone
 
 from ansible.utils.display import Display
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import (
-    reason,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import flag
-
+from ..._node.fleet import Fleet
+from ..._records import Facts, Result
+from ..._steps.errors import reason
+from ..._steps.scope import flag
 from .. import waves
 from ..detection import plan_nodes
 from ..spelling import spelling_warning

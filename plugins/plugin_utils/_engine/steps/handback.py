@@ -8,12 +8,11 @@ from __future__ import annotations
 
 from ansible.errors import AnsibleConnectionFailure
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.owners import owner_findings, owner_names
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-
+from ....module_utils._errors import FleetError
+from ..._node.checks import finding
+from ..._node.fleet import Fleet
+from ..._node.owners import owner_findings, owner_names
+from ..._records import Facts, Result
 from ..hooks import after_hook_failure
 from ..packages import moves
 

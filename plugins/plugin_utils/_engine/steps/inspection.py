@@ -10,24 +10,15 @@ import shlex
 
 from ansible.errors import AnsibleConnectionFailure
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
-    blocker_messages,
-    of_signatures,
-    without_restart_advice,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_conffiles
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.sources import packages_of
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import with_state
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import role_for
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import (
-    hook_reason,
-    inspection_finding,
-    reason,
-)
-
+from ....module_utils._errors import FleetError
+from ..._node.checks import blocker_messages, of_signatures, without_restart_advice
+from ..._node.fleet import Fleet
+from ..._node.installation import of_conffiles
+from ..._node.sources import packages_of
+from ..._node.state import with_state
+from ..._plan.resolve import role_for
+from ..._records import Result
+from ..._steps.errors import hook_reason, inspection_finding, reason
 from ..detection import detected, machine, role_of
 from ..hook_findings import hook_failure, read_findings
 from ..packages import moves

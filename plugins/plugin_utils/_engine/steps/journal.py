@@ -10,9 +10,9 @@ from contextlib import suppress
 
 from ansible.errors import AnsibleConnectionFailure
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ....module_utils._errors import FleetError
+from ..._node.fleet import Fleet
+from ..._records import Facts
 
 
 def announce(fleet: Fleet, phase: str, state: str, detail: str | None = None) -> None:

@@ -6,14 +6,13 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_list
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._status.node import node_status, objections
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import flag
-
+from ....module_utils._errors import FleetError
+from ....module_utils._verdict import accepted_ids
+from ..._inputs.values import as_list
+from ..._node.fleet import Fleet
+from ..._records import Facts
+from ..._status.node import node_status, objections
+from ..._steps.scope import flag
 from ..results import report_nodes, unfinished_nodes
 from ..start import refusal
 

@@ -6,9 +6,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.registry import BY_ROLE
+from ..._node.checks import finding
+from ..._node.fleet import Fleet
+from ..._products.registry import BY_ROLE
 
 
 def check_start(fleet: Fleet) -> None:

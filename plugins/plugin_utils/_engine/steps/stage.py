@@ -6,19 +6,13 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages as staging
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import (
-    fail_on,
-    plan_node,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import adopts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import (
-    reason,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import flag, text
-
+from ..._node import packages as staging
+from ..._node.checks import blocker_messages
+from ..._node.fleet import Fleet
+from ..._node.gates import fail_on, plan_node
+from ..._node.state import adopts
+from ..._steps.errors import reason
+from ..._steps.scope import flag, text
 from .. import waves
 from .handback import hand_back
 from .journal import announce

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.copies import RecordedClient
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import Node, Observer
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ....module_utils._couchdb.copies import RecordedClient
+from ....module_utils._couchdb.sync import Node, Observer
+from ....module_utils._errors import FleetError
 
 Recording = Mapping[str, Any]
 Results = Sequence[Mapping[str, Any] | None]

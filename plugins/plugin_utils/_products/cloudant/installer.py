@@ -8,10 +8,9 @@ from __future__ import annotations
 
 import posixpath
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.packages import stage_installer
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ..._node.fleet import Fleet
+from ..._node.packages import stage_installer
+from ..._records import Facts
 from .local import of_installer
 
 

@@ -11,10 +11,10 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+from ....module_utils._errors import split_remedy
+from ....module_utils._text import plural
+from ..._node.checks import finding
+from ..._records import Facts, Finding
 
 INSTALLER = "installer"
 RED_HAT = "RedHat"

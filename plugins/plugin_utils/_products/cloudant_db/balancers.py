@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+from ....module_utils._errors import split_remedy
+from ..._node.checks import finding, some
+from ..._records import Facts, Finding
 
 REFUSALS = {
     "match": "balancer-server",

@@ -9,11 +9,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import cast
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients import verdict
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.routes import LISTINGS, ROUTES, exists
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
-
+from ....module_utils._clients import verdict
+from ....module_utils._cloudant.routes import LISTINGS, ROUTES, exists
+from ..._records import Facts, Finding, Result
+from ..._versions import release
 from .configuration import effective_settings
 
 

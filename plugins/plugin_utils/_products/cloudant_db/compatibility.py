@@ -9,11 +9,10 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
-
+from ....module_utils._cloudant import config
+from ..._node.checks import finding, some
+from ..._records import Facts, Finding
+from ..._versions import release
 from .configuration import (
     effective_settings,
     setting,

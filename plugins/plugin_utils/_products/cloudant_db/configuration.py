@@ -10,14 +10,13 @@ import posixpath
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import PACKAGED
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list, split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import StartNeeds
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-
+from ....module_utils._cloudant import config
+from ....module_utils._cloudant.own_settings import PACKAGED
+from ....module_utils._errors import name_list, split_remedy
+from ....module_utils._http import connection
+from ..._node.checks import finding, some
+from ..._node.product import StartNeeds
+from ..._records import Facts, Finding
 from .detection import PORT, DbNode
 
 NODE_LOCAL_PORT = 5986

@@ -9,22 +9,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
-    last_change,
-    package_facts,
-    revision_facts,
-    swap_id,
-    unfinished,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
-    Change,
-    Facts,
-    NodeInfo,
-    NodeSummary,
-    Recovery,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse
+from ....module_utils._release import canonical
+from ..._node.changes import last_change, package_facts, revision_facts, swap_id, unfinished
+from ..._records import Change, Facts, NodeInfo, NodeSummary, Recovery
+from ..._versions import parse
 
 PORT = 5984
 SWAP_ID = swap_id("couchdb")

@@ -9,12 +9,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.marked import FORMATS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import READS_BOTH
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, NodeState
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release
-
+from ....module_utils._cloudant.marked import FORMATS
+from ....module_utils._cloudant.own_settings import READS_BOTH
+from ..._node.checks import finding, some
+from ..._records import Facts, Finding, NodeState
+from ..._versions import parse, release
 from ..cloudant.copies import formats
 from .configuration import setting
 from .detection import SWAP_ID

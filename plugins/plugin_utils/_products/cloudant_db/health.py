@@ -9,11 +9,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages, finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
-
+from ....module_utils._errors import split_remedy
+from ..._node.checks import blocker_messages, finding
+from ..._records import Facts, Finding
+from ..._versions import same
 from .detection import DbNode
 from .lockout import with_lockout_named
 

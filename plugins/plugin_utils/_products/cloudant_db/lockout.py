@@ -8,13 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import client_name, listing, span
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.clients import WRONG_PASSWORD
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import LOCKOUT, LOCKOUT_REMEDY
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
-
+from ....module_utils._clients.usage import client_name, listing, span
+from ....module_utils._cloudant.clients import WRONG_PASSWORD
+from ....module_utils._couchdb.transport import LOCKOUT, LOCKOUT_REMEDY
+from ..._node.checks import finding
+from ..._records import Facts, Finding, Result
+from ..._versions import release
 from .configuration import setting
 
 SINCE, THRESHOLD, LIFETIME_MS = (3, 4), 5, 300_000

@@ -8,12 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import PRODUCTS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
-
+from ....module_utils._errors import split_remedy
+from ..._node.checks import finding, of_restart
+from ..._plan.paths import PRODUCTS
+from ..._records import Facts, Finding
+from ..._versions import same
 from .detection import DbNode
 from .health import of_cluster
 from .lockout import with_lockout_named

@@ -9,13 +9,12 @@ from __future__ import annotations
 import posixpath
 from typing import Any, cast
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_list
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import StartNeeds
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Setting, flag, text
-
+from ..._inputs.values import as_list
+from ..._node.fleet import ProductScope
+from ..._node.product import StartNeeds
+from ..._records import Facts, Result
+from ..._steps.host import Host
+from ..._steps.scope import Fact, Setting, flag, text
 from .balancers import without_login
 from .configuration import listens_at, needs_of, ready_probe, setting
 from .detection import DbNode

@@ -9,11 +9,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
-
+from ....module_utils._text import plural
+from ....module_utils._verdict import accepted_ids
+from ..._node.checks import some
+from ..._records import Facts, Verification
 from .detection import DbNode
 
 MESSAGES = {

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
+from ..._node.checks import finding, some
+from ..._records import Facts, Finding, Severity
 
 LINE = re.compile(r"^\['(?P<node>[^']+)'\] \[(?P<level>\w+)\] (?P<text>.+)$", re.MULTILINE)
 HARMLESS = ("debug", "info", "notice")

@@ -12,23 +12,9 @@ from collections.abc import Sequence
 from itertools import pairwise
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
-    open_entry,
-    package_facts,
-    recovery,
-    revision_facts,
-    swap_id,
-    unverified,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
-    Facts,
-    Node,
-    NodeInfo,
-    NodeSummary,
-    Recovery,
-)
-
+from ....module_utils._release import canonical
+from ..._node.changes import open_entry, package_facts, recovery, revision_facts, swap_id, unverified
+from ..._records import Facts, Node, NodeInfo, NodeSummary, Recovery
 from ..cloudant.local import cut_off
 
 SWAP_ID = swap_id("haproxy")

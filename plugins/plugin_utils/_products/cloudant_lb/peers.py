@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ..._records import Facts
 
 
 def peer_names(hostvars: Mapping[str, Facts], name: str, cluster: str, groups: Facts | None = None) -> list[str]:

@@ -8,13 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.order import is_newer
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_current
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_repositories
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
-
+from ....module_utils._packages.order import is_newer
+from ..._node.changes import is_current
+from ..._node.checks import finding, some
+from ..._node.installation import of_repositories
+from ..._records import Facts, Finding
+from ..._versions import same
 from .detection import LbNode
 from .peers import holder_names, holders, serving, takeover_blocker
 

@@ -8,15 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import (
-    Health,
-    Installation,
-    Product,
-    degraded_by,
-    package_footprint,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ..._node.product import Health, Installation, Product, degraded_by, package_footprint
+from ..._records import Facts
 from ..cloudant.local import installer_footprint
 from .scope import Balancer
 from .steps import change, failover, inspection

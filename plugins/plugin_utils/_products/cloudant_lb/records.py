@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
-
+from ....module_utils._text import plural
+from ..._records import Facts, Verification
 from .peers import server_differences
 
 

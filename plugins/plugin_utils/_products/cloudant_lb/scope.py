@@ -8,10 +8,9 @@ from __future__ import annotations
 
 from typing import cast
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Setting, text
-
+from ..._node.fleet import ProductScope
+from ..._records import Facts, Result
+from ..._steps.scope import Fact, Setting, text
 from .detection import LbNode, configuration
 
 

@@ -9,11 +9,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import USERS, is_cluster_local, matching
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import hashed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeInfo, NodeSummary
-
+from ....module_utils._couchdb.names import USERS, is_cluster_local, matching
+from ....module_utils._couchdb.view_digest import hashed
+from ....module_utils._verdict import accepted_ids
+from ..._records import Facts, NodeInfo, NodeSummary
 from .state import changes, load
 
 CLOUDANT_INTERNAL = ("metrics", "metrics_app", "stats", "dbs", "nodes")

@@ -9,12 +9,11 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import USERS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ....module_utils._couchdb.names import USERS
+from ....module_utils._errors import problem_of
+from ....module_utils._text import plural
+from ....module_utils._verdict import ACCEPT_PARTIAL
+from ..._records import Facts
 from .batch import OCCUPIED
 
 LOSS, LATE = "loss", "late"

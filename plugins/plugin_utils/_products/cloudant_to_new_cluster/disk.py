@@ -10,8 +10,8 @@ import posixpath
 import re
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+from ..._node.checks import finding, some
+from ..._records import Facts, Finding
 
 HOME = "/opt/couchdb"
 """What a relative database_dir refers to in the official packages."""

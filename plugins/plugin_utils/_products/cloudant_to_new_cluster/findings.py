@@ -8,17 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import api_version
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import REPLICATOR, USERS, is_replicator
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.settings import ENGINE, UPGRADE_HASH
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.users import rejection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import SERVICES, hashed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list, split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
-
+from ....module_utils._couchdb.api import api_version
+from ....module_utils._couchdb.names import REPLICATOR, USERS, is_replicator
+from ....module_utils._couchdb.settings import ENGINE, UPGRADE_HASH
+from ....module_utils._couchdb.users import rejection
+from ....module_utils._couchdb.view_digest import SERVICES, hashed
+from ....module_utils._errors import name_list, split_remedy
+from ....module_utils._service import rule
+from ....module_utils._text import plural
+from ..._node.checks import finding
+from ..._records import Facts, Finding, Severity
 from ..cloudant_db.health import of_cluster
 from .batch import OCCUPIED
 

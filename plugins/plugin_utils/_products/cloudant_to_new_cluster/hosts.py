@@ -11,9 +11,9 @@ from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http import connection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ....module_utils._errors import FleetError
+from ....module_utils._http import connection
+from ..._records import Facts
 
 NEW = "cloudant_new"
 OPTIONS = ("port", "ssl", "validate_certs", "ca_path", "timeout")

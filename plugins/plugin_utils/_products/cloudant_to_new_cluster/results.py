@@ -9,11 +9,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import MASK, FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL, accepted_ids, objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
-
+from ....module_utils._errors import MASK, FleetError, name_list
+from ....module_utils._text import plural
+from ....module_utils._verdict import ACCEPT_PARTIAL, accepted_ids, objection
+from ..._records import Facts, Verification
 from .batch import OCCUPIED, select
 from .differences import (
     LATE,

@@ -24,8 +24,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ....module_utils._errors import FleetError
+from ..._records import Facts
 
 FORMAT = 2
 

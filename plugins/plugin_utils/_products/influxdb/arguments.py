@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
-
+from ..._records import Facts
+from ..._versions import release
 from .records import InfluxNode, Server
 from .unit import WRAPPER
 from .verification import local_url

@@ -10,10 +10,9 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding, Severity
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, release
-
+from ..._node.checks import finding
+from ..._records import Finding, Severity
+from ..._versions import Release, release
 from .records import InfluxNode, Server
 
 REASON_ABOVE = "fix the cause shown earlier in this run, and run again"

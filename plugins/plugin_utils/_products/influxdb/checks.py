@@ -10,11 +10,10 @@ from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Literal
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of, split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, dotted, release, same
-
+from ....module_utils._errors import problem_of, split_remedy
+from ..._node.checks import finding
+from ..._records import Facts, Finding
+from ..._versions import Release, dotted, release, same
 from . import keys
 from .check_runner import (
     REASON_ABOVE,

@@ -9,13 +9,13 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import cast
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients import verdict
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import listing
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.verdict import LONG, Break
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_clients import routes
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
+from ....module_utils._clients import verdict
+from ....module_utils._clients.usage import listing
+from ....module_utils._clients.verdict import LONG, Break
+from ....module_utils._influxdb.metadata import INTERNAL
+from ....module_utils._influxdb_clients import routes
+from ..._records import Facts, Finding
+from ..._versions import release
 
 V2 = (2,)
 INTERACTIVE = ("InfluxDBShell", "influx", "Chrome", "Edge", "Firefox", "Safari")

@@ -11,20 +11,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import same
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import (
-    MARK,
-    TomlEditor,
-    is_secret,
-    parse,
-    source_text,
-    unwrap,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, dotted, release
-
+from ....module_utils._errors import FleetError
+from ....module_utils._influxdb.settings import same
+from ..._node.checks import finding
+from ..._records import Finding
+from ..._toml import MARK, TomlEditor, is_secret, parse, source_text, unwrap
+from ..._versions import Release, dotted, release
 from . import keys
 from .checks import series_limits
 from .keys import Place

@@ -10,12 +10,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import same
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK, TomlEditor, parse, source_text, unwrap
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, release
-
+from ....module_utils._influxdb.settings import same
+from ..._node.checks import finding
+from ..._records import Finding
+from ..._toml import MARK, TomlEditor, parse, source_text, unwrap
+from ..._versions import Release, release
 from . import keys
 from .config import Config, plain_all, where
 from .keys import Place

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from ansible.module_utils.common.text.formatters import bytes_to_human
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_clients.routes import INPUTS
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+from ....module_utils._influxdb_clients.routes import INPUTS
+from ..._node.checks import finding
+from ..._records import Facts, Finding
 
 START_SECONDS, SHARD_SECONDS = 0.3, 0.005
 TRIAL_SECONDS, VERIFICATION_SECONDS, MIGRATION_SECONDS = 1, 1.5, 30

@@ -8,15 +8,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.reindex import (
-    INMEM2TSI_SINCE,
-    tsi_format_changes,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import COMPACTS_SINCE
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Recovery, Severity
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
-
+from ....module_utils._influxdb.storage.reindex import INMEM2TSI_SINCE, tsi_format_changes
+from ....module_utils._influxdb.storage.series_file import COMPACTS_SINCE
+from ..._node.checks import finding, some
+from ..._records import Facts, Finding, Recovery, Severity
+from ..._versions import release, same
 from .check_runner import (
     fact,
 )

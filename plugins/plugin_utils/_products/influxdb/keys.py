@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release
+from ..._versions import Release
 
 Place = tuple[str, str]
 """Section and key."""

@@ -6,16 +6,12 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import NAMES_KEPT_SINCE
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
-    swap_id,
-    unfinished,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeInfo
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurp_text
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release
-
+from ....module_utils._errors import FleetError
+from ....module_utils._influxdb.metadata import NAMES_KEPT_SINCE
+from ..._node.changes import swap_id, unfinished
+from ..._records import Facts, NodeInfo
+from ..._toml import slurp_text
+from ..._versions import parse, release
 from . import settings as influxdb_settings
 from .records import InfluxNode, Server
 from .unit import keeps_unit

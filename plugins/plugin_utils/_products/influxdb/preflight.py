@@ -9,13 +9,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_current
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_repositories
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import mask
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, same
-
+from ..._node.changes import is_current
+from ..._node.checks import finding, of_restart
+from ..._node.installation import of_repositories
+from ..._records import Change, Facts, Finding
+from ..._toml import mask
+from ..._versions import parse, same
 from .checks import check
 from .indexes import index_findings
 from .records import InfluxNode

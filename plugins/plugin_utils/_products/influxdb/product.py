@@ -10,15 +10,9 @@ from collections.abc import Iterator
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import COMPACTS_SINCE
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import (
-    Installation,
-    Product,
-    crosses,
-    package_footprint,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ....module_utils._influxdb.storage.series_file import COMPACTS_SINCE
+from ..._node.product import Installation, Product, crosses, package_footprint
+from ..._records import Facts
 from .scope import InfluxDB
 from .start import start_needs
 from .steps import detection, preflight, rollback, service, stage, trial, upgrade

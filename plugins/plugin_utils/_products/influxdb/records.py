@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Node
+from ..._records import Facts, Finding, Node
 
 
 class Server(Node, total=False):

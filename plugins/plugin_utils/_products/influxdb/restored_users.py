@@ -11,11 +11,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata_copy import NONE
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+from ....module_utils._errors import name_list
+from ....module_utils._influxdb.metadata import INTERNAL
+from ....module_utils._influxdb.metadata_copy import NONE
+from ..._node.checks import finding
+from ..._records import Facts, Finding
 
 WITHOUT_LOGIN = (
     "keep clients out with a firewall, set auth-enabled to false and restart; after the rollback, create the administrator and"

@@ -9,15 +9,11 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
-    is_at,
-    recovery,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Recovery
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release
-
+from ....module_utils._errors import name_list
+from ..._node.changes import is_at, recovery
+from ..._node.checks import finding
+from ..._records import Facts, Finding, Recovery
+from ..._versions import parse, release
 from . import keys, restored_users
 from .node import SWAP_ID
 from .records import InfluxNode

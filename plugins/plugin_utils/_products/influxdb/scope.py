@@ -8,11 +8,10 @@ from __future__ import annotations
 
 from typing import Any, cast
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Setting, flag, text
-
+from ..._node.fleet import ProductScope
+from ..._records import Facts, Result
+from ..._steps.host import Host
+from ..._steps.scope import Fact, Setting, flag, text
 from .arguments import left_by_new
 from .indexes import storage
 from .node import extra_queries

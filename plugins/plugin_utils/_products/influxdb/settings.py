@@ -13,10 +13,9 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK, parse, unwrap
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, release
-
+from ....module_utils._errors import FleetError
+from ..._toml import MARK, parse, unwrap
+from ..._versions import Release, release
 from . import keys
 from .keys import Place
 

@@ -6,8 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import StartNeeds
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
+from ..._node.product import StartNeeds
+from ..._records import Facts
 
 WRITTEN = ("meta_dir", "data_dir", "wal_dir", "bolt_path", "sqlite_path")
 

@@ -9,12 +9,8 @@ from __future__ import annotations
 import difflib
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
-    package_facts,
-    revision_facts,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeSummary
-
+from ..._node.changes import package_facts, revision_facts
+from ..._records import Facts, NodeSummary
 from .checks import backup_bytes
 from .records import InfluxNode
 

@@ -9,15 +9,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list, split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.resources import size
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import accepted_ids, gaps, objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import target_version
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages, finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import mask
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, release, same
-
+from ....module_utils._errors import name_list, split_remedy
+from ....module_utils._influxdb_trial.resources import size
+from ....module_utils._verdict import accepted_ids, gaps, objection
+from ..._inputs.values import target_version
+from ..._node.checks import blocker_messages, finding
+from ..._records import Facts, Finding, Severity
+from ..._toml import mask
+from ..._versions import parse, release, same
 from .node import has_raft
 from .records import InfluxNode
 from .trial_queries import query_findings, sentence

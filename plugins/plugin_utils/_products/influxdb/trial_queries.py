@@ -7,12 +7,12 @@
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.queries import MAX_ROWS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.statements import validate
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
+from ....module_utils._errors import FleetError, name_list
+from ....module_utils._influxdb_trial.queries import MAX_ROWS
+from ....module_utils._influxdb_trial.statements import validate
+from ....module_utils._text import plural
+from ..._node.checks import finding
+from ..._records import Facts, Finding
 
 ID = "trial-queries"
 BLOCKS = ("differs", "fails", "invalid")

@@ -11,11 +11,10 @@ from typing import Any
 
 from ansible.module_utils.common.text.formatters import bytes_to_human
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL, gaps, objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity, Verification
-
+from ....module_utils._text import plural
+from ....module_utils._verdict import ACCEPT_PARTIAL, gaps, objection
+from ..._node.checks import finding
+from ..._records import Facts, Finding, Severity, Verification
 from . import estimates, restored_users
 from .records import InfluxNode, Server
 

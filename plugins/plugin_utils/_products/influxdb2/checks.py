@@ -6,11 +6,10 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
-
+from ....module_utils._errors import name_list, problem_of
+from ..._node.checks import finding, some
+from ..._records import Facts, Finding, Severity
+from ..._versions import release
 from .node import Node2
 
 CONFIG_PATH = "/etc/influxdb/config.toml"

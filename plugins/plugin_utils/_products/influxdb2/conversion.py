@@ -13,16 +13,15 @@ from collections.abc import Iterator, Sequence
 
 from ansible.module_utils.common.text.formatters import bytes_to_human
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import PING, QUERY
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import settings as v2_settings
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2.translation import dropped, translate, unused
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import digest
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.rule import ALLOWED, REFUSED
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
-
+from ....module_utils._errors import name_list
+from ....module_utils._influxdb.settings import PING, QUERY
+from ....module_utils._influxdb2 import settings as v2_settings
+from ....module_utils._influxdb2.translation import dropped, translate, unused
+from ....module_utils._service.observer import digest
+from ....module_utils._service.rule import ALLOWED, REFUSED
+from ..._node.checks import finding, some
+from ..._records import Facts, Finding, Severity
+from ..._versions import release
 from .checks import CONFIG_PATH
 
 ENVIRONMENT_PATH = "/etc/default/influxdb2"

@@ -6,9 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-
+from ..._node.checks import finding
+from ..._records import Facts, Finding
 from ..influxdb.estimates import WAL_RATE, rough
 
 START_SECONDS, INSTALL_SECONDS, DATABASE_SECONDS = 0.6, 2.2, 0.001

@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from typing import cast
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import swap_id, unfinished
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts
-
+from ..._node.changes import swap_id, unfinished
+from ..._records import Change, Facts
 from ..influxdb.node import add_server_info
 from ..influxdb.records import InfluxNode
 

@@ -8,15 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import (
-    Health,
-    Installation,
-    Product,
-    api_health,
-    package_footprint,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ..._node.product import Health, Installation, Product, api_health, package_footprint
+from ..._records import Facts
 from ..influxdb.start import start_needs
 from ..influxdb.steps import rollback, trial, upgrade
 from ..influxdb.verification import paths_of

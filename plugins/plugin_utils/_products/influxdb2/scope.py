@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from typing import cast
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Setting, text
-
+from ..._records import Facts, Result
+from ..._steps.scope import Fact, Setting, text
 from ..influxdb.scope import InfluxDB
 from .node import Node2
 

@@ -8,10 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-
+from ....module_utils._errors import split_remedy
+from ..._node.checks import finding
+from ..._records import Facts, Finding
 from ..influxdb.records import EnterpriseNode
 from .checks import refused
 

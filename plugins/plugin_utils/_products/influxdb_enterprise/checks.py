@@ -8,15 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.timestamps import parse_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import has_majority
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import is_current
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Severity
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, same
-
+from ....module_utils._errors import split_remedy
+from ....module_utils._influxdb.timestamps import parse_time
+from ....module_utils._influxdb_cluster.survival import has_majority
+from ....module_utils._release import number
+from ..._node.changes import is_current
+from ..._node.checks import finding, of_restart, some
+from ..._records import Facts, Finding, Severity
+from ..._versions import release, same
 from ..influxdb.records import EnterpriseNode
 from ..influxdb.tls_files import mode_remedy
 from .node import (

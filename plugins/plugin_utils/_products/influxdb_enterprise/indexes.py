@@ -6,9 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-
+from ..._node.checks import finding
+from ..._records import Facts, Finding
 from ..influxdb import indexes
 from ..influxdb.records import EnterpriseNode
 from .node import DATA, product, rollback_state

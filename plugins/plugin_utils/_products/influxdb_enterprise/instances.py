@@ -15,11 +15,10 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
-
+from ....module_utils._errors import FleetError
+from ..._node.checks import finding
+from ..._records import Facts, Finding
+from ..._versions import same
 from ..influxdb.records import EnterpriseNode
 from .node import DATA, META, OTHER
 

@@ -9,10 +9,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ....module_utils._errors import FleetError
+from ..._node.checks import some
+from ..._records import Facts
 from .node import DATA, host_of, member_in
 
 

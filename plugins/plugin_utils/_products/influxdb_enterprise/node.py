@@ -10,20 +10,11 @@ import glob
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster, number
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
-    open_entry,
-    package_facts,
-    recovery,
-    revision_facts,
-    swap_id,
-    unfinished,
-    unverified,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, NodeSummary, Recovery, Verification
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK, parse, slurp_text
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release, revisions_of, same
-
+from ....module_utils._release import is_open_cluster, number
+from ..._node.changes import open_entry, package_facts, recovery, revision_facts, swap_id, unfinished, unverified
+from ..._records import Facts, NodeSummary, Recovery, Verification
+from ..._toml import MARK, parse, slurp_text
+from ..._versions import release, revisions_of, same
 from ..influxdb import arguments as influxdb_arguments
 from ..influxdb import node as influxdb
 from ..influxdb import settings as influxdb_settings

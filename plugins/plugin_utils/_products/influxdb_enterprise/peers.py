@@ -12,11 +12,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import number
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
-
+from ....module_utils._release import number
+from ..._node.checks import finding, some
+from ..._records import Facts, Finding
+from ..._versions import release
 from ..influxdb.records import EnterpriseNode
 from .node import (
     DATA,

@@ -9,13 +9,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.truncation import ACCEPT_FUTURE
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import size
-
+from ....module_utils._errors import FleetError, name_list
+from ....module_utils._influxdb_cluster.truncation import ACCEPT_FUTURE
+from ....module_utils._text import plural
+from ....module_utils._verdict import ACCEPT_PARTIAL
+from ..._records import Facts
+from ..._report.formatting import size
 from .inventory import (
     data_nodes,
     members_of,

@@ -9,13 +9,12 @@ from __future__ import annotations
 from functools import cached_property
 from typing import cast
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_list
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import turn
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.inventory import members
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Setting, text
-
+from ..._inputs.values import as_list
+from ..._node.gates import turn
+from ..._node.inventory import members
+from ..._records import Facts, Result
+from ..._steps.host import Host
+from ..._steps.scope import Fact, Setting, text
 from ..influxdb.records import EnterpriseNode
 from ..influxdb.scope import InfluxServer
 from .node import BINARIES, DATA, nodes, rewrites_metadata

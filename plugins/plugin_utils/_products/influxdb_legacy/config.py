@@ -13,10 +13,10 @@ import posixpath
 from collections.abc import Iterator, Mapping, MutableMapping
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import TomlEditor, parse, source_text, unwrap
+from ....module_utils._errors import FleetError
+from ..._node.checks import finding
+from ..._records import Finding
+from ..._toml import TomlEditor, parse, source_text, unwrap
 
 _KINDS = {bool: "true or false", int: "a whole number", str: "text in quotes", list: "a list", dict: "a section"}
 _PLUGINS = ("graphite", "udp", "udp_servers")

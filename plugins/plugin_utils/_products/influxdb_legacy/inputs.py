@@ -12,10 +12,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import cast
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.listeners import name_of
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, release
+from ....module_utils._service import rule
+from ....module_utils._service.listeners import name_of
+from ..._records import Facts, Finding
+from ..._versions import Release, release
 
 UDP_SERVERS_SINCE = (0, 7, 1)
 UDP_ENABLED_SINCE = (0, 8)

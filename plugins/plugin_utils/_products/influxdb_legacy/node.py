@@ -9,25 +9,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import canonical
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import (
-    open_entry,
-    package_facts,
-    recovery,
-    swap_id,
-    unfinished,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import (
-    Facts,
-    Node,
-    NodeInfo,
-    NodeSummary,
-    Recovery,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurp_text
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import parse, same
-
+from ....module_utils._errors import FleetError
+from ....module_utils._release import canonical
+from ..._node.changes import open_entry, package_facts, recovery, swap_id, unfinished
+from ..._records import Facts, Node, NodeInfo, NodeSummary, Recovery
+from ..._toml import slurp_text
+from ..._versions import parse, same
 from .config import inputs, quiet, settings
 
 PATHS = ("influxdb_legacy", "influxdb_legacy_later")

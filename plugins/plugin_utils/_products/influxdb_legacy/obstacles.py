@@ -9,15 +9,11 @@ import math
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import (
-    MICROSECONDS,
-    shard_duration,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-
+from ....module_utils._errors import name_list, problem_of
+from ....module_utils._influxdb_legacy.shard_space import MICROSECONDS, shard_duration
+from ....module_utils._text import plural
+from ..._node.checks import finding
+from ..._records import Facts, Finding
 from .node import LegacyNode
 from .spaces import Space, planned_spaces
 

@@ -10,17 +10,12 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.migration import go_duration
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
-    finding,
-    rollback_package_findings,
-    some,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
-
+from ....module_utils._errors import FleetError, problem_of
+from ....module_utils._influxdb_legacy.migration import go_duration
+from ....module_utils._text import plural
+from ..._node.checks import finding, rollback_package_findings, some
+from ..._records import Change, Facts, Finding
+from ..._versions import same
 from .config import check_settings
 from .inputs import check_inputs
 from .node import MIGRATES, LegacyNode, backup_paths, is_08

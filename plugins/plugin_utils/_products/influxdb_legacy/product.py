@@ -8,15 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import (
-    Installation,
-    Product,
-    StartNeeds,
-    crosses,
-    package_footprint,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ..._node.product import Installation, Product, StartNeeds, crosses, package_footprint
+from ..._records import Facts
 from .scope import InfluxLegacy
 from .steps import backup, inspection, rollback, server, upgrade, verify
 

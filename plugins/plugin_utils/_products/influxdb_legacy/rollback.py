@@ -9,16 +9,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from posixpath import normpath
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint import (
-    metadata_objects,
-    unpack,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import slurp_text
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
-
+from ....module_utils._influxdb_legacy.fingerprint import metadata_objects, unpack
+from ....module_utils._text import plural
+from ..._node.checks import finding, some
+from ..._records import Change, Facts, Finding
+from ..._toml import slurp_text
+from ..._versions import same
 from .config import settings
 from .inputs import check_inputs
 from .node import LegacyNode, is_migration

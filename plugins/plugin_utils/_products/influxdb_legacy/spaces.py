@@ -14,14 +14,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from operator import itemgetter
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import segment
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_regex import (
-    EVERYTHING,
-    check_regex,
-    shape,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import (
+from ....module_utils._errors import FleetError, split_remedy
+from ....module_utils._influxdb_legacy.client import segment
+from ....module_utils._influxdb_legacy.shard_regex import EVERYTHING, check_regex, shape
+from ....module_utils._influxdb_legacy.shard_space import (
     DEFAULTS,
     NAMES,
     VALUES,
@@ -31,10 +27,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.s
     retention,
     shard_duration,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Finding, Severity
-
+from ....module_utils._text import plural
+from ..._node.checks import finding, some
+from ..._records import Finding, Severity
 from .config import DEFAULT_SHARDING
 
 Space = dict[str, Any]

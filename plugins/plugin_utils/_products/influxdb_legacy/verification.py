@@ -9,14 +9,13 @@ from __future__ import annotations
 import posixpath
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint import totals, unpack
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Verification
-
+from ....module_utils._influxdb_legacy.fingerprint import totals, unpack
+from ....module_utils._text import plural
+from ....module_utils._verdict import objection
+from ..._node.changes import read_note
+from ..._node.checks import some
+from ..._node.query_record import query_record
+from ..._records import Facts, Verification
 from .node import SWAP_ID, LegacyNode, is_migration
 
 

@@ -8,12 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
-
+from ....module_utils._errors import problem_of
+from ....module_utils._release import is_open_cluster
+from ..._node.checks import finding, some
+from ..._records import Facts, Finding
+from ..._versions import release
 from ..influxdb import estimates
 from ..influxdb.checks import BACKUP_KINDS
 from ..influxdb_enterprise.checks import of_cluster, refused

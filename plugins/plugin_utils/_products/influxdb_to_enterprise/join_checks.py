@@ -8,15 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.survival import held_only_by
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import record
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_installation
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.formatting import size
-
+from ....module_utils._errors import name_list
+from ....module_utils._influxdb.metadata import INTERNAL
+from ....module_utils._influxdb_cluster.survival import held_only_by
+from ....module_utils._influxdb_join import record
+from ..._node.checks import finding, of_restart
+from ..._node.installation import of_installation
+from ..._records import Facts, Finding
+from ..._report.formatting import size
 from ..influxdb.checks import check
 from ..influxdb.records import InfluxNode
 from ..influxdb_enterprise import inventory

@@ -12,20 +12,12 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._release import is_open_cluster
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import (
-    MARK,
-    TomlEditor,
-    mask,
-    parse,
-    slurp_text,
-    source_text,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
-
+from ....module_utils._errors import FleetError
+from ....module_utils._release import is_open_cluster
+from ..._node.checks import finding
+from ..._records import Facts, Finding
+from ..._toml import MARK, TomlEditor, mask, parse, slurp_text, source_text
+from ..._versions import release
 from ..influxdb.records import InfluxNode
 from ..influxdb.settings import Address, Lookup, settings
 from . import join_peering, service

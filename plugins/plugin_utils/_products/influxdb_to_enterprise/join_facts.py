@@ -9,11 +9,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.record import JOINED
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import package_facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, NodeSummary, Recovery
-
+from ....module_utils._influxdb_join.record import JOINED
+from ....module_utils._text import plural
+from ..._node.changes import package_facts
+from ..._records import Change, Facts, NodeSummary, Recovery
 from ..influxdb.records import InfluxNode
 from ..influxdb_enterprise import inventory
 from ..influxdb_enterprise.rebalancing import FILLED, endpoints

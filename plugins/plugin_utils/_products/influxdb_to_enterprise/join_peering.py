@@ -7,8 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.procfs import MASK
-
+from ....module_utils._host.procfs import MASK
 from ..influxdb.settings import Lookup
 
 SECTIONS = ("coordinator", "cluster")

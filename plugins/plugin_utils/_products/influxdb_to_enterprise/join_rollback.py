@@ -10,14 +10,13 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, name_list
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import QUERY
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK, parse, unwrap
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import Release, release
-
+from ....module_utils._errors import FleetError, name_list
+from ....module_utils._influxdb.settings import QUERY
+from ....module_utils._service import rule
+from ..._node.checks import finding
+from ..._records import Facts, Finding
+from ..._toml import MARK, parse, unwrap
+from ..._versions import Release, release
 from ..influxdb import keys, restored_users
 from ..influxdb.settings import settings
 from . import service

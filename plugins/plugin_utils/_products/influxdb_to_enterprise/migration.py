@@ -11,12 +11,11 @@ from collections.abc import Mapping, Sequence
 from fnmatch import fnmatchcase
 from typing import Any, TypedDict
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ....module_utils._influxdb.metadata import INTERNAL
+from ....module_utils._text import plural
+from ....module_utils._verdict import objection
+from ..._node.changes import read_note
+from ..._records import Facts
 from ..influxdb.records import InfluxNode
 from ..influxdb_enterprise.inventory import data_nodes, members_of, speaks_https
 from ..influxdb_enterprise.node import DATA

@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.product import Product
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ..._node.product import Product
+from ..._records import Facts
 from .scope import ToEnterprise
 from .steps import copy, detection, join, preflight, rollback
 

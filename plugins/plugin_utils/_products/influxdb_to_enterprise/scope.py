@@ -8,12 +8,11 @@ from __future__ import annotations
 
 from typing import cast
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._inputs.values import as_dict, as_list
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import ProductScope
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Fact, Setting, flag, text
-
+from ..._inputs.values import as_dict, as_list
+from ..._node.fleet import ProductScope
+from ..._records import Facts, Result
+from ..._steps.host import Host
+from ..._steps.scope import Fact, Setting, flag, text
 from ..influxdb.records import InfluxNode
 from .migration import Migration
 

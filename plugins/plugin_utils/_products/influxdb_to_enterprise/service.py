@@ -9,14 +9,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import settings
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import INTERNAL
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import MARK, parse, unwrap
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
-
+from ....module_utils._influxdb import settings
+from ....module_utils._influxdb.metadata import INTERNAL
+from ....module_utils._service import rule
+from ..._node.checks import finding
+from ..._records import Facts, Finding
+from ..._toml import MARK, parse, unwrap
+from ..._versions import release
 from ..influxdb import keys
 from ..influxdb.settings import Lookup
 from .migration import Migration, databases

@@ -6,18 +6,13 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import new_use
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage, packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note, swaps
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import (
-    blocker_messages,
-    finding,
-    rollback_package_findings,
-)
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Result
-
+from .....module_utils._clients.usage import new_use
+from .....module_utils._errors import FleetError
+from .....module_utils._verdict import ACCEPT_PARTIAL
+from ...._node import outage, packages
+from ...._node.changes import read_note, swaps
+from ...._node.checks import blocker_messages, finding, rollback_package_findings
+from ...._records import Change, Result
 from .. import compatibility, formats, lockout
 from ..balancers import drain_findings, health_check_findings
 from ..clients import client_findings

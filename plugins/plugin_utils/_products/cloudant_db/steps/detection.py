@@ -9,12 +9,11 @@ from __future__ import annotations
 from contextlib import suppress
 from functools import partial
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import FORMATS_FILE
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import open_entry
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.inventory import members
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import api_answer, node_state, record_state
-
+from .....module_utils._cloudant.own_settings import FORMATS_FILE
+from .....module_utils._errors import FleetError
+from ...._node.changes import open_entry
+from ...._node.inventory import members
+from ...._node.state import api_answer, node_state, record_state
 from ...cloudant.local import cut_off, erlang_names
 from .. import formats
 from ..compatibility import start_findings

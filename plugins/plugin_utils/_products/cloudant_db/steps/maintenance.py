@@ -13,12 +13,11 @@ from functools import partial
 
 from ansible.utils.display import Display
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, poll, require_no_blockers
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError, reason
-
+from .....module_utils._errors import FleetError, problem_of
+from ...._node import outage
+from ...._node.gates import fail_on, poll, require_no_blockers
+from ...._records import Result
+from ...._steps.errors import ModuleError, reason
 from ...cloudant.local import balancer_error
 from ..health import not_serving
 from ..lockout import is_lockout

@@ -11,12 +11,11 @@ from collections.abc import Sequence
 
 from ansible.utils.display import Display
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, poll, require_no_blockers
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-
+from .....module_utils._errors import FleetError
+from .....module_utils._verdict import objection
+from ...._node import outage
+from ...._node.gates import fail_on, poll, require_no_blockers
+from ...._records import Facts, Result
 from ...cloudant.copies import compared
 from ...cloudant.local import sync_error
 from ..health import exposes_shards, of_cluster, rejoin_errors

@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from typing import cast
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
-
+from ...._steps.errors import reason
 from ..detection import DbNode, addresses
 from ..health import stranded
 from ..scope import CloudantDb

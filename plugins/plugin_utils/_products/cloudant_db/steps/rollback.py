@@ -6,10 +6,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import poll
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
-
+from .....module_utils._errors import FleetError, problem_of
+from ...._node.gates import poll
+from ...._steps.errors import reason
 from ..health import not_serving
 from ..lockout import is_lockout
 from ..scope import CloudantDb

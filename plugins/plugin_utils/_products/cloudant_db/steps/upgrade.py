@@ -6,11 +6,10 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, require_no_blockers
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
-
+from .....module_utils._errors import FleetError
+from ...._node import outage
+from ...._node.gates import fail_on, require_no_blockers
+from ...._steps.errors import reason
 from ...cloudant.local import traffic_findings
 from ..formats import record
 from ..health import not_serving, of_cluster, own_name

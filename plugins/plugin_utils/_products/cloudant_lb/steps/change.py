@@ -6,10 +6,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError, problem_of
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.packages import locate_rollback_package
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
-
+from .....module_utils._errors import FleetError, problem_of
+from ...._node.packages import locate_rollback_package
+from ...._steps.errors import reason
 from ..peers import holder_names
 from ..records import noted
 from ..scope import Balancer

@@ -9,12 +9,11 @@ from __future__ import annotations
 import os
 import shlex
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, poll
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError, reason
-
+from .....module_utils._errors import FleetError
+from ...._node import outage
+from ...._node.gates import fail_on, poll
+from ...._records import Facts, Result
+from ...._steps.errors import ModuleError, reason
 from .. import peers, records
 from ..detection import start_error
 from ..preflight import is_success, last_balancer

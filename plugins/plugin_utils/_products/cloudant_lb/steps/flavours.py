@@ -8,12 +8,11 @@ from __future__ import annotations
 
 import posixpath
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage, packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import downtime
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_swapped
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Result
-
+from .....module_utils._errors import FleetError
+from ...._node import outage, packages
+from ...._node.changes import downtime
+from ...._node.gates import require_swapped
+from ...._records import Facts, Finding, Result
 from ...cloudant import installer
 from ...cloudant.local import one_way
 from ..detection import cloudant_version, haproxy_version

@@ -10,9 +10,8 @@ from contextlib import suppress
 
 from ansible.errors import AnsibleUndefinedVariable
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import node_state, record_state
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-
+from ...._node.state import node_state, record_state
+from ...._records import Facts, Result
 from ...cloudant_db.balancers import without_login
 from .. import detection, peers
 from ..preflight import resuming_balancers, upgrade_findings

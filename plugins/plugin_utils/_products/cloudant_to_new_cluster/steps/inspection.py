@@ -6,9 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
-
+from .....module_utils._errors import FleetError
+from ...._node.changes import read_note
 from .. import disk, findings, hosts, state
 from ..batch import plan_batch, summary, target_since
 from ..scope import Migration

@@ -8,11 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import some
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError
-
+from .....module_utils._errors import FleetError
+from ...._node.checks import some
+from ...._records import Facts, Result
+from ...._steps.errors import ModuleError
 from .. import results
 from ..batch import baselines
 from ..hosts import client_options

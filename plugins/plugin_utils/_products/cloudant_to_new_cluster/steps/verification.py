@@ -6,9 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
-
+from .....module_utils._verdict import objection
+from ...._node.gates import fail_on
 from .. import results, state
 from ..scope import Migration
 from .replication import compare, replication_options

@@ -6,9 +6,8 @@
 
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import new_usage
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.connection import base_url
-
+from .....module_utils._clients.usage import new_usage
+from .....module_utils._http.connection import base_url
 from ..clients import Move
 from ..scope import InfluxServer
 

@@ -6,13 +6,12 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_complete
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result, Verification
-
+from .....module_utils._errors import FleetError
+from .....module_utils._verdict import objection
+from ...._node.changes import read_note
+from ...._node.gates import require_complete
+from ...._node.query_record import query_record
+from ...._records import Facts, Result, Verification
 from ..node import has_raft
 from ..scope import InfluxServer
 from ..verification import (

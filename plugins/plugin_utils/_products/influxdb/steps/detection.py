@@ -8,9 +8,8 @@ from __future__ import annotations
 
 import posixpath
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import api_answer, node_state, record_state
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-
+from ...._node.state import api_answer, node_state, record_state
+from ...._records import Facts, Result
 from ..node import OSS_PATHS, add_server_info, config_path, configured, served_from
 from ..rollback import rollback_state, unverified_change
 from ..scope import InfluxDB

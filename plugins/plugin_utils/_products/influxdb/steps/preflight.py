@@ -8,11 +8,10 @@ from __future__ import annotations
 
 import posixpath
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.unknowns import can_inspect
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts
-
+from ...._node import packages
+from ...._node.checks import finding
+from ...._plan.unknowns import can_inspect
+from ...._records import Change, Facts
 from ..indexes import rollback_index_findings
 from ..node import has_raft
 from ..preflight import LOST, node_findings, with_copies

@@ -8,10 +8,9 @@ from __future__ import annotations
 
 from functools import partial
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import split_remedy
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts
-
+from .....module_utils._errors import split_remedy
+from ...._node.checks import finding
+from ...._records import Change, Facts
 from ..preflight import rehearsed
 from ..scope import InfluxDB, InfluxServer
 from .service import service_options

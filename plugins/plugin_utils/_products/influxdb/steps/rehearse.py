@@ -11,16 +11,15 @@ from typing import Any
 
 from ansible.utils.display import Display
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, require_no_blockers
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.sources import packages_of
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import with_state
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import role_for
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import Role, flag
-
+from .....module_utils._errors import FleetError
+from ...._node.gates import fail_on, require_no_blockers
+from ...._node.sources import packages_of
+from ...._node.state import with_state
+from ...._plan.resolve import role_for
+from ...._records import Result
+from ...._report import files
+from ...._steps.errors import reason
+from ...._steps.scope import Role, flag
 from ...influxdb2.scope import PACKAGE, InfluxDB2
 from ...influxdb2.steps.stage import stage_rehearsal
 from ..scope import InfluxDB

@@ -6,9 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import problem_of
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.restart import EDITED
-
+from .....module_utils._errors import problem_of
+from .....module_utils._host.restart import EDITED
 from ..checks import check
 from ..node import has_raft
 from ..preflight import restart_findings

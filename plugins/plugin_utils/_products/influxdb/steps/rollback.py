@@ -6,8 +6,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
-
+from ...._node import packages
 from .. import arguments
 from ..node import has_raft
 from ..scope import InfluxDB

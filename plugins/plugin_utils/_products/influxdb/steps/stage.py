@@ -8,10 +8,9 @@ from __future__ import annotations
 
 import posixpath
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocker_messages
-
+from .....module_utils._errors import FleetError
+from ...._node import packages
+from ...._node.checks import blocker_messages
 from .. import arguments
 from ..scope import InfluxDB
 from . import data

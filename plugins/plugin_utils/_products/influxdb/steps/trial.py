@@ -10,8 +10,7 @@ from typing import Any
 
 from ansible.utils.display import Display
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
-
+from ...._records import Result
 from ..scope import InfluxDB
 from ..trial import trial_outcome, trial_refusal
 from ..trial_queries import input_findings, not_run

@@ -6,11 +6,10 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage, packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from .....module_utils._verdict import objection
+from ...._node import outage, packages
+from ...._node.gates import fail_on
+from ...._records import Facts
 from .. import arguments
 from ..indexes import storage
 from ..node import has_raft, version_mismatch

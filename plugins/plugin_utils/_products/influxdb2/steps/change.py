@@ -8,10 +8,9 @@ from __future__ import annotations
 
 import posixpath
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage, packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, require_swapped
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ...._node import outage, packages
+from ...._node.gates import fail_on, require_swapped
+from ...._records import Facts
 from ...influxdb import arguments
 from ...influxdb.node import version_mismatch
 from ...influxdb.steps.service import observe_service

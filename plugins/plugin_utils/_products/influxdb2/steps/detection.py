@@ -6,9 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import unfinished
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import api_answer, node_state, record_state
-
+from ...._node.changes import unfinished
+from ...._node.state import api_answer, node_state, record_state
 from ...influxdb.node import OSS_PATHS
 from ...influxdb.rollback import rollback_state, unverified_change
 from ...influxdb.steps import detection as v1

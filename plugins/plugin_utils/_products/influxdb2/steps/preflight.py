@@ -8,15 +8,14 @@ from __future__ import annotations
 
 import posixpath
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import finding, of_restart
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.installation import of_repositories
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.path import Path
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.resolve import resolve
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.unknowns import can_inspect
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Facts, Finding
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._toml import mask, slurp_text
-
+from ...._node import packages
+from ...._node.checks import finding, of_restart
+from ...._node.installation import of_repositories
+from ...._plan.path import Path
+from ...._plan.resolve import resolve
+from ...._plan.unknowns import can_inspect
+from ...._records import Change, Facts, Finding
+from ...._toml import mask, slurp_text
 from ...influxdb.checks import check
 from ...influxdb.estimates import upgrade as upgrade_estimate
 from ...influxdb.preflight import resumable, rollback_source

@@ -8,10 +8,9 @@ from __future__ import annotations
 
 import posixpath
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_no_blockers
-
+from .....module_utils._errors import FleetError
+from ...._node import packages
+from ...._node.gates import require_no_blockers
 from ...influxdb.preflight import rehearsed
 from ...influxdb.steps import data
 from ...influxdb.steps.service import announce_changes

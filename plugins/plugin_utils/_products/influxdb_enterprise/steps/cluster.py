@@ -12,10 +12,9 @@ from typing import Any
 
 from ansible.utils.display import Display
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Finding, Result
-
+from .....module_utils._errors import FleetError
+from ...._node.gates import fail_on
+from ...._records import Facts, Finding, Result
 from .. import checks
 from ..node import DATA, META, addresses, endpoints, member_in, uses_https
 from ..peers import peer_findings

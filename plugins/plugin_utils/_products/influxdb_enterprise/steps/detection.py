@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from typing import cast
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import node_state, record_state
-
+from ...._node.state import node_state, record_state
 from ...influxdb.records import EnterpriseNode
 from ...influxdb.steps.restart import compare_edited_config
 from ..instances import kind_of

@@ -6,10 +6,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import rollback_package_findings
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.unknowns import can_inspect
-
+from ...._node import packages
+from ...._node.checks import rollback_package_findings
+from ...._plan.unknowns import can_inspect
 from ...influxdb.steps import data, preview
 from ...influxdb.steps.clients import check_clients
 from ...influxdb.steps.restart import compare_edited_config

@@ -6,19 +6,10 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.scope import (
-    Fact,
-    Role,
-    Scope,
-    Setting,
-    flag,
-    raw,
-    text,
-)
-
+from .....module_utils._errors import FleetError
+from ...._records import Facts, Result
+from ...._steps.host import Host
+from ...._steps.scope import Fact, Role, Scope, Setting, flag, raw, text
 from .. import rebalancing
 from ..inventory import addresses, hosts_of
 

@@ -8,11 +8,10 @@ from __future__ import annotations
 
 from contextlib import suppress
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage, packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_together
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import reason
-
+from .....module_utils._errors import FleetError
+from ...._node import outage, packages
+from ...._node.gates import require_together
+from ...._steps.errors import reason
 from ...influxdb.steps import data
 from ..node import unknown_shards
 from ..scope import ClusterNode

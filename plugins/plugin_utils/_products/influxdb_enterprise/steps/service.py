@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
-
+from ...._records import Facts, Result
+from ...._steps.host import Host
 from ..scope import ClusterNode
 
 

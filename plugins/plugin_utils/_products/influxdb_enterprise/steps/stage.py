@@ -8,9 +8,8 @@ from __future__ import annotations
 
 import posixpath
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ...._node import packages
+from ...._records import Facts
 from ...influxdb.arguments import files_of_service
 from ...influxdb.steps import data
 from ..node import host_of, started_uniform

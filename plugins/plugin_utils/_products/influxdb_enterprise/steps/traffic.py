@@ -10,14 +10,13 @@ from collections.abc import Sequence
 
 from ansible.utils.display import Display
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on, require_no_blockers
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError, reason
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
-
+from .....module_utils._errors import FleetError
+from .....module_utils._text import plural
+from ...._node import outage
+from ...._node.gates import fail_on, require_no_blockers
+from ...._records import Facts, Result
+from ...._steps.errors import ModuleError, reason
+from ...._steps.host import Host
 from ..balancers import balancer_findings, balancer_names, drained_in, with_drain_list
 from ..scope import ClusterNode
 from .service import observe_service

@@ -6,10 +6,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage, packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_no_blockers, require_swapped
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ...._node import outage, packages
+from ...._node.gates import require_no_blockers, require_swapped
+from ...._records import Facts
 from ...influxdb.verification import snapshot_option
 from ..indexes import storage
 from ..node import left_by_new, owned_directories, ready

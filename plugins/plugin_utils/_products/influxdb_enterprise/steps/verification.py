@@ -9,11 +9,10 @@ from __future__ import annotations
 import time
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from .....module_utils._errors import FleetError
+from .....module_utils._verdict import objection
+from ...._node.gates import fail_on
+from ...._records import Facts
 from ...influxdb.steps import data
 from ..checks import is_uniform, not_settled
 from ..node import changes_to_verify, compare_members

@@ -8,10 +8,9 @@ from __future__ import annotations
 
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_complete
-
+from .....module_utils._errors import FleetError
+from ...._node import packages
+from ...._node.gates import require_complete
 from ..node import quiet_config
 from ..scope import InfluxLegacy
 from .server import fingerprint, observe_service, require_version

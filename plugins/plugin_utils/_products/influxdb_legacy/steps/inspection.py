@@ -11,11 +11,10 @@ import posixpath
 import shlex
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import read_note
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.state import api_answer, node_state, record_state
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Change, Result
-
+from ...._node import packages
+from ...._node.changes import read_note
+from ...._node.state import api_answer, node_state, record_state
+from ...._records import Change, Result
 from .. import preflight as checks
 from ..node import MIGRATES, PATHS, backup_paths, cluster_of, configured, rollback_state, summary
 from ..rollback import resume_findings, rollback_findings

@@ -6,11 +6,10 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage, packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_together
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
-
+from .....module_utils._errors import FleetError
+from ...._node import outage, packages
+from ...._node.gates import require_together
+from ...._versions import same
 from ..scope import InfluxLegacy
 from . import server
 from .upgrade import note_earlier_outage, record_downtime

@@ -9,10 +9,9 @@ from __future__ import annotations
 import posixpath
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
-
+from .....module_utils._errors import FleetError
+from ...._node.gates import fail_on
+from ...._records import Result
 from ..node import add_server_info, address, ready
 from ..scope import InfluxLegacy
 

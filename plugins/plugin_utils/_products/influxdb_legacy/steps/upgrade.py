@@ -9,11 +9,10 @@ A step sees what the other members have added to fleet_steps only if they did so
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._text import plural
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage, packages
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import require_swapped, require_together
-
+from .....module_utils._errors import FleetError
+from .....module_utils._text import plural
+from ...._node import outage, packages
+from ...._node.gates import require_swapped, require_together
 from ..node import backup_paths, ready, swap_due
 from ..scope import InfluxLegacy
 from ..spaces import Space, in_order_of_creation, planned_spaces, space_differences

@@ -8,10 +8,9 @@ from __future__ import annotations
 
 from ansible.module_utils.common.text.formatters import bytes_to_human
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import behind, fail_on, require_together
-
+from .....module_utils._errors import FleetError
+from .....module_utils._verdict import objection
+from ...._node.gates import behind, fail_on, require_together
 from ..scope import InfluxLegacy
 from ..verification import comparison, has_verified_migration, not_all_migrated, valid_records
 from .server import fingerprint, observe_service, require_version

@@ -8,11 +8,10 @@ from __future__ import annotations
 
 from ansible.utils.display import Display
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection, summary
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Result
-
+from .....module_utils._errors import FleetError
+from .....module_utils._verdict import objection, summary
+from ...._node.gates import fail_on
+from ...._records import Result
 from .. import migration
 from ..scope import ToEnterprise
 from . import modules

@@ -6,8 +6,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-
+from .....module_utils._errors import FleetError
 from ...influxdb.scope import InfluxDB
 from ...influxdb_enterprise.inventory import hosts_of
 from ..join_facts import is_member, join_changes, join_node

@@ -9,12 +9,11 @@ from __future__ import annotations
 import posixpath
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.gates import fail_on
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError
-
+from .....module_utils._errors import FleetError
+from ...._node import outage
+from ...._node.gates import fail_on
+from ...._records import Facts
+from ...._steps.errors import ModuleError
 from .. import join_facts, migration
 from ..join_config import node_config
 from ..scope import ToEnterprise, login

@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-
+from ...._records import Facts, Result
 from ...influxdb_enterprise.inventory import addresses
 from ...influxdb_enterprise.rebalancing import meta_nodes
 from ..join_facts import join_endpoints

@@ -8,9 +8,8 @@ from __future__ import annotations
 
 import re
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.unknowns import can_inspect
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts
-
+from ...._plan.unknowns import can_inspect
+from ...._records import Facts
 from ...influxdb.node import config_path
 from ...influxdb.scope import InfluxDB
 from ...influxdb.steps.restart import compare_edited_config

@@ -6,14 +6,13 @@
 
 from __future__ import annotations
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join.record import JOINED
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import ACCEPT_PARTIAL, objection
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._records import Facts, Result
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.errors import ModuleError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
-
+from .....module_utils._errors import FleetError
+from .....module_utils._influxdb_join.record import JOINED
+from .....module_utils._verdict import ACCEPT_PARTIAL, objection
+from ...._node import outage
+from ...._records import Facts, Result
+from ...._steps.errors import ModuleError
+from ...._steps.host import Host
 from ..join_checks import rollback_findings
 from ..join_facts import is_member
 from ..scope import ToEnterprise, login
