@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ..module_utils._couchdb.sync import ARGUMENTS
+from ..module_utils._couchdb.node.sync import ARGUMENTS
 from ..module_utils._errors import FleetError
 from ..module_utils._host.progress import Deadline
 from ..module_utils._text import plural

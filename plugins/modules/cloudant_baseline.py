@@ -90,9 +90,9 @@ replicated:
   type: bool
 """
 
-from ..module_utils._cloudant.baseline import Baseline
-from ..module_utils._couchdb.client import connect_locally
-from ..module_utils._couchdb.copies import ON_NODE_ARGUMENTS
+from ..module_utils._couchdb.api.client import connect_locally
+from ..module_utils._couchdb.node.baseline import Baseline
+from ..module_utils._couchdb.node.copies import ON_NODE_ARGUMENTS
 from ..module_utils._errors import run_module
 
 try:

@@ -199,8 +199,8 @@ reason:
   type: str
 """
 
-from ..module_utils._couchdb.client import CLUSTER_ARGUMENTS, connect
-from ..module_utils._couchdb.cluster import read_cluster
+from ..module_utils._couchdb.api.client import CLUSTER_ARGUMENTS, connect
+from ..module_utils._couchdb.node.cluster import read_cluster
 from ..module_utils._errors import run_module
 
 try:

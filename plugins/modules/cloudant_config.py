@@ -79,7 +79,7 @@ preserve:
   elements: str
 """
 
-from ..module_utils._cloudant.own_settings import OwnSettings
+from ..module_utils._couchdb.config.own_settings import OwnSettings
 from ..module_utils._errors import FleetError, run_module
 
 try:

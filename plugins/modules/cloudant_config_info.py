@@ -100,9 +100,9 @@ import io
 import os
 
 from ..module_utils import _limits
-from ..module_utils._cloudant import config_checks, erlang, package_scripts
-from ..module_utils._cloudant.config import LAST_KEY_WINS, ini_files
-from ..module_utils._couchdb.api import api_version
+from ..module_utils._couchdb.api.api import api_version
+from ..module_utils._couchdb.config import config_checks, erlang, package_scripts
+from ..module_utils._couchdb.config.config import LAST_KEY_WINS, ini_files
 from ..module_utils._errors import run_module
 from ..module_utils._host import procfs
 from ..module_utils._host.command import run_command

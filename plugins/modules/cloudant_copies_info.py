@@ -106,8 +106,8 @@ reason:
   type: str
 """
 
-from ..module_utils._couchdb.client import connect_locally
-from ..module_utils._couchdb.copies import ARGUMENTS, record
+from ..module_utils._couchdb.api.client import connect_locally
+from ..module_utils._couchdb.node.copies import ARGUMENTS, record
 from ..module_utils._errors import run_module
 
 try:

@@ -135,8 +135,8 @@ reason:
   type: str
 """
 
-from ..module_utils._cloudant.host import Host
-from ..module_utils._cloudant.install import ARGUMENTS, Installation
+from ..module_utils._cloudant_local.host import Host
+from ..module_utils._cloudant_local.install import ARGUMENTS, Installation
 from ..module_utils._errors import run_module
 
 try:

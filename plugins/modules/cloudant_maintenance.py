@@ -262,8 +262,8 @@ reason:
 
 import time
 
-from ..module_utils._couchdb.client import ARGUMENTS, connect
-from ..module_utils._couchdb.maintenance import prepare
+from ..module_utils._couchdb.api.client import ARGUMENTS, connect
+from ..module_utils._couchdb.node.maintenance import prepare
 from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
 from ..module_utils._http.connection import ADDRESS

@@ -141,8 +141,8 @@ reason:
   type: str
 """
 
-from ..module_utils._couchdb.client import ARGUMENTS, connect
-from ..module_utils._couchdb.node import read_node
+from ..module_utils._couchdb.api.client import ARGUMENTS, connect
+from ..module_utils._couchdb.node.node import read_node
 from ..module_utils._errors import run_module
 
 try:

@@ -69,9 +69,9 @@ differences:
 
 import time
 
-from ..module_utils._couchdb.client import CLUSTER_ARGUMENTS, connect
-from ..module_utils._couchdb.node import own_name
-from ..module_utils._couchdb.security_sync import SecuritySync
+from ..module_utils._couchdb.api.client import CLUSTER_ARGUMENTS, connect
+from ..module_utils._couchdb.node.node import own_name
+from ..module_utils._couchdb.node.security_sync import SecuritySync
 from ..module_utils._errors import FleetError, name_list, run_module
 from ..module_utils._http.connection import targets
 

@@ -186,8 +186,8 @@ reason:
 
 import time
 
-from ..module_utils._couchdb.client import connect
-from ..module_utils._couchdb.sync import ARGUMENTS, compare
+from ..module_utils._couchdb.api.client import connect
+from ..module_utils._couchdb.node.sync import ARGUMENTS, compare
 from ..module_utils._errors import run_module
 from ..module_utils._host.job import monotonic
 

@@ -146,8 +146,8 @@ hash_formats:
   elements: dict
 """
 
-from ..module_utils._couchdb.client import connect
-from ..module_utils._couchdb.inventory import SPEC, read
+from ..module_utils._couchdb.api.client import connect
+from ..module_utils._couchdb.migrate.inventory import SPEC, read
 from ..module_utils._errors import run_module
 
 try:

@@ -79,8 +79,8 @@ local:
   type: int
 """
 
-from ..module_utils._couchdb.client import connect
-from ..module_utils._couchdb.metadata_copy import SPEC, copy
+from ..module_utils._couchdb.api.client import connect
+from ..module_utils._couchdb.migrate.metadata_copy import SPEC, copy
 from ..module_utils._errors import run_module
 
 try:

@@ -167,15 +167,15 @@ reason:
   type: str
 """
 
-from ..module_utils._couchdb.client import connect
-from ..module_utils._couchdb.pair import silent
-from ..module_utils._couchdb.replication import SPEC, replicate
+from ..module_utils._couchdb.api.client import connect
+from ..module_utils._couchdb.api.pair import silent
+from ..module_utils._couchdb.migrate.replication import SPEC, replicate
 from ..module_utils._errors import run_module
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 
-    from ..module_utils._couchdb.pair import Report  # noqa: F401
+    from ..module_utils._couchdb.api.pair import Report  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -73,8 +73,8 @@ reason:
   type: str
 """
 
-from ..module_utils._couchdb.client import connect
-from ..module_utils._couchdb.security import SPEC, copy
+from ..module_utils._couchdb.api.client import connect
+from ..module_utils._couchdb.migrate.security import SPEC, copy
 from ..module_utils._errors import run_module
 
 try:

@@ -168,7 +168,7 @@ not_compared:
   elements: str
 """
 
-from ..module_utils._cloudant.observer import CloudantObserver, CouchdbObserver
+from ..module_utils._couchdb.observe.observer import CloudantObserver, CouchdbObserver
 from ..module_utils._errors import run_module
 from ..module_utils._haproxy.observer import HaproxyObserver
 from ..module_utils._influxdb2_change.observer import Influxdb2Observer

@@ -726,7 +726,7 @@ ARGUMENTS = {
 def _admission(options):
     # type: (Dict[str, Any]) -> Any
     """Imported here, so that the nodes of other products do not compile it."""
-    from ..module_utils._cloudant.admission import Admission
+    from ..module_utils._couchdb.node.admission import Admission
 
     return Admission(options)
 

@@ -12,8 +12,8 @@ import sys
 import time
 from typing import Any
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import ARGUMENTS, compare
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import connect
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.sync import ARGUMENTS, compare
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 INTERVAL = 0.1

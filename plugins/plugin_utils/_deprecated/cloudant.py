@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ...module_utils._cloudant import baseline, marked
-from ...module_utils._cloudant.own_settings import LEFT_BESIDE, PACKAGED
+from ...module_utils._couchdb.config import marked
+from ...module_utils._couchdb.config.own_settings import LEFT_BESIDE, PACKAGED
+from ...module_utils._couchdb.node import baseline
 from .._products.cloudant_db.balancers import without_login
 from .._products.cloudant_db.formats import is_unreadable, record
 from .._products.cloudant_lb.detection import configuration

@@ -12,8 +12,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ...module_utils._couchdb.api import api_version
-from ...module_utils._couchdb.names import REPLICATOR, USERS, document_name
+from ...module_utils._couchdb.api.api import api_version
+from ...module_utils._couchdb.api.names import REPLICATOR, USERS, document_name
 from .._products.cloudant_to_new_cluster import batch, differences, findings, results, state
 from .._records import Facts, Finding, NodeInfo, NodeSummary, Verification
 

@@ -11,9 +11,9 @@ import time
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import copies
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect, connect_locally
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import compare
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import connect, connect_locally
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import copies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.sync import compare
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant.copies import compared
 from dbfleet_lab.clients.couch_load import Load

@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import changes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import changes
 from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_compare
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
 from dbfleet_lab.loopback.couchdb import HOST, PASSWORD, USER, Server

@@ -10,7 +10,7 @@ import time
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import routes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe import routes
 from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_baseline, cloudant_cluster_info, node_service
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.clients import client_findings

@@ -15,7 +15,8 @@ import pytest
 from couch_migration import Migration
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _verdict
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import replication, validation
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare import validation
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.migrate import replication
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated import cloudant_to_new_cluster as deprecated
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_to_new_cluster import (
     results,

@@ -15,9 +15,9 @@ import json
 import pytest
 from couch_migration import Migration, module, options
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import replication
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.names import SCRATCH
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.view_digest import hashed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.names import SCRATCH
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare.view_digest import hashed
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.migrate import replication
 from dbfleet_lab.couch_binaries import NEW
 from dbfleet_lab.loopback.couchdb import password_hash
 from dbfleet_lab.shell import wait_until

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import config
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.own_settings import OwnSettings
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config import config
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config.own_settings import OwnSettings
 
 LAYOUTS = {
     "no final newline": bytes.rstrip,

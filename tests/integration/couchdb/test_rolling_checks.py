@@ -13,8 +13,8 @@ from threading import Event
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.admission import Admission
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import Client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.admission import Admission
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Journal, new_record
 from ansible_collections.dbfleet.upgrade.plugins.modules import (
     cloudant_baseline,

@@ -14,8 +14,9 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import logins, paging
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.observer import CouchdbObserver
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import paging
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe import logins
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe.observer import CouchdbObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import baseline
 from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_cluster_info, node_service
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from ....module_utils._couchdb.copies import RecordedClient
-from ....module_utils._couchdb.sync import Node, Observer
+from ....module_utils._couchdb.node.copies import RecordedClient
+from ....module_utils._couchdb.node.sync import Node, Observer
 from ....module_utils._errors import FleetError
 
 Recording = Mapping[str, Any]

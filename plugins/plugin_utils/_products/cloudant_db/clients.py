@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import cast
 
 from ....module_utils._clients import verdict
-from ....module_utils._cloudant.routes import LISTINGS, ROUTES, exists
+from ....module_utils._couchdb.observe.routes import LISTINGS, ROUTES, exists
 from ..._records import Facts, Finding, Result
 from ..._versions import release
 from .configuration import effective_settings

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from ....module_utils._cloudant import config
+from ....module_utils._couchdb.config import config
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding
 from ..._versions import release

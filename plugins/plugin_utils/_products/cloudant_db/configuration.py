@@ -10,8 +10,8 @@ import posixpath
 from collections.abc import Sequence
 from typing import Any
 
-from ....module_utils._cloudant import config
-from ....module_utils._cloudant.own_settings import PACKAGED
+from ....module_utils._couchdb.config import config
+from ....module_utils._couchdb.config.own_settings import PACKAGED
 from ....module_utils._errors import name_list, split_remedy
 from ....module_utils._http import connection
 from ..._node.checks import finding, some

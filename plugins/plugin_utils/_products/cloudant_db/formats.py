@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ....module_utils._cloudant.marked import FORMATS
-from ....module_utils._cloudant.own_settings import READS_BOTH
+from ....module_utils._couchdb.config.marked import FORMATS
+from ....module_utils._couchdb.config.own_settings import READS_BOTH
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding, NodeState
 from ..._versions import parse, release

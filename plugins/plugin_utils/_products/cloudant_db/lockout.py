@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ....module_utils._clients.usage import client_name, listing, span
-from ....module_utils._cloudant.clients import WRONG_PASSWORD
-from ....module_utils._couchdb.transport import LOCKOUT, LOCKOUT_REMEDY
+from ....module_utils._couchdb.api.transport import LOCKOUT, LOCKOUT_REMEDY
+from ....module_utils._couchdb.observe.clients import WRONG_PASSWORD
 from ..._node.checks import finding
 from ..._records import Facts, Finding, Result
 from ..._versions import release

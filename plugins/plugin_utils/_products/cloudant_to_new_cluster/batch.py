@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ....module_utils._couchdb.names import USERS, is_cluster_local, matching
-from ....module_utils._couchdb.view_digest import hashed
+from ....module_utils._couchdb.api.names import USERS, is_cluster_local, matching
+from ....module_utils._couchdb.compare.view_digest import hashed
 from ....module_utils._verdict import accepted_ids
 from ..._records import Facts, NodeInfo, NodeSummary
 from .state import changes, load

@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 
-from ....module_utils._couchdb.names import USERS
+from ....module_utils._couchdb.api.names import USERS
 from ....module_utils._errors import problem_of
 from ....module_utils._text import plural
 from ....module_utils._verdict import ACCEPT_PARTIAL

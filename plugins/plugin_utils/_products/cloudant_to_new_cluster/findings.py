@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from ....module_utils._couchdb.api import api_version
-from ....module_utils._couchdb.names import REPLICATOR, USERS, is_replicator
-from ....module_utils._couchdb.settings import ENGINE, UPGRADE_HASH
-from ....module_utils._couchdb.users import rejection
-from ....module_utils._couchdb.view_digest import SERVICES, hashed
+from ....module_utils._couchdb.api.api import api_version
+from ....module_utils._couchdb.api.names import REPLICATOR, USERS, is_replicator
+from ....module_utils._couchdb.api.users import rejection
+from ....module_utils._couchdb.compare.view_digest import SERVICES, hashed
+from ....module_utils._couchdb.observe.settings import ENGINE, UPGRADE_HASH
 from ....module_utils._errors import name_list, split_remedy
 from ....module_utils._service import rule
 from ....module_utils._text import plural

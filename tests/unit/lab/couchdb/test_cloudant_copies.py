@@ -15,10 +15,10 @@ from typing import Any
 import pytest
 from couchdb_sim.cluster import ADMIN, PASSWORD, Cluster, Member, wait_for
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import client as couchdb_client
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import copies
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect_locally
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import compare
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import client as couchdb_client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import connect_locally
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import copies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.sync import compare
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant.copies import compared
 

@@ -8,7 +8,7 @@ __metaclass__ = type
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant.install import ARGUMENTS
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant_local.install import ARGUMENTS
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_install
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from contextlib import suppress
 from functools import partial
 
-from .....module_utils._cloudant.own_settings import FORMATS_FILE
+from .....module_utils._couchdb.config.own_settings import FORMATS_FILE
 from .....module_utils._errors import FleetError
 from ...._node.changes import open_entry
 from ...._node.inventory import members

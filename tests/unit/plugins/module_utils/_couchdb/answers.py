@@ -17,8 +17,8 @@ try:
 except ImportError:  # Python 2.7
     from urllib import unquote
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Client
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import Response
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import Client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.transport import Response
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
 FIXTURE = os.path.join(

@@ -18,8 +18,8 @@ except ImportError:  # Python 2.7
 
     from urlparse import parse_qsl
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import Client
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import Response
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import Client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.transport import Response
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.answers import NODE_LOCAL, answer
 

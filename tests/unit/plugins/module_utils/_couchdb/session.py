@@ -16,14 +16,15 @@ import shutil
 import tempfile
 import time
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import compare as comparison
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import copies, security
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.client import connect, connect_locally
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.cluster import read_cluster
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.maintenance import prepare
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import read_node
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import ARGUMENTS as SYNC
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.sync import compare
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.client import connect, connect_locally
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.compare import compare as comparison
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.migrate import security
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import copies
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.cluster import read_cluster
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.maintenance import prepare
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.node import read_node
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.sync import ARGUMENTS as SYNC
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.sync import compare
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_maintenance
 

@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.action import fleet_plan
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits, _node_info
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import host
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant_local import host
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _toml
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files, model

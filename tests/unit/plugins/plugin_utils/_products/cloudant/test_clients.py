@@ -11,7 +11,7 @@ import time
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import new_use
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant import clients, search
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe import clients, search
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db import lockout
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.clients import client_findings

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb import sync
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.copies import record
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node import sync
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.node.copies import record
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated.cloudant import counted, gone_back, shares
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant.copies import compared, formats

@@ -12,7 +12,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.transport import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.transport import (
     LOCKOUT_REMEDY,
     Response,
     http_error,

@@ -9,7 +9,7 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.filter.cloudant_to_new_cluster import FilterModule
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.settings import ENGINE, effective
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe.settings import ENGINE, effective
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated import cloudant_to_new_cluster as deprecated

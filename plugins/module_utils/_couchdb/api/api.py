@@ -1,0 +1,196 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Base of the CouchDB client: JSON requests, streamed responses, retries, and the server's API version."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import json
+import re
+import time
+
+from ansible.module_utils.common.text.converters import to_bytes, to_native
+
+from ..._errors import FleetError
+from ..._http import connection, session
+from .transport import RETRY_PAUSE, SERVER, http_error
+
+try:
+    from urllib.parse import quote
+except ImportError:  # Python 2.7
+    from urllib import quote  # type: ignore[attr-defined, no-redef]
+
+try:
+    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+TRANSIENT = (409, 500, 502, 503, 504)
+"""Statuses that occur briefly while a shard opens (409) or a peer joins or leaves."""
+CHUNK = 1 << 16
+
+
+def api_version(welcome):
+    # type: (Dict[str, Any]) -> Tuple[int, ...]
+    """Return the CouchDB API version of a welcome response, such as (3, 4, 3)."""
+    found = re.match(r"\d+(?:\.\d+)*", to_native(welcome.get("version") or ""))
+    return tuple(int(number) for number in found.group(0).split(".")) if found else ()
+
+
+def url_path(*segments):
+    # type: (str) -> str
+    """Escape each name as one segment: the database t/one+x is /t%2Fone%2Bx."""
+    return "/" + "/".join(quote(to_bytes(segment), safe="@") for segment in segments)
+
+
+class Api(object):
+    """Requests to one server. Every failure is a FleetError with the fact ``reason``."""
+
+    def __init__(self, transport, url, node_local_url, retries=2, pause=time.sleep):
+        # type: (Any, str, str, int, Callable[[float], Any]) -> None
+        self.url = url
+        self._transport = transport
+        self._node_local_url = node_local_url
+        self._retries = retries
+        self._pause = pause
+        self._failing = False
+        self._api = None  # type: Optional[Tuple[int, ...]]
+
+    @property
+    def requests(self):
+        # type: () -> int
+        """The number of requests sent, including retries."""
+        return self._transport.requests
+
+    def welcome(self):
+        # type: () -> Dict[str, Any]
+        """Return the response to GET /."""
+        found = self._read(self._get_anonymously(""), "GET /")
+        with self._parsing("GET /"):
+            if "couchdb" not in found:
+                raise ValueError("no welcome of CouchDB")
+            self._api = api_version(found)
+        return found
+
+    def api(self):
+        # type: () -> Tuple[int, ...]
+        """Return the cached API version."""
+        if self._api is None:
+            self.welcome()
+        return self._api or ()
+
+    def request(self, method, path, body=None):
+        # type: (str, str, Any) -> Any
+        """Return the JSON of a successful response."""
+        return self._read(self._send(method, self.url + path, body), "{0} {1}".format(method, path))
+
+    def find(self, path):
+        # type: (str) -> Any
+        """Return the JSON at a path, or None if it does not exist."""
+        try:
+            return self.request("GET", path)
+        except FleetError as error:
+            if error.facts["reason"] != "not-found":
+                raise
+            return None
+
+    def anonymous_status(self, path):
+        # type: (str) -> int
+        """Return the status of a GET without credentials."""
+        return int(self._send("GET", self.url + path, anonymous=True).code)
+
+    def stream(self, path):
+        # type: (str) -> Any
+        """Return the uncompressed body as a file object."""
+        response = self._send("GET", self.url + path, headers={"Accept-Encoding": "identity"}, stream=True)
+        if response.code != 200:
+            raise http_error(self.url, "GET {0}".format(path.partition("?")[0]), response)
+        return response.text
+
+    def chunks(self, path):
+        # type: (str) -> Iterator[bytes]
+        """Yield the body in pieces."""
+        body = self.stream(path)
+        with session.request_errors(self.url, SERVER):
+            chunk = body.read(CHUNK)
+            while chunk:
+                yield chunk
+                chunk = body.read(CHUNK)
+
+    def rows(self, path, header=None):
+        # type: (str, Optional[Dict[str, Any]]) -> Iterator[Dict[str, Any]]
+        """Yield the rows of a view or _all_docs response in constant memory. Its other members end up in header.
+
+        CouchDB puts each row on its own line. What remains must be valid JSON, which exposes a truncated response.
+        """
+        frame = []  # type: List[bytes]
+        partial = []  # type: List[bytes]
+        with self._parsing("GET {0}".format(path)):
+            for chunk in self.chunks(path):
+                partial.append(chunk)
+                if b"\n" not in chunk:
+                    continue
+                lines = b"".join(partial).split(b"\n")
+                partial = [lines.pop()]
+                for line in lines:
+                    if frame and line.startswith(b"{"):
+                        yield self._checked(path, json.loads(line.rstrip(b",\r")))
+                    else:
+                        frame.append(line)
+            rest = self._checked(path, json.loads(b"".join(frame + partial)))
+            for row in rest.pop("rows"):
+                yield self._checked(path, row)
+        if header is not None:
+            header.update(rest)
+
+    def _checked(self, path, row):
+        # type: (str, Dict[str, Any]) -> Dict[str, Any]
+        """Raise an error that the server reports in the body, after it has sent status 200."""
+        if "error" in row:
+            message = "{0} failed during GET {1}: {2}".format(self.url, path, json.dumps([row["error"], row.get("reason")])[:200])
+            raise FleetError(message, reason="server", http_status=500)
+        return row
+
+    def _get(self, *segments):
+        # type: (str) -> Any
+        return self._fetch(self.url, url_path(*segments))
+
+    def _fetch(self, url, path):
+        # type: (str, str) -> Any
+        return self._read(self._send("GET", url + path), "GET {0}".format(path), url)
+
+    def _send(self, method, url, body=None, **more):
+        # type: (str, str, Any, Any) -> Any
+        """Retry a GET after a transient status, unless the retries of the previous request did not help."""
+        left = self._retries if method == "GET" and not self._failing else 0
+        response = self._transport.request(method, url, body, **more)
+        while response.code in TRANSIENT and left:
+            left -= 1
+            self._pause(RETRY_PAUSE)
+            response = self._transport.request(method, url, body, **more)
+        self._failing = response.code in TRANSIENT
+        return response
+
+    def _get_anonymously(self, name):
+        # type: (str) -> Any
+        """GET without credentials, and with them only if the server requires them (require_valid_user)."""
+        url = self.url + url_path(name)
+        response = self._send("GET", url, anonymous=True)
+        if response.code == 401 and self._transport.has_credentials:
+            return self._send("GET", url)
+        return response
+
+    def _read(self, response, request, url=None):
+        # type: (Any, str, Optional[str]) -> Any
+        if not 200 <= response.code < 300:
+            raise http_error(url or self.url, request, response)
+        with self._parsing(request):
+            return json.loads(response.text)
+
+    def _parsing(self, request):
+        # type: (str) -> Any
+        remedy = "check that host and port are those of a node of CouchDB or Cloudant Local"
+        return connection.parsing(self.url, request, "JSON of CouchDB", remedy)

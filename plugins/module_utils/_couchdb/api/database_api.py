@@ -1,0 +1,203 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""CouchDB's endpoints for databases, documents and replication jobs."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import json
+
+from ..._errors import FleetError
+from .api import Api, url_path
+
+try:
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SEQ_INTERVAL = 1000
+"""Rows of a changes feed per sequence, which is the most expensive part of a row in a cluster. CouchDB 1 ignores it."""
+NO_LIMIT = 2**31 - 1
+DBS_INFO_BATCH = 100
+"""The default of max_db_number_for_dbs_info_req."""
+REVS_DIFF_BATCH = 1000
+ALL_REPLICAS = 99
+"""A read quorum, which the server caps at the number of replicas."""
+
+# The versions that introduced an endpoint. Cloudant Local 1.1.0 has the API of 2.0.0.
+SCHEDULER = (2, 1)
+DBS_INFO = (2, 2)
+
+
+def document_path(database, name, *segments):
+    # type: (str, str, str) -> str
+    """Return the path of a document. CouchDB redirects if the slash after _design is escaped."""
+    parts = name.split("/", 1) if name.startswith(("_design/", "_local/")) else [name]
+    return url_path(database, *(parts + list(segments)))
+
+
+class DatabaseApi(Api):
+    """The part of the client that also works through a load balancer."""
+
+    def all_dbs(self):
+        # type: () -> List[str]
+        return self._get("_all_dbs")
+
+    def database(self, database):
+        # type: (str) -> Dict[str, Any]
+        """Return a database's info: document counts, sizes and sequences."""
+        return self._get(database)
+
+    def databases(self, names):
+        # type: (List[str]) -> Dict[str, Dict[str, Any]]
+        """Return the info of several databases by name, without those that no longer exist.
+
+        _dbs_info also reports not_found for a database that is briefly unreadable, so those are requested again one by one.
+        """
+        known = self._bulk_info(names) if self.api() >= DBS_INFO else {}
+        found = {name: known.get(name) or self.find(url_path(name)) for name in names}
+        return {name: info for name, info in found.items() if info is not None}
+
+    def _bulk_info(self, names):
+        # type: (List[str]) -> Dict[str, Dict[str, Any]]
+        """Query _dbs_info, halving the batch until the server accepts it."""
+        rows = []  # type: List[Dict[str, Any]]
+        start, size = 0, DBS_INFO_BATCH
+        while size and start < len(names):
+            try:
+                rows += self.request("POST", "/_dbs_info", {"keys": names[start : start + size]})
+                start += size
+            except FleetError as error:
+                if "too_many_keys" not in str(error):
+                    raise
+                size //= 2
+        with self._parsing("POST /_dbs_info"):
+            return {row["key"]: row["info"] for row in rows if "info" in row}
+
+    def address(self, database):
+        # type: (str) -> str
+        """Return the URL of a database."""
+        return self.url + url_path(database)
+
+    def is_admin(self):
+        # type: () -> bool
+        """Return whether the user is a server administrator."""
+        with self._parsing("the request for the user"):
+            return "_admin" in self._get("_session")["userCtx"]["roles"]
+
+    def security(self, database):
+        # type: (str) -> Dict[str, Any]
+        return self._get(database, "_security")
+
+    def set_security(self, database, security):
+        # type: (str, Dict[str, Any]) -> None
+        self.request("PUT", url_path(database, "_security"), security)
+
+    def changes(self, database, since):
+        # type: (str, Any) -> Any
+        """Return the changes feed after a sequence as a stream: each document once, with all leaf revisions."""
+        query = "?style=all_docs&seq_interval={0}&since={1}".format(SEQ_INTERVAL, _since(since))
+        return self.stream(url_path(database, "_changes") + query)
+
+    def documents(self, database, names, option=None):
+        # type: (str, List[str], Optional[str]) -> Dict[str, Dict[str, Any]]
+        """Return the live documents among names, by id. option is a flag to set, such as conflicts or attachments."""
+        query = "?include_docs=true" + ("&{0}=true".format(option) if option else "")
+        with self._parsing("the request for documents"):
+            rows = self.request("POST", url_path(database, "_all_docs") + query, {"keys": names})["rows"]
+            return {row["id"]: row["doc"] for row in rows if row.get("doc")}
+
+    def write(self, database, documents, new_edits=True):
+        # type: (str, List[Dict[str, Any]], bool) -> None
+        """Write documents in one request, and fail if any is rejected."""
+        results = self.request("POST", url_path(database, "_bulk_docs"), {"docs": documents, "new_edits": new_edits})
+        for result in results:
+            if "error" in result:
+                detail = json.dumps([result.get("id", "")[:80], result["error"], result.get("reason")])
+                raise FleetError("{0} rejected a document: {1}".format(self.address(database), detail), reason="server")
+
+    def unknown(self, database, revisions):
+        # type: (str, Dict[str, List[str]]) -> List[str]
+        """Return the ids for which the database lacks a given revision, both as a leaf and as an ancestor."""
+        path = url_path(database, "_revs_diff")
+        names = sorted(revisions)
+        found = []  # type: List[str]
+        for start in range(0, len(names), REVS_DIFF_BATCH):
+            batch = {name: revisions[name] for name in names[start : start + REVS_DIFF_BATCH]}
+            found += self._read(self._send("POST", self.url + path, batch), "POST {0}".format(path))
+        return found
+
+    def names(self, database):
+        # type: (str) -> List[str]
+        """Return all ids of a small database, or none if it does not exist.
+
+        The listing comes from one replica, which can lag behind a deletion. A lookup by keys reads a quorum.
+        """
+        with self._parsing("the request for document ids"):
+            found = self.find(url_path(database, "_all_docs"))
+            listed = [row["id"] for row in found["rows"]] if found else []
+        return sorted(self.documents(database, listed)) if listed else []
+
+    def designs(self, database):
+        # type: (str) -> Dict[str, Dict[str, Any]]
+        """Return the design documents by id."""
+        query = "?include_docs=true&startkey=%22_design/%22&endkey=%22_design0%22"
+        with self._parsing("the request for design documents"):
+            return {row["id"]: row["doc"] for row in self._fetch(self.url, url_path(database, "_all_docs") + query)["rows"]}
+
+    def unindexed(self, database, design):
+        # type: (str, str) -> Optional[int]
+        """Return how many changes a design document's index lags behind; None if the server does not report it."""
+        with self._parsing("the request for views"):
+            found = self._get(database, "_design", design[len("_design/") :], "_info")["view_index"]
+            return (found.get("updates_pending") or {}).get("total")
+
+    def pending(self, database, since):
+        # type: (str, Any) -> Optional[int]
+        """Return how many documents changed after a sequence; None if some did and CouchDB 1 cannot count them."""
+        with self._parsing("the request for pending changes"):
+            found = self._fetch(self.url, url_path(database, "_changes") + "?limit=0&since={0}".format(_since(since)))
+            # Some versions treat limit=0 as 1.
+            rows = len(found["results"])
+            return rows + found["pending"] if "pending" in found else None if rows else 0
+
+    def document(self, database, name):
+        # type: (str, str) -> Optional[Dict[str, Any]]
+        """Return a document, or None if it does not exist."""
+        return self.find(document_path(database, name))
+
+    def save(self, database, document):
+        # type: (str, Dict[str, Any]) -> None
+        self.request("PUT", url_path(database, document["_id"]), document)
+
+    def remove(self, database, document):
+        # type: (str, Dict[str, Any]) -> None
+        self.request("DELETE", "{0}?rev={1}".format(url_path(database, document["_id"]), document["_rev"]))
+
+    def replications(self):
+        # type: () -> List[Dict[str, Any]]
+        """Return the scheduler's status of all replication documents."""
+        with self._parsing("the request for replications"):
+            return self._fetch(self.url, "/_scheduler/docs?limit={0}".format(NO_LIMIT))["docs"]
+
+    def replication(self, name):
+        # type: (str) -> Optional[Dict[str, Any]]
+        """Return the scheduler's status of one replication document, or None while it has none.
+
+        Between two states the response is 500, function_clause (apache/couchdb#1000, up to 3.5.1).
+        """
+        try:
+            return self.find(url_path("_scheduler", "docs", "_replicator", name))
+        except FleetError as error:
+            if error.facts.get("http_status") != 500 or "function_clause" not in str(error):
+                raise
+            return None
+
+
+def _since(sequence):
+    # type: (Any) -> str
+    """Encode a sequence for a URL. CouchDB 1 uses numbers and old Cloudant uses lists, both sent as JSON."""
+    return url_path(sequence if isinstance(sequence, (str, type(u""))) else json.dumps(sequence))[1:]

@@ -1,0 +1,31 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Read a database's documents on the node, whose HTTP client cannot stream."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import json
+
+from .api import url_path
+
+try:
+    from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def documents(client, database, page=2000):
+    # type: (Any, str, int) -> Iterator[Dict[str, Any]]
+    start = ""
+    while True:
+        rows = client.request("GET", "{0}?include_docs=true&limit={1}{2}".format(url_path(database, "_all_docs"), page + 1, start))["rows"]
+        for row in rows[:page]:
+            if row.get("doc"):
+                yield row["doc"]
+        if len(rows) <= page:
+            return
+        start = "&startkey=" + url_path(json.dumps(rows[page]["id"]))[1:]

@@ -1,0 +1,89 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reads a node's unreplicated shards. CouchDB only appends to a file, so a shard whose file is unchanged need not be queried again."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import json
+import os
+
+from ansible.module_utils.common.text.converters import to_bytes
+
+from ..._errors import FleetError
+from .copies import held, named_node
+from .sync import sequence
+
+try:
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+class SoleShards(object):
+    """params["home"] is where a relative database_dir begins. Without it, every shard is queried."""
+
+    def __init__(self, client, params):
+        # type: (Any, Dict[str, Any]) -> None
+        self._client = client
+        self._name = params.get("name") or named_node(client, params)[0].name
+        directory = params.get("home") and (client.config(self._name, "couchdb", "database_dir") or "data")
+        self._directory = os.path.join(to_bytes(params["home"]), to_bytes(directory)) if directory else None
+
+    def read(self, known):
+        # type: (Dict[str, Any]) -> Dict[str, Any]
+        """Return name, maps, maps_uuid, maps_seq and shards. What has not changed is taken from an earlier result."""
+        found, shards = self._maps(known), {}
+        for shard in held(found["maps"], self._name, sole=True):
+            copy, signature = known.get("shards", {}).get(shard), self._signature(shard)
+            if not (copy and signature and copy.get("file") == signature):
+                copy = self._query(shard, signature)
+            if copy:
+                shards[shard] = copy
+        return dict(self._maps(found), name=self._name, shards=shards)  # a client may have deleted a database meanwhile
+
+    def _maps(self, known):
+        # type: (Dict[str, Any]) -> Dict[str, Any]
+        info = self._optional("_dbs") or {}
+        found = {"maps_uuid": info.get("uuid"), "maps_seq": info.get("update_seq")}
+        is_same = all(value and known.get(key) == value for key, value in found.items())
+        return dict(found, maps=known["maps"] if is_same else self._client.shard_maps())
+
+    def _signature(self, shard):
+        # type: (str) -> Optional[List[float]]
+        """Return the file's modification time, inode and size, or None."""
+        try:
+            found = os.stat(self._directory + b"/" + to_bytes(shard) + b".couch") if self._directory else None
+        except OSError:
+            return None
+        return [found.st_mtime, found.st_ino, found.st_size] if found else None
+
+    def _query(self, shard, signature):
+        # type: (str, Optional[List[float]]) -> Optional[Dict[str, Any]]
+        info = self._optional(shard)
+        if info is None:
+            return None
+        security = self._optional(shard, "_security")
+        is_idle = signature and signature == self._signature(shard)
+        if not is_idle and (self._optional(shard) or {}).get("update_seq") != info["update_seq"]:
+            security = None  # a client is changing it
+        return {
+            "file": signature,
+            "uuid": info["uuid"],
+            "update_seq": sequence(info["update_seq"]),
+            "purge_seq": sequence(info.get("purge_seq", 0)),
+            "documents": sum(info.get(key) or 0 for key in ("doc_count", "doc_del_count")),
+            "security": None if security is None else json.dumps(security, sort_keys=True),
+        }
+
+    def _optional(self, *path):
+        # type: (str) -> Any
+        try:
+            return self._client.node_local("GET", self._name, path)
+        except FleetError as error:
+            if error.facts.get("reason") != "not-found":
+                raise
+            return None

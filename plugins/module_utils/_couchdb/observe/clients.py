@@ -1,0 +1,152 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds out how clients use a CouchDB node. Its log has addresses and users, but neither programs nor ways to log in."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import calendar
+import re
+import time
+
+from ansible.module_utils.common.text.converters import to_native
+
+from ..._clients import log_tail
+from ..._clients.reader import Reader
+from ..._clients.usage import Tally, new_usage, new_use, span
+from ..._errors import FleetError
+from ..api.api import url_path
+from . import routes, search
+
+try:
+    from urllib.parse import unquote_plus
+except ImportError:  # Python 2.7
+    from urllib import unquote_plus  # type: ignore[attr-defined, no-redef]
+
+try:
+    from typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+LINE = re.compile(r"(?:\[\w+\] )?(2\d{3})-(0[1-9]|1[0-2])-(\d\d)T(\d\d):(\d\d):(\d\d)\S* (?:\S+ \S+: )?\S+ <[\d.]+> \S+ (.*)")
+"""The time is CouchDB's, or else the journal's. Both are UTC."""
+REQUEST = re.compile(r"\S* (\S+) (\S+) ([A-Z]+) (/\S*) (\d{3}) \w+ \d+$")
+NODE_REQUEST = re.compile(r"(\S+) - - [A-Z]+ (/\S*) [23]\d\d$")
+FAILED_LOGIN = re.compile(r"couch_httpd_auth: Authentication failed for user (.+) from (\S+)$")
+LOGIN, WRONG_PASSWORD = "a login", "wrong password"
+"""The endpoint and the refusal of a failed login."""
+MAX_LOOKUPS = 50
+LEVELS_WITHOUT_REQUESTS = re.compile(r"warn|err|crit|alert|emerg|none|[4-9]")
+
+OWN_ANONYMOUS = re.compile(r"/(_up)?(\?|$)|/(_all_dbs|_active_tasks)\?limit=1$")
+OWN_NODE_LOCAL = re.compile(r"/(_all_dbs$|_?dbs($|/_all_docs\?include_docs=true$)|shards%2F|dbfleet_)")
+OWN_AUTHENTICATED = re.compile(
+    r"/(_all_dbs$|_membership|_scheduler/|_users/_all_docs)"
+    r"|/_node/[^/]+($|/(_config(?!/_reload)|_system|_versions|_stats/couchdb|_all_dbs|_dbs|shards|dbfleet_))"
+    r"|/[^/]+/(_shards$|_security$|_sync_shards|_all_docs\?include_docs=true&(limit=2001|startkey=%22_design/))|.*"
+    + re.escape(search.QUERY)
+)
+"""The requests that the collection sends too, and health checks. The log cannot tell who sent them."""
+COUNTERS = {"/DB/_purge": "purge_requests", "/DB/_partition": r"partition_\w+_requests", "/DB/_changes": "clients_requesting_changes"}
+"""Those of _stats that the collection's requests leave alone."""
+
+
+def parse(lines, since, own_user, has_node_port):
+    # type: (Iterable[str], float, Optional[str], bool) -> Tuple[List[Dict[str, Any]], Optional[float]]
+    """Return the uses in a log's lines, newest first, and the time from which they were read. That is None without any line."""
+    tally, oldest = Tally(), None  # type: Tally, Optional[float]
+    for line in lines:
+        found = LINE.match(line)
+        if not found:
+            continue
+        when = calendar.timegm(tuple(int(part) for part in found.groups()[:6]))
+        oldest = max(when, since)
+        if when < since:
+            break
+        names = _names(to_native(found.group(7)), own_user, has_node_port)
+        if names:
+            tally.add(when, names["endpoint"] in routes.WRITES, **names)
+    return tally.uses(), oldest
+
+
+def _names(message, own_user, has_node_port):
+    # type: (str, Optional[str], bool) -> Optional[Dict[str, str]]
+    found = FAILED_LOGIN.match(message)
+    if found:
+        return {"endpoint": LOGIN, "user": found.group(1), "address": found.group(2), "refusal": WRONG_PASSWORD}
+    found = NODE_REQUEST.match(message)
+    if found:  # from 3.0, this is the second line of a request to /_node
+        is_client = has_node_port and not OWN_NODE_LOCAL.match(found.group(2))
+        return {"endpoint": routes.NODE_PORT, "address": found.group(1)} if is_client else None
+    found = REQUEST.match(message)
+    if not found:
+        return None
+    address, user, method, target, status = found.groups()
+    user = "" if user == "undefined" else unquote_plus(user)
+    is_own_user = user == (own_user or "")
+    if method == "OPTIONS" or OWN_ANONYMOUS.match(target) or (is_own_user and OWN_AUTHENTICATED.match(target)):
+        return None
+    endpoint = routes.endpoint(method, target.partition("?")[0])
+    if (is_own_user and endpoint == routes.DATABASE) or _is_inconclusive(endpoint, int(status)):
+        return None
+    return {"endpoint": endpoint, "user": user, "address": address, "refusal": "HTTP " + status if int(status) >= 400 else ""}
+
+
+def _is_inconclusive(endpoint, status):
+    # type: (str, int) -> bool
+    """Missing documents and conflicts are normal, and so are server errors in maintenance mode."""
+    route = routes.ROUTES[endpoint]
+    if status == 404:
+        return not (route.since or route.until)
+    return status in (409, 412) or (status in (500, 503) and not endpoint.endswith(("_search", "_nouveau")))
+
+
+class CouchdbReader(Reader):
+    """settings: those of the running server, by section and key. own_user: the administrator that the collection uses."""
+
+    def __init__(self, process, client, settings, own_user):
+        # type: (Dict[str, Any], Any, Dict[Tuple[str, str], str], Optional[str]) -> None
+        super(CouchdbReader, self).__init__(process)
+        self._client, self._settings, self._own_user = client, settings, own_user
+        self.has_traffic = len(client.membership()["cluster_nodes"]) == 1  # otherwise clients may stay with a peer
+
+    def read(self, since):
+        # type: (float) -> Dict[str, Any]
+        writer, level = self._settings.get(("log", "writer"), "stderr"), self._settings.get(("log", "level"), "info")
+        path = self._settings.get(("log", "file"), "couch.log") if writer == "file" else ""
+        tail = None if writer == "syslog" else log_tail.of_process(self.pid, since, path, with_times=writer == "journald")
+        uses, oldest = parse(tail.lines if tail else (), since, self._own_user, self._client.api() < (3, 0))
+        uses = self._without_strangers(uses)
+        if LEVELS_WITHOUT_REQUESTS.match(level):
+            gap = "requests are logged only with [log] level = notice or info"
+        elif tail is None or oldest is None:
+            gap = "the log is in no readable file or journal"
+        else:
+            return new_usage(uses, ["{0} (last {1})".format(tail.name, span(time.time() - oldest))])
+        return new_usage(uses + self.counters(), [self.counter_source()], [gap])
+
+    def counters(self):
+        # type: () -> List[Dict[str, Any]]
+        stats = self._client.find("/_node/_local/_stats/couchdb/httpd?flush=true") or {}
+        counts = {name: sum(stats[key]["value"] for key in stats if re.match(pattern, key)) for name, pattern in COUNTERS.items()}
+        return [dict(new_use(count, endpoint=name), volume=count) for name, count in sorted(counts.items()) if count > 0]
+
+    def _without_strangers(self, uses):
+        # type: (List[Dict[str, Any]]) -> List[Dict[str, Any]]
+        """An unknown user cannot be locked out, and the name may be a password in the wrong field."""
+        known = {use["user"] for use in uses if not use["refusal"]}.union(key for section, key in self._settings if section == "admins")
+        failed = sorted((use for use in uses if use["endpoint"] == LOGIN and use["user"] not in known), key=lambda use: -use["count"])
+        known.update(self._existing(sorted({use["user"] for use in failed[:MAX_LOOKUPS]})) if failed else ())
+        return [use for use in uses if use["endpoint"] != LOGIN or use["user"] in known]
+
+    def _existing(self, names):
+        # type: (List[str]) -> List[str]
+        path = url_path(self._settings.get(("chttpd_auth", "authentication_db"), "_users"), "_all_docs") + "?include_docs=true"
+        try:
+            rows = self._client.request("POST", path, {"keys": ["org.couchdb.user:" + name for name in names]})["rows"]
+        except FleetError:  # there may be no such database
+            return []
+        return [name for name, row in zip(names, rows) if row.get("doc")]

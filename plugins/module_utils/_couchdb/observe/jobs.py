@@ -1,0 +1,71 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The replication jobs of a cluster, as the service comparison sees them."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import json
+import re
+
+from ..._service import rule
+from ..._service.observer import digest
+from ..api.api import url_path
+from ..api.paging import documents
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SCHEDULER = (2, 1)
+ALL = "?limit=1000000"
+TRANSIENT = "the replication {0}, which has no document and ends with a restart"
+REJECTED = re.compile(r"unauthorized|forbidden|tls_alert|bad_cert|compilation_error|invalid_")
+"""Errors that a retry does not cure. After others, such as those that the node's own restart causes, a job backs off for minutes."""
+
+
+def observe(client):
+    # type: (Any) -> Dict[str, Any]
+    """Return jobs, and job_documents with a digest of what the client wrote into each document.
+
+    A job is named after its document, because it moves between the nodes.
+    """
+    found = {"jobs": {}, "job_documents": {}}  # type: Dict[str, Any]
+    for database in [name for name in client.all_dbs() if name.rpartition("/")[2] == "_replicator"]:
+        client.unless_deleted(database, lambda name: _read(client, name, found))
+    if client.api() >= SCHEDULER:
+        own = client.node_name()
+        for job in client.request("GET", "/_scheduler/jobs" + ALL)["jobs"]:
+            if not job.get("doc_id") and "+continuous" in job["id"] and job["node"] == own:
+                found["jobs"][TRANSIENT.format(job["id"])] = rule.RUNS
+    return found
+
+
+def _read(client, database, found):
+    # type: (Any, str, Dict[str, Any]) -> None
+    scheduled = client.find(url_path("_scheduler", "docs", database) + ALL) if client.api() >= SCHEDULER else None
+    entries = {entry["doc_id"]: entry for entry in (scheduled or {}).get("docs", ())}
+    for document in documents(client, database):
+        if not document["_id"].startswith("_design/") and document.get("_replication_state") != "completed":
+            name = u"the replication {0}/{1}".format(database, document["_id"])
+            written = {key: value for key, value in document.items() if not key.startswith("_")}
+            found["jobs"][name] = state(document, entries.get(document["_id"]) or {})
+            found["job_documents"][name] = digest(json.dumps(written, sort_keys=True))
+
+
+def state(document, entry):
+    # type: (Dict[str, Any], Dict[str, Any]) -> str
+    """Return whether a job runs, or why not. The server's own text can contain credentials."""
+    if "failed" in (entry.get("state"), document.get("_replication_state")):
+        return "has failed"
+    rejected = REJECTED.search(json.dumps(entry.get("info"))) if entry.get("state") in ("crashing", "error") else None
+    return "crashes: {0}".format(rejected.group(0).rstrip("_")) if rejected else rule.RUNS
+
+
+def after_restart(now):
+    # type: (Dict[str, Any]) -> Dict[str, str]
+    return {name: text for name, text in now["jobs"].items() if name in now["job_documents"]}

@@ -1,0 +1,114 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A server's features and search indexes, as the service comparison sees them. Clouseau and Nouveau are separate services."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from ..._errors import FleetError, name_list
+from ..._service import rule
+from ..compare.view_digest import SERVICES, Reader, index_path
+
+try:
+    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SINCE = {"search": (3, 0), "nouveau": (3, 4)}
+ENGINES = ("quickjs",)
+"""Listed as features, but they have a finding of their own."""
+FEATURE, INDEX = u"the feature {0}", u"the index {0}/{1}"
+QUERY = "?q=*:*&limit=1&"
+AS_BUILT = {"search": "stale=ok", "nouveau": "update=false"}
+PROBED = 20
+"""Indexes that are queried for each service."""
+
+
+def find(client, databases):
+    # type: (Any, List[str]) -> Dict[str, Dict[str, str]]
+    """Return the feature, database and path of each search index, by its name in messages."""
+    found = {}
+    for database in databases:
+        indexes = client.unless_deleted(database, lambda name: Reader(client, name).indexes()) or {}
+        for name, index in indexes.items():
+            if index.endpoint[1:] in SERVICES:
+                place = {"feature": index.endpoint[1:], "database": database, "path": index_path(database, index, None)}
+                found[INDEX.format(database, name)] = place
+    return found
+
+
+def observe(client, earlier):
+    # type: (Any, Optional[Dict[str, Dict[str, str]]]) -> Dict[str, Any]
+    """Return features, and search_indexes with those that were queried. earlier: the baseline's, unless a client has removed them."""
+    listed = [name for name in client.welcome().get("features", ()) if name not in ENGINES]
+    if earlier is None:
+        indexes = _sample(find(client, client.all_dbs())) if set(listed) & set(SERVICES) else {}
+    else:
+        current = find(client, sorted({index["database"] for index in earlier.values()}))
+        indexes = {name: current[name] for name in earlier if name in current}
+    features = {FEATURE.format(name): rule.RUNS for name in listed}
+    silent = set(SERVICES) - set(listed)
+    for name, index in sorted(indexes.items()):
+        feature = index["feature"]
+        status = None if feature in silent else _status(client, index["path"] + QUERY + AS_BUILT[feature])
+        if status is None:  # further queries would time out too
+            silent.add(feature)
+        problem = "HTTP {0}".format(status) if status else "{0} does not respond".format(SERVICES[feature])
+        features[name] = rule.RUNS if status == 200 else "fails: " + problem
+    working = {index["feature"] for name, index in indexes.items() if features[name] == rule.RUNS}
+    for feature in set(SERVICES) - working if earlier is None else ():  # a server lists a service that has died until its restart
+        features.pop(FEATURE.format(feature), None)
+    return {"features": features, "search_indexes": indexes}
+
+
+def _sample(indexes):
+    # type: (Dict[str, Dict[str, str]]) -> Dict[str, Dict[str, str]]
+    """With a database per user, thousands have the same name, so each name comes once before any comes twice."""
+    distinct = set({name.partition("/_design/")[2]: name for name in sorted(indexes)}.values())
+    names = sorted(indexes, key=lambda name: (name not in distinct, name))
+    by_service = [[name for name in names if indexes[name]["feature"] == feature] for feature in SERVICES]
+    return {name: indexes[name] for own in by_service for name in own[:PROBED]}
+
+
+def _status(client, path):
+    # type: (Any, str) -> Optional[int]
+    try:
+        client.request("GET", path)
+    except FleetError as error:
+        if error.facts.get("reason") == "credentials":
+            raise
+        return error.facts.get("http_status")
+    return 200
+
+
+def predict(now, target):
+    # type: (Dict[str, Any], Tuple[int, ...]) -> Dict[str, str]
+    """Return the features without the indexes whose service a rollback's version lacks."""
+    lost = [name for name, index in now["search_indexes"].items() if target < SINCE[index["feature"]] <= tuple(now["version"])]
+    return {name: state for name, state in now["features"].items() if name not in lost}
+
+
+def left_behind(before, version):
+    # type: (Dict[str, Any], Tuple[int, ...]) -> List[Dict[str, str]]
+    """Announce that an older version may list fewer features, apart from the search services that it supports."""
+    if version >= tuple(before.get("version", ())):
+        return []
+    kept = [FEATURE.format(name) for name, since in SINCE.items() if since <= version] + list(before.get("search_indexes", ()))
+    return [{"kind": "features", "name": name} for name in before.get("features", ()) if name not in kept]
+
+
+def findings(indexes, features):
+    # type: (Dict[str, Dict[str, str]], Dict[str, str]) -> List[Dict[str, str]]
+    found = []
+    for feature, service in sorted(SERVICES.items()):
+        names = sorted(name for name, index in indexes.items() if index["feature"] == feature)
+        if names:
+            works = any(features.get(name) == rule.RUNS for name in names)
+            state = "which this run neither upgrades nor restarts" if works else "which does not answer their queries now"
+            message = "Design documents use {0}, {1}: {2}".format(service, state, name_list(names, 5))
+            remedy = "check that {0} runs, in a version that works with both versions of CouchDB".format(service)
+            found.append({"id": "search-used", "severity": "warning", "message": message, "remedy": remedy})
+    return found
