@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from importlib import import_module
 
-from ..plugin_utils import _bytecode
+from ..plugin_utils._ansible import bytecode
 
-_bytecode.install()
+bytecode.install()
 import_module("ansible_collections.dbfleet.upgrade.plugins.action.api")

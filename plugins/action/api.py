@@ -11,7 +11,7 @@ from typing import Any
 
 from ansible.plugins.action.normal import ActionModule as NormalAction
 
-from ..plugin_utils._in_process import ApiAction
+from ..plugin_utils._ansible.in_process import ApiAction
 from ..plugin_utils._records import Result
 
 NAMES = (

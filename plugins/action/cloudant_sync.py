@@ -11,10 +11,10 @@ from ..module_utils._errors import FleetError
 from ..module_utils._host.progress import Deadline
 from ..module_utils._text import plural
 from ..modules import cloudant_sync
-from ..plugin_utils._follower import FollowingAction
-from ..plugin_utils._in_process import can_run_in_process, execute, routed
-from ..plugin_utils._progress import duration
+from ..plugin_utils._ansible.follower import FollowingAction
+from ..plugin_utils._ansible.in_process import can_run_in_process, execute, routed
 from ..plugin_utils._records import Result
+from ..plugin_utils._report.progress import duration
 
 
 class ActionModule(FollowingAction):

@@ -7,9 +7,9 @@
 from __future__ import annotations
 
 from ..modules import couchdb_compare
-from ..plugin_utils._in_process import ProgressAction
-from ..plugin_utils._progress import duration
+from ..plugin_utils._ansible.in_process import ProgressAction
 from ..plugin_utils._records import Result
+from ..plugin_utils._report.progress import duration
 
 
 class ActionModule(ProgressAction):

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ..modules import couchdb_views
-from ..plugin_utils._in_process import ProgressAction
+from ..plugin_utils._ansible.in_process import ProgressAction
 from ..plugin_utils._records import Result
 
 

@@ -15,16 +15,16 @@ from urllib.parse import urlsplit
 
 from ..module_utils import _limits
 from ..module_utils._errors import FleetError
-from ..plugin_utils._action import ControllerAction
+from ..plugin_utils._ansible.action import ControllerAction
 from ..plugin_utils._inputs.files import find_file
 from ..plugin_utils._inputs.values import package_source
-from ..plugin_utils._package import signature
-from ..plugin_utils._package.checksum import parse_checksum
-from ..plugin_utils._package.download import Fetched, file_name, get, obtain
-from ..plugin_utils._package.model import Package
-from ..plugin_utils._package.reading import digest_of, read_package
 from ..plugin_utils._records import Result
 from ..plugin_utils._report.sanitize import to_builtin
+from ..plugin_utils._sources import signature
+from ..plugin_utils._sources.checksum import parse_checksum
+from ..plugin_utils._sources.download import Fetched, file_name, get, obtain
+from ..plugin_utils._sources.model import Package
+from ..plugin_utils._sources.reading import digest_of, read_package
 from ..plugin_utils._versions import same
 
 ARGUMENTS: dict[str, Any] = {

@@ -16,7 +16,7 @@ from ansible import constants as C
 from ..module_utils import _limits
 from ..module_utils._errors import FleetError
 from ..module_utils._host.files import replacing
-from ..plugin_utils._action import ControllerAction
+from ..plugin_utils._ansible.action import ControllerAction
 from ..plugin_utils._inputs.files import find_file
 from ..plugin_utils._plan.model import DIRECTIONS, FORWARD, REFUSED, Plan, read_plan
 from ..plugin_utils._plan.planner import make_plan

@@ -11,7 +11,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-from ..plugin_utils._action import ControllerAction
+from ..plugin_utils._ansible.action import ControllerAction
 from ..plugin_utils._records import Facts, Result
 from ..plugin_utils._report import files
 from ..plugin_utils._report.artifacts import artifact, unpack

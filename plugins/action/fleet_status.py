@@ -9,7 +9,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from ..plugin_utils._action import ControllerAction
+from ..plugin_utils._ansible.action import ControllerAction
 from ..plugin_utils._records import Result
 from ..plugin_utils._report import files
 from ..plugin_utils._report.sanitize import to_builtin, without_secrets

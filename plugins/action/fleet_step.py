@@ -18,12 +18,12 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleE
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._errors import FleetError
+from ..plugin_utils._ansible.executor import Executor
+from ..plugin_utils._ansible.follower import HEARTBEAT
+from ..plugin_utils._ansible.heartbeat import WORKER
 from ..plugin_utils._engine.role import FLEET
-from ..plugin_utils._follower import HEARTBEAT
-from ..plugin_utils._heartbeat import WORKER
 from ..plugin_utils._products.registry import PRODUCTS, UTILITIES
 from ..plugin_utils._records import Result
-from ..plugin_utils._steps.executor import Executor
 from ..plugin_utils._steps.host import Host
 
 # ansible-playbook imports this action before it forks. Otherwise each worker would compile the actions that its step calls.

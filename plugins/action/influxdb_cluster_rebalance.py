@@ -7,9 +7,9 @@
 from __future__ import annotations
 
 from ..modules import influxdb_cluster_rebalance
-from ..plugin_utils._in_process import ProgressAction
-from ..plugin_utils._progress import format_progress
+from ..plugin_utils._ansible.in_process import ProgressAction
 from ..plugin_utils._records import Result
+from ..plugin_utils._report.progress import format_progress
 
 
 class ActionModule(ProgressAction):

@@ -15,7 +15,7 @@ from typing import Any
 
 from ..module_utils._errors import FleetError
 from ..module_utils._host.command import PATH
-from ..plugin_utils._action import Action
+from ..plugin_utils._ansible.action import Action
 from ..plugin_utils._products.influxdb import keys
 from ..plugin_utils._products.influxdb.config import Merge, merge
 from ..plugin_utils._products.influxdb.config_rollback import carry_back

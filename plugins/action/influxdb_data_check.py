@@ -13,10 +13,10 @@ from pathlib import Path
 from ..module_utils._host.progress import speed
 from ..module_utils._host.store import replace
 from ..module_utils._influxdb_data.job import EARLIER_RUN
-from ..plugin_utils._follower import ResumingAction
-from ..plugin_utils._progress import format_progress
+from ..plugin_utils._ansible.follower import ResumingAction
+from ..plugin_utils._ansible.skipped_alias import with_alias
 from ..plugin_utils._records import Result
-from ..plugin_utils._skipped_alias import with_alias
+from ..plugin_utils._report.progress import format_progress
 
 
 class ActionModule(ResumingAction):

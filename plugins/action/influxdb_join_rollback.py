@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from ..module_utils._errors import FleetError
-from ..plugin_utils._action import Action
+from ..plugin_utils._ansible.action import Action
 from ..plugin_utils._products.influxdb_to_enterprise.join_rollback import plan
 from ..plugin_utils._records import Result
 from ..plugin_utils._toml import slurp_text

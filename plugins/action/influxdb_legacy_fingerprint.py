@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ansible.plugins.action.normal import ActionModule as NormalAction
 
-from ..plugin_utils._skipped_alias import SkippedAlias
+from ..plugin_utils._ansible.skipped_alias import SkippedAlias
 
 
 class ActionModule(SkippedAlias, NormalAction):

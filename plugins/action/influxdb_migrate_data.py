@@ -9,9 +9,9 @@ from __future__ import annotations
 from ..module_utils._errors import FleetError
 from ..module_utils._host.progress import Deadline, speed
 from ..module_utils._influxdb_legacy.migration import OPTIONS, timeout_error
-from ..plugin_utils._follower import FollowingAction
-from ..plugin_utils._progress import format_progress
+from ..plugin_utils._ansible.follower import FollowingAction
 from ..plugin_utils._records import Result
+from ..plugin_utils._report.progress import format_progress
 
 WAIT = 20.0
 """Seconds that one call waits on the node, at most. The first call needs START_LIMIT to notice a migration that never began."""

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ..plugin_utils._follower import ResumingAction
+from ..plugin_utils._ansible.follower import ResumingAction
 from ..plugin_utils._records import Result
 
 

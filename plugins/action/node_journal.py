@@ -13,7 +13,7 @@ from typing import Any
 from ansible import constants as C
 
 from ..module_utils._host.journal import ARGUMENTS, mask_secrets
-from ..plugin_utils._action import Action
+from ..plugin_utils._ansible.action import Action
 from ..plugin_utils._engine.results import latest_timeline
 from ..plugin_utils._records import Result
 

@@ -17,8 +17,8 @@ from typing import Any
 from ..module_utils._errors import FleetError
 from ..module_utils._host import procfs
 from ..module_utils._host.lock import ARGUMENTS, holder
-from ..plugin_utils._action import Action
-from ..plugin_utils._follower import playbook_pid
+from ..plugin_utils._ansible.action import Action
+from ..plugin_utils._ansible.follower import playbook_pid
 from ..plugin_utils._records import Result
 
 MODULE = "dbfleet.upgrade.node_lock"

@@ -9,7 +9,7 @@ from __future__ import annotations
 from os.path import splitext
 from shlex import quote
 
-from ..plugin_utils._action import Action
+from ..plugin_utils._ansible.action import Action
 from ..plugin_utils._records import Result
 
 NOT_AVAILABLE = "no-rollback-package"

@@ -11,7 +11,7 @@ import uuid
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from ..module_utils._host.progress import Deadline
-from ..plugin_utils._follower import RECONNECT_TIMEOUT, FollowingAction, crashed
+from ..plugin_utils._ansible.follower import RECONNECT_TIMEOUT, FollowingAction, crashed
 from ..plugin_utils._records import Result
 
 STALL_TIMEOUT = 3600

@@ -32,7 +32,7 @@ from typing import Any
 from ansible import constants as C
 from ansible.plugins.callback.default import CallbackModule as Default
 
-from ..plugin_utils._screen import Screen
+from ..plugin_utils._report.screen import Screen
 from ..plugin_utils._steps.errors import reason
 
 COLLECTION = Path(__file__).resolve().parents[2]

@@ -62,7 +62,15 @@ FUNCTIONS = {
     "_status.node": ("node_status",),
     "_node.checks": ("speaking_against=blocker_messages",),
     "_node.installation": ("of_conffiles", "of_installation"),
-    "_outcome": ("accepted_ids", "coverage", "failure", "node_objection", "objection", "rollback_outcome", "summary"),
+    "_engine.outcome": (
+        "accepted_ids",
+        "coverage",
+        "failure",
+        "node_objection",
+        "objection",
+        "rollback_outcome",
+        "summary",
+    ),
 }
 
 FilterModule = filter_module("fleet", FUNCTIONS)

@@ -18,7 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import narrowing, reader
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_metadata
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute
 from dbfleet_lab.datasets import production
 from dbfleet_lab.datasets.production_model import DAY, SECOND, WEEK
 from dbfleet_lab.shell import LabError

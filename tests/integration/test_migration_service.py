@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_info, influxdb_metadata
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_to_enterprise import service
 
 ADMIN = ("admin", "secret")

@@ -42,7 +42,7 @@ _active = []  # type: List[Any]
 
 
 class SavedRoutes(object):
-    """The routes that plugin_utils._ssh_routes.Routes saved for a module in a separate process."""
+    """The routes that plugin_utils._ansible.ssh_routes.Routes saved for a module in a separate process."""
 
     def __init__(self, path):
         # type: (str) -> None

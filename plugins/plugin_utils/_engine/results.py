@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from .._outcome import accepted_ids, comparison
 from .._records import Facts, HostVars
+from .outcome import accepted_ids, comparison
 from .waves import is_verified, nothing_to_do
 
 UNREACHABLE = "The connection was lost during the change. A step that had started on the node continues there."

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from .._outcome import passes_gate
 from .._records import Facts, HostVars, NodeSummary, Outcome, Recovery
+from .outcome import passes_gate
 
 
 def planned(plan: Facts, hostvars: HostVars) -> list[str]:

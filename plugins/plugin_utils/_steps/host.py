@@ -14,10 +14,10 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from ...module_utils._errors import FleetError
+from .._ansible.executor import Executor
 from .._deprecated.facts import RELEASED_NAMES
 from .._records import Facts, HostVars, Result
 from .errors import CRASHED, ModuleError, reason
-from .executor import Executor
 
 MODULE_FACTS = ("discovered_interpreter_python", "fleet_timeline")
 """The only facts that a module's result can set. A step's facts outrank the inventory, and a node must not choose them."""

@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import changes
 from ansible_collections.dbfleet.upgrade.plugins.modules import couchdb_compare
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute
 from dbfleet_lab.loopback.couchdb import HOST, PASSWORD, USER, Server
 from dbfleet_lab.shell import wait_until
 

@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe import routes
 from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_baseline, cloudant_cluster_info, node_service
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.clients import client_findings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import release
 from dbfleet_lab.couch_binaries import NEW, OLD

@@ -24,7 +24,7 @@ from ansible_collections.dbfleet.upgrade.plugins.modules import (
     cloudant_security_sync,
     cloudant_sync,
 )
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db import compatibility, configuration
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.couch_binaries import NEW, OLD, fetch

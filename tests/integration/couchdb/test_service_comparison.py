@@ -19,7 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe i
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe.observer import CouchdbObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import baseline
 from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_cluster_info, node_service
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._in_process import execute
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.health import of_cluster
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.couch_binaries import NEW, OLD, fetch

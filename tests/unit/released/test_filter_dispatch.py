@@ -75,5 +75,5 @@ def test_a_renamed_function_keeps_its_released_name() -> None:
 def test_the_first_step_loads_what_later_steps_call_and_no_deprecated_function() -> None:
     """Workers inherit the modules from ansible-playbook, and would otherwise compile them for every task and host."""
     loaded = loaded_by("action.fleet_step")
-    assert {f"{PACKAGE}._plan.planner", f"{PACKAGE}._package.download", f"{PACKAGE}._report.html"} <= loaded
+    assert {f"{PACKAGE}._plan.planner", f"{PACKAGE}._sources.download", f"{PACKAGE}._report.html"} <= loaded
     assert {name for name in loaded if "._deprecated." in name} == {f"{PACKAGE}._deprecated.facts"}

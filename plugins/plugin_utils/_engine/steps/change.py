@@ -10,11 +10,11 @@ from ....module_utils._errors import FleetError
 from ..._node import outage
 from ..._node.fleet import Fleet
 from ..._node.gates import fail_on, require_together, turn
-from ..._outcome import failure, node_objection, rollback_outcome
 from ..._records import Facts
 from ..._steps.errors import hook_reason, reason
 from .. import waves
 from ..hooks import after_hook_failure, hooks_finished
+from ..outcome import failure, node_objection, rollback_outcome
 from .handback import hand_back, record_baseline
 from .journal import announce, journal, journal_failure
 

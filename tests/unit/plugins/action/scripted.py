@@ -11,7 +11,7 @@ from unittest.mock import Mock, patch
 
 from ansible.playbook.task import Task
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _follower
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import follower
 
 
 def run_action(plugin, args, call, lines, clock=lambda: 0.0, sleep=lambda _: None, reset=None, alive=lambda: True):
@@ -28,5 +28,5 @@ def run_action(plugin, args, call, lines, clock=lambda: 0.0, sleep=lambda _: Non
         lines.append(line.partition(": ")[2])
 
     action._display = SimpleNamespace(display=display)
-    with patch.object(_follower, "playbook_alive", alive):
+    with patch.object(follower, "playbook_alive", alive):
         return action.run(None, {"inventory_hostname": "db1"})

@@ -13,7 +13,7 @@ from ansible.errors import AnsibleActionFail
 
 from ansible_collections.dbfleet.upgrade.plugins.action import cloudant_sync
 from ansible_collections.dbfleet.upgrade.plugins.action.cloudant_sync import fail_if_behind, progress
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._progress import duration
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.progress import duration
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.scripted import run_action
 
 LAGGING = {"database": "db", "range": "00000000-7fffffff", "source": "a", "target": "b", "at": 100, "wanted": 250}

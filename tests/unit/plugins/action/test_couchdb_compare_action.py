@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.action import couchdb_compare as action
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _in_process
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import in_process
 
 PROGRESS = {"rows_done": 4000, "rows_total": 10000, "rows_per_second": 2000, "seconds_left": 3}
 ARGUMENTS = {"source": {"host": "old"}, "target": {"host": "new"}, "database": "db"}
@@ -38,8 +38,8 @@ def test_progress_is_shown_where_the_module_runs_beside_it(transport: str, monke
         return {"equal": params["target"]["port"] == 5984}
 
     monkeypatch.setattr(action.couchdb_compare, "execute", compare)
-    monkeypatch.setattr(_in_process, "Display", lambda: SimpleNamespace(display=said.append))
-    monkeypatch.setattr(_in_process.NormalAction, "run", lambda self, tmp, task_vars: {"asked": "elsewhere"})
+    monkeypatch.setattr(in_process, "Display", lambda: SimpleNamespace(display=said.append))
+    monkeypatch.setattr(in_process.NormalAction, "run", lambda self, tmp, task_vars: {"asked": "elsewhere"})
     task = {"delegate_to": None, "async_val": 0, "environment": [], "args": ARGUMENTS, "check_mode": False}
     plugin = action.ActionModule.__new__(action.ActionModule)
     plugin.__dict__.update(

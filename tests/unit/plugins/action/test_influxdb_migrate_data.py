@@ -12,7 +12,7 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 
 from ansible_collections.dbfleet.upgrade.plugins.action import influxdb_migrate_data
 from ansible_collections.dbfleet.upgrade.plugins.action.influxdb_migrate_data import WAIT
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._progress import format_progress
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.progress import format_progress
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.scripted import run_action
 
 MIB = 1 << 20

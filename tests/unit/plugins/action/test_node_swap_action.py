@@ -18,8 +18,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_cha
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import SERVING_ORDER, STOPPED_ORDER
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import SERVING_ORDER as BACK_ORDER
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _follower
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._follower import playbook_alive
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import follower
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.follower import playbook_alive
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action.scripted import run_action
 
 LOST = AnsibleConnectionFailure("lost")
@@ -143,7 +143,7 @@ def test_an_explicit_timeout_ignores_progress() -> None:
 
 
 def test_a_long_call_shows_the_step_and_the_elapsed_time(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_follower, "HEARTBEAT", 0.2)
+    monkeypatch.setattr(follower, "HEARTBEAT", 0.2)
     node = Node([RUNNING, DONE])
 
     def ask(at_once: bool) -> dict[str, Any]:

@@ -17,7 +17,7 @@ from ansible.errors import AnsibleActionFail
 
 from ansible_collections.dbfleet.upgrade.plugins import action as actions
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _in_process
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import in_process
 
 Answer = dict[str, Any]
 API_ACTIONS = sorted(
@@ -51,7 +51,7 @@ def python(of_localhost: str | None) -> Answer:
 
 
 def test_a_module_gets_its_arguments_as_ansible_gives_them() -> None:
-    shown = _in_process.execute(
+    shown = in_process.execute(
         module(lambda params, check: {"port": params["port"], "check": check}), {"port": "1"}, True
     )
     assert (shown["port"], shown["check"], shown["changed"]) == (1, True, False)
@@ -63,7 +63,7 @@ def test_a_failure_includes_facts_and_no_secrets() -> None:
             f"The server refused {params['password']}", reason="credentials", sent=["p=" + params["password"]]
         )
 
-    shown = _in_process.execute(module(refuse), {"password": "hunter2"}, False)
+    shown = in_process.execute(module(refuse), {"password": "hunter2"}, False)
     assert shown["failed"]
     assert shown["reason"] == "credentials"
     assert shown["msg"].startswith("The server refused ****")
@@ -76,7 +76,7 @@ def test_invalid_arguments_are_refused_before_any_request() -> None:
         raise AssertionError("the server was asked")
 
     for arguments, complaint in [({"port": "x"}, "unable to convert to int"), ({"prot": 1}, "prot")]:
-        shown = _in_process.execute(module(never), arguments, False)
+        shown = in_process.execute(module(never), arguments, False)
         assert shown["failed"]
         assert complaint in shown["msg"]
 
@@ -99,18 +99,18 @@ def test_invalid_arguments_are_refused_before_any_request() -> None:
 def test_can_run_in_process(
     changes: Answer, interpreter: str | None, system: str, possible: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(_in_process.platform, "system", lambda: system)
-    assert _in_process.can_run_in_process(action(**changes), python(interpreter)) is possible
+    monkeypatch.setattr(in_process.platform, "system", lambda: system)
+    assert in_process.can_run_in_process(action(**changes), python(interpreter)) is possible
 
 
 def test_remote_execution_is_left_to_ansible(monkeypatch: pytest.MonkeyPatch) -> None:
-    class Asking(_in_process.ApiAction):
+    class Asking(in_process.ApiAction):
         module = module(lambda params, check: {"asked": "here"})
 
         def __init__(self, transport: str) -> None:
             self.__dict__.update(vars(action(transport=transport)))
 
-    monkeypatch.setattr(_in_process.NormalAction, "run", lambda self, tmp, task_vars: {"asked": "elsewhere"})
+    monkeypatch.setattr(in_process.NormalAction, "run", lambda self, tmp, task_vars: {"asked": "elsewhere"})
     assert Asking("local").run(None, python(sys.executable))["asked"] == "here"
     assert Asking("ssh").run(None, python(sys.executable))["asked"] == "elsewhere"
 
@@ -119,7 +119,7 @@ def test_remote_execution_is_left_to_ansible(monkeypatch: pytest.MonkeyPatch) ->
 def test_an_action_runs_the_module_of_its_name(name: str) -> None:
     plugin = import_module(f"{actions.__name__}.{name}").ActionModule
     assert plugin.module.__name__.endswith(f".plugins.modules.{name}")
-    shown = _in_process.execute(plugin.module, {"no_such_option": 1}, False)
+    shown = in_process.execute(plugin.module, {"no_such_option": 1}, False)
     assert "no_such_option" in shown["msg"]
 
 
@@ -130,18 +130,18 @@ def test_progress_is_displayed_until_the_playbook_exits(monkeypatch: pytest.Monk
 
     def work(_params: Answer, _check: bool, tell: Callable[[Answer], None]) -> Answer:
         for progress in ({**of_all, "progress": {}}, of_all):
-            monkeypatch.setattr(_in_process, "QUIET", 0)
+            monkeypatch.setattr(in_process, "QUIET", 0)
             tell(progress)
-        monkeypatch.setattr(_in_process, "QUIET", 60)
+        monkeypatch.setattr(in_process, "QUIET", 60)
         tell(of_all)
-        monkeypatch.setattr(_in_process, "playbook_alive", lambda: False)
+        monkeypatch.setattr(in_process, "playbook_alive", lambda: False)
         tell(of_all)
         return {}
 
-    plugin: Any = _in_process.ProgressAction.__new__(_in_process.ProgressAction)
+    plugin: Any = in_process.ProgressAction.__new__(in_process.ProgressAction)
     plugin.__dict__.update(vars(action()), label="work", describe=lambda progress: f"{progress['rows']} rows")
     plugin.module = SimpleNamespace(SPEC=module(dict).SPEC, execute=work)
-    monkeypatch.setattr(_in_process, "Display", lambda: SimpleNamespace(display=said.append))
+    monkeypatch.setattr(in_process, "Display", lambda: SimpleNamespace(display=said.append))
     with pytest.raises(AnsibleActionFail, match="has exited"):
         plugin.run(None, {"inventory_hostname": "db1", **python("{{ mine }}")})
     assert said == ["db1  work: 1/3 databases", "db1  work: 1/3 databases; b, 7 rows"]
@@ -150,6 +150,6 @@ def test_progress_is_displayed_until_the_playbook_exits(monkeypatch: pytest.Monk
 @pytest.mark.parametrize("password", ["admin", "1"])
 def test_a_password_does_not_alter_facts(password: str) -> None:
     facts = {"users": ["admin"], "values": 10, "version": "1.8.10"}
-    shown = _in_process.execute(module(lambda params, check: facts), {"password": password}, False)
+    shown = in_process.execute(module(lambda params, check: facts), {"password": password}, False)
     assert {key: shown[key] for key in facts} == facts
     assert shown["invocation"]["module_args"]["password"] != password

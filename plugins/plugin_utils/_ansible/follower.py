@@ -14,10 +14,10 @@ from typing import ClassVar
 
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 
-from ..module_utils._host.progress import Deadline
-from ._action import Action
-from ._heartbeat import WORKER
-from ._records import Result
+from ...module_utils._host.progress import Deadline
+from .._records import Result
+from .action import Action
+from .heartbeat import WORKER
 
 RECONNECT_TIMEOUT = 300
 

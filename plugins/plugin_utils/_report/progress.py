@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ._records import Facts
+from .._records import Facts
 
 UNITS = ("B", "KiB", "MiB", "GiB", "TiB")
 

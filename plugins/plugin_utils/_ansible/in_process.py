@@ -23,11 +23,11 @@ from ansible.plugins.action import ActionBase
 from ansible.plugins.action.normal import ActionModule as NormalAction
 from ansible.utils.display import Display
 
-from ..module_utils._errors import FleetError, without_secrets
-from ..module_utils._http import routing
-from ._follower import playbook_alive
-from ._records import Result
-from ._ssh_routes import Routes
+from ...module_utils._errors import FleetError, without_secrets
+from ...module_utils._http import routing
+from .._records import Result
+from .follower import playbook_alive
+from .ssh_routes import Routes
 
 QUIET = 4.0
 """Minimum seconds between progress lines."""

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import metadata_cache, reading
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._package.test_debian import REAL
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._sources import metadata_cache, reading
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._sources.test_debian import REAL
 
 
 @pytest.fixture

@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.checksum import Checksum, parse_checksum
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.download import obtain, without_credentials
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._sources.checksum import Checksum, parse_checksum
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._sources.download import obtain, without_credentials
 
 BODY = b"the package"
 DIGEST = hashlib.sha256(BODY).hexdigest()

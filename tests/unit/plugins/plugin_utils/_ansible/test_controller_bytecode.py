@@ -6,7 +6,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _bytecode
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import bytecode
 
 SCRIPT = """
 import sys
@@ -18,5 +18,5 @@ import ansible_collections.dbfleet.upgrade.plugins.action
 
 
 def test_the_controller_keeps_bytecode(tmp_path):
-    subprocess.run([sys.executable, "-c", SCRIPT, Path(_bytecode.__file__).parents[5], tmp_path], check=True)
-    assert list(tmp_path.rglob("plugin_utils/_in_process.*.pyc"))
+    subprocess.run([sys.executable, "-c", SCRIPT, Path(bytecode.__file__).parents[6], tmp_path], check=True)
+    assert list(tmp_path.rglob("_ansible/in_process.*.pyc"))

@@ -27,8 +27,8 @@ from ansible.playbook.play_context import PlayContext
 from ansible.plugins.action import ActionBase
 from ansible.plugins.loader import connection_loader
 
-from ..module_utils._errors import FleetError, name_list
-from ..module_utils._http import relay, routing
+from ...module_utils._errors import FleetError, name_list
+from ...module_utils._http import relay, routing
 
 SETTINGS = ("influxdb_api", "influxdb_enterprise", "cloudant_db", "cloudant_new")
 """Prefixes of the variables PREFIX_host and PREFIX_port, which override the address of a node's API."""

@@ -20,7 +20,7 @@ import zstandard
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils import _limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.reading import digest_of, read_package
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._sources.reading import digest_of, read_package
 
 REAL = Path(__file__).parents[4] / "fixtures" / "packages" / "influxdb_1.4.3_amd64.deb"
 CONTROL = "Package: influxdb\nVersion: 1.4.3-1\nArchitecture: amd64\nInstalled-Size: 12\nDescription: A database\n Version: none\n"

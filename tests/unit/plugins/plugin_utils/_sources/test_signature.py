@@ -14,7 +14,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.checks import blocking_findings, of_signatures
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.signature import verify
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._sources.signature import verify
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.action import test_fleet_package as task
 
 REAL, home = task.REAL, task.home

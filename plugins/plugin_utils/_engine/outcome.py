@@ -9,8 +9,8 @@ The functions take the facts of one host, as in hostvars.
 
 from __future__ import annotations
 
-from ..module_utils._verdict import ACCEPT_PARTIAL, accepted_ids, coverage, gaps, objection, summary
-from ._records import Facts, NodeSummary, Outcome, Verification
+from ...module_utils._verdict import ACCEPT_PARTIAL, accepted_ids, coverage, gaps, objection, summary
+from .._records import Facts, NodeSummary, Outcome, Verification
 
 __all__ = ["accepted_ids", "coverage", "objection", "summary"]
 

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package import compression
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.reading import read_package
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._sources import compression
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._sources.reading import read_package
 
 PACKAGES = Path(__file__).parents[4] / "fixtures" / "packages"
 REAL = PACKAGES / "influxdb-1.4.3-gzip.rpm"

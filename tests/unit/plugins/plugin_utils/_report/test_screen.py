@@ -11,7 +11,7 @@ import shutil
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._screen import Screen
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.screen import Screen
 
 
 class Terminal(io.StringIO):

@@ -14,7 +14,7 @@ from zipfile import ZipFile
 
 from ansible.executor import module_common
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps import payload
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import payload
 
 PARAMETERS = len(inspect.signature(module_common.recursive_finder).parameters)
 

@@ -14,7 +14,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._package.reading import read_package
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._sources.reading import read_package
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.damage import damaged, examples, parsed
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recording import FIXTURES
 

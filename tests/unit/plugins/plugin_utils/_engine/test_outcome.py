@@ -14,18 +14,18 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import rule
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine import results
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._outcome import (
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.outcome import (
     failure,
     node_objection,
     passes_gate,
     rollback_outcome,
 )
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.query_record import query_record
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.html import page
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.markdown import markdown
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build, load
 
-SCHEMA = json.loads((Path(__file__).parents[4] / "docs" / "report.schema.json").read_text(encoding="utf-8"))
+SCHEMA = json.loads((Path(__file__).parents[5] / "docs" / "report.schema.json").read_text(encoding="utf-8"))
 SAME = {"level": "points", "method": "snapshot", "before": {"values": 9}, "after": {"values": 9}, "differences": []}
 PARTIAL = {**SAME, "skipped": ["shard 7: unreadable"]}
 DIFFERS = {**SAME, "differences": ["cpu is gone"]}

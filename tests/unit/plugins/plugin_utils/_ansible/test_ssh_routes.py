@@ -14,7 +14,7 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils import _ssh_routes
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import ssh_routes
 
 SSH = """#!/bin/sh
 for word; do case $word in User=*) echo "$word" | tr -d '"' >> "$0.log";; esac; done
@@ -63,7 +63,7 @@ def test_each_address_takes_its_route(tmp_path):
     (tmp_path / "hosts.json").write_text(json.dumps({"all": {"hosts": hosts}}))
     (tmp_path / "play.yml").write_text(json.dumps([play]))
     environment = {"PATH": os.environ["PATH"], "HOME": str(tmp_path), "LANG": "C.UTF-8"}
-    environment["ANSIBLE_COLLECTIONS_PATH"] = str(Path(_ssh_routes.__file__).parents[5])
+    environment["ANSIBLE_COLLECTIONS_PATH"] = str(Path(ssh_routes.__file__).parents[6])
     command = [sys.executable, "-B", "-m", "ansible.cli.playbook", "-i", "hosts.json", "play.yml"]
     run = subprocess.run(command, cwd=tmp_path, env=environment, input="", capture_output=True, text=True, check=False)
     server.shutdown()

@@ -24,9 +24,9 @@ from ansible.plugins.loader import action_loader, connection_loader, module_load
 from ansible.release import __version__
 
 from ...module_utils._host import bytecode
-from .._follower import playbook_alive
 from .._records import Facts, Result
 from . import payload
+from .follower import playbook_alive
 
 ANSIBLE_CORE = tuple(int(part) for part in __version__.split(".")[:2])
 INTERPRETER = "discovered_interpreter_python"

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.executor import ANSIBLE_CORE, Executor
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.executor import ANSIBLE_CORE, Executor
 
 
 @pytest.mark.skipif(ANSIBLE_CORE >= (2, 19), reason="later versions trust no result")

@@ -11,8 +11,8 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-from ..module_utils._errors import FleetError
-from ._records import Result
+from ...module_utils._errors import FleetError
+from .._records import Result
 
 
 class Action(ActionBase):
