@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ..module_utils._influxdb_transfer.compare import OPTIONS
+from ..module_utils._influxdb.transfer.compare import OPTIONS
 from . import influxdb_transfer
 
 

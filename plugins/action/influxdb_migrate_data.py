@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ..module_utils._errors import FleetError
 from ..module_utils._host.progress import Deadline, speed
-from ..module_utils._influxdb_legacy.migration import OPTIONS, timeout_error
+from ..module_utils._influxdb.legacy.migration import OPTIONS, timeout_error
 from ..plugin_utils._ansible.follower import FollowingAction
 from ..plugin_utils._records import Result
 from ..plugin_utils._report.progress import format_progress

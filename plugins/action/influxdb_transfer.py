@@ -7,8 +7,8 @@
 from __future__ import annotations
 
 from ..module_utils._errors import FleetError
-from ..module_utils._influxdb_transfer.call import too_late
-from ..module_utils._influxdb_transfer.transfer import OPTIONS
+from ..module_utils._influxdb.transfer.call import too_late
+from ..module_utils._influxdb.transfer.transfer import OPTIONS
 from ..plugin_utils._records import Result
 from . import influxdb_migrate_data
 

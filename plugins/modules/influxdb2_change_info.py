@@ -161,7 +161,7 @@ disk:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb2_change import inspection
+from ..module_utils._influxdb.conversion import inspection
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -90,7 +90,7 @@ from ..module_utils import _node_info
 from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
 from ..module_utils._host.run_state import wait_for_swap
-from ..module_utils._influxdb2_change import inspection
+from ..module_utils._influxdb.conversion import inspection
 from ..module_utils._packages import installed
 
 try:

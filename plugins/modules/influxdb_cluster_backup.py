@@ -112,9 +112,9 @@ import time
 
 from ..module_utils._errors import name_list, run_module
 from ..module_utils._host.command import run_command
-from ..module_utils._influxdb_cluster.backup import backup
-from ..module_utils._influxdb_cluster.influxd_ctl import arguments
-from ..module_utils._influxdb_cluster.meta import local_meta_node
+from ..module_utils._influxdb.cluster.backup import backup
+from ..module_utils._influxdb.cluster.influxd_ctl import arguments
+from ..module_utils._influxdb.cluster.meta import local_meta_node
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -269,11 +269,11 @@ reason:
 import time
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.metadata import INTERNAL
-from ..module_utils._influxdb_cluster import data_nodes
-from ..module_utils._influxdb_cluster.cluster import read_cluster
-from ..module_utils._influxdb_cluster.meta import MetaNode, spec
-from ..module_utils._influxdb_cluster.replicas import require_equal
+from ..module_utils._influxdb.api.metadata import INTERNAL
+from ..module_utils._influxdb.cluster import data_nodes
+from ..module_utils._influxdb.cluster.cluster import read_cluster
+from ..module_utils._influxdb.cluster.meta import MetaNode, spec
+from ..module_utils._influxdb.cluster.replicas import require_equal
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

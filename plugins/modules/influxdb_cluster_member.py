@@ -112,9 +112,9 @@ reason:
 import time
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb_cluster.changes import AdminMetaNode, spec
-from ..module_utils._influxdb_cluster.member import set_member
-from ..module_utils._influxdb_cluster.removal import ACCEPT
+from ..module_utils._influxdb.cluster.changes import AdminMetaNode, spec
+from ..module_utils._influxdb.cluster.member import set_member
+from ..module_utils._influxdb.cluster.removal import ACCEPT
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

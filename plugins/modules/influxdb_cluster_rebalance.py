@@ -166,8 +166,8 @@ reason:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb_cluster.changes import AdminMetaNode, spec
-from ..module_utils._influxdb_cluster.rebalance import Rebalance
+from ..module_utils._influxdb.cluster.changes import AdminMetaNode, spec
+from ..module_utils._influxdb.cluster.rebalance import Rebalance
 
 try:
     from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)

@@ -103,9 +103,9 @@ import time
 
 from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
-from ..module_utils._influxdb_cluster.influxd_ctl import arguments
-from ..module_utils._influxdb_cluster.meta import local_meta_node
-from ..module_utils._influxdb_cluster.restore import restore
+from ..module_utils._influxdb.cluster.influxd_ctl import arguments
+from ..module_utils._influxdb.cluster.meta import local_meta_node
+from ..module_utils._influxdb.cluster.restore import restore
 
 ARGUMENTS = arguments(backup={"type": "path", "required": True}, database={"type": "str"}, replication={"type": "int"})
 

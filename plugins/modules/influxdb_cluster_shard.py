@@ -94,9 +94,9 @@ reason:
 import time
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb_cluster.changes import AdminMetaNode, spec
-from ..module_utils._influxdb_cluster.removal import ACCEPT
-from ..module_utils._influxdb_cluster.shard import set_copy
+from ..module_utils._influxdb.cluster.changes import AdminMetaNode, spec
+from ..module_utils._influxdb.cluster.removal import ACCEPT
+from ..module_utils._influxdb.cluster.shard import set_copy
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

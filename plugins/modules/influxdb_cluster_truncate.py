@@ -72,8 +72,8 @@ reason:
 import time
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb_cluster.changes import AdminMetaNode, spec
-from ..module_utils._influxdb_cluster.truncation import ACCEPT_FUTURE, truncate
+from ..module_utils._influxdb.cluster.changes import AdminMetaNode, spec
+from ..module_utils._influxdb.cluster.truncation import ACCEPT_FUTURE, truncate
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

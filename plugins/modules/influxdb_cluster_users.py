@@ -69,9 +69,9 @@ identical:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
-from ..module_utils._influxdb_cluster.meta import spec
-from ..module_utils._influxdb_cluster.users import copy_users
+from ..module_utils._influxdb.cluster.meta import spec
+from ..module_utils._influxdb.cluster.users import copy_users
+from ..module_utils._influxdb.formats.shards import DIRECTORY_OPTIONS
 
 SPEC = spec(meta_dir=DIRECTORY_OPTIONS["meta_dir"], users={"type": "list", "elements": "str"})
 

@@ -118,8 +118,8 @@ reason:
 
 from ..module_utils._errors import run_module
 from ..module_utils._host.job import detach
-from ..module_utils._influxdb_transfer.call import Call
-from ..module_utils._influxdb_transfer.compare import OPTIONS, Comparison
+from ..module_utils._influxdb.transfer.call import Call
+from ..module_utils._influxdb.transfer.compare import OPTIONS, Comparison
 
 if __name__ == "__main__":
     run_module(lambda params, check_mode: Call(Comparison, params, check_mode, detach).perform(), OPTIONS)

@@ -100,9 +100,9 @@ import time
 from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
 from ..module_utils._host.paths import os_path, path_text
+from ..module_utils._influxdb.formats.shards import DIRECTORY_OPTIONS
 from ..module_utils._influxdb.metastore.process import refuse_running
 from ..module_utils._influxdb.storage.shard_conversion import Conversion, rehearse
-from ..module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

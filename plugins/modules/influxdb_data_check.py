@@ -109,10 +109,10 @@ progress:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb2_change.observer import Influxdb2Observer
-from ..module_utils._influxdb_data import job
-from ..module_utils._influxdb_data.check import Check
-from ..module_utils._influxdb_data.observer import InfluxdbObserver
+from ..module_utils._influxdb.conversion.observer import Influxdb2Observer
+from ..module_utils._influxdb.observe.observer import InfluxdbObserver
+from ..module_utils._influxdb.verify import job
+from ..module_utils._influxdb.verify.check import Check
 from ..module_utils._service.baseline import survey
 
 try:

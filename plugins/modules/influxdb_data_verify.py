@@ -83,8 +83,8 @@ progress:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb_data import job
-from ..module_utils._influxdb_data.verify import Verification
+from ..module_utils._influxdb.verify import job
+from ..module_utils._influxdb.verify.verify import Verification
 
 if __name__ == "__main__":
     job.lower_io_priority()

@@ -207,8 +207,8 @@ reason:
 import time
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.client import ARGUMENTS, connect
-from ..module_utils._influxdb.verification.fingerprint import LEVELS, fingerprint
+from ..module_utils._influxdb.api.client import ARGUMENTS, connect
+from ..module_utils._influxdb.fingerprint.fingerprint import LEVELS, fingerprint
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -109,8 +109,8 @@ reason:
 import time
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.client import CLUSTER_ARGUMENTS, connect
-from ..module_utils._influxdb_cluster.hinted_handoff import read_hinted_handoff, wait_until_drained
+from ..module_utils._influxdb.api.client import CLUSTER_ARGUMENTS, connect
+from ..module_utils._influxdb.cluster.hinted_handoff import read_hinted_handoff, wait_until_drained
 
 try:
     from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)

@@ -178,9 +178,9 @@ reason:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.client import ARGUMENTS, connect
-from ..module_utils._influxdb.metadata import read_info
-from ..module_utils._influxdb.service import observe
+from ..module_utils._influxdb.api.client import ARGUMENTS, connect
+from ..module_utils._influxdb.api.metadata import read_info
+from ..module_utils._influxdb.observe.service import observe
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

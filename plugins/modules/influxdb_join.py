@@ -190,8 +190,8 @@ import os
 import signal
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb_join.conversion import converge
-from ..module_utils._influxdb_join.directories import PARTS
+from ..module_utils._influxdb.join.conversion import converge
+from ..module_utils._influxdb.join.directories import PARTS
 
 PATH = {"type": "path", "required": True}
 TEXT = {"type": "str", "required": True}

@@ -95,8 +95,8 @@ checks:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb_join.directories import PARTS
-from ..module_utils._influxdb_join.inspection import inspect
+from ..module_utils._influxdb.join.directories import PARTS
+from ..module_utils._influxdb.join.inspection import inspect
 
 CHECK = dict(
     {part: {"type": "path", "required": True} for part in PARTS},

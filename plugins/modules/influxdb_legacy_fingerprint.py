@@ -206,9 +206,9 @@ reason:
 import time
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb_legacy.client import ARGUMENTS
-from ..module_utils._influxdb_legacy.connection import connect
-from ..module_utils._influxdb_legacy.fingerprint import LEVELS, fingerprint
+from ..module_utils._influxdb.legacy.client import ARGUMENTS
+from ..module_utils._influxdb.legacy.connection import connect
+from ..module_utils._influxdb.legacy.fingerprint import LEVELS, fingerprint
 
 OPTIONS = dict(
     ARGUMENTS,

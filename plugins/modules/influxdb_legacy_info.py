@@ -186,11 +186,11 @@ reason:
 import time
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb_legacy.client import ARGUMENTS
-from ..module_utils._influxdb_legacy.connection import connect
-from ..module_utils._influxdb_legacy.forecast import forecast
-from ..module_utils._influxdb_legacy.info import read_legacy, shards_of
-from ..module_utils._influxdb_legacy.storage import STORAGE_ARGUMENTS, Storage
+from ..module_utils._influxdb.legacy.client import ARGUMENTS
+from ..module_utils._influxdb.legacy.connection import connect
+from ..module_utils._influxdb.legacy.forecast import forecast
+from ..module_utils._influxdb.legacy.info import read_legacy, shards_of
+from ..module_utils._influxdb.legacy.storage import STORAGE_ARGUMENTS, Storage
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -111,8 +111,8 @@ reason:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.client import ARGUMENTS, connect
-from ..module_utils._influxdb.metadata_copy import copy_metadata, unconfirmed
+from ..module_utils._influxdb.api.client import ARGUMENTS, connect
+from ..module_utils._influxdb.transfer.metadata_copy import copy_metadata, unconfirmed
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

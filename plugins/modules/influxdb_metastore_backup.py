@@ -116,8 +116,8 @@ import time
 
 from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
+from ..module_utils._influxdb.formats.shards import DIRECTORY_OPTIONS
 from ..module_utils._influxdb.metastore.backup import backup
-from ..module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
 
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS,

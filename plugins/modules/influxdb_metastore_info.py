@@ -171,7 +171,7 @@ counts:
 
 from ..module_utils._errors import run_module
 from ..module_utils._host.paths import os_path
-from ..module_utils._influxdb.metastore.parser import counts, load, password_digests
+from ..module_utils._influxdb.formats.meta_file import counts, load, password_digests
 from ..module_utils._influxdb.metastore.stored_metadata import to_api_metadata
 
 try:

@@ -182,8 +182,8 @@ reason:
 import time
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb_legacy.connection import connect
-from ..module_utils._influxdb_legacy.migration import OPTIONS, Migration
+from ..module_utils._influxdb.legacy.connection import connect
+from ..module_utils._influxdb.legacy.migration import OPTIONS, Migration
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -112,8 +112,8 @@ reason:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb_legacy.migrated_shards import MigratedShards
-from ..module_utils._influxdb_legacy.storage import STORAGE_ARGUMENTS
+from ..module_utils._influxdb.legacy.migrated_shards import MigratedShards
+from ..module_utils._influxdb.legacy.storage import STORAGE_ARGUMENTS
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -81,8 +81,8 @@ import os
 
 from ..module_utils import _node_info as node
 from ..module_utils._errors import FleetError, run_module
-from ..module_utils._influxdb.reverted import reverted_settings
-from ..module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS, survey
+from ..module_utils._influxdb.formats.shards import DIRECTORY_OPTIONS, survey
+from ..module_utils._influxdb.server.reverted import reverted_settings
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -86,7 +86,7 @@ seconds:
 
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.rehearsal import SERVER_ARGUMENTS, rehearse, service_environment
+from ..module_utils._influxdb.server.rehearsal import SERVER_ARGUMENTS, rehearse, service_environment
 
 ARGUMENTS = dict(SERVER_ARGUMENTS, staged_config={"type": "path"}, timeout={"type": "int", "default": 60})
 

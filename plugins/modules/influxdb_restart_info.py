@@ -76,7 +76,7 @@ differs:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb_data import pending
+from ..module_utils._influxdb.observe import pending
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

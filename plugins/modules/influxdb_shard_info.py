@@ -181,7 +181,7 @@ disk:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS, survey
+from ..module_utils._influxdb.formats.shards import DIRECTORY_OPTIONS, survey
 
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS,

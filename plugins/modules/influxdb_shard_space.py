@@ -156,9 +156,9 @@ reason:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb_legacy.client import ARGUMENTS, STILL_0_7, parse_version
-from ..module_utils._influxdb_legacy.connection import connect
-from ..module_utils._influxdb_legacy.shard_space import DEFAULTS, VALUES, ShardSpace, require_valid
+from ..module_utils._influxdb.legacy.client import ARGUMENTS, STILL_0_7, parse_version
+from ..module_utils._influxdb.legacy.connection import connect
+from ..module_utils._influxdb.legacy.shard_space import DEFAULTS, VALUES, ShardSpace, require_valid
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -125,9 +125,9 @@ reason:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb_legacy.client import ARGUMENTS
-from ..module_utils._influxdb_legacy.connection import connect
-from ..module_utils._influxdb_legacy.shard_space import read_spaces
+from ..module_utils._influxdb.legacy.client import ARGUMENTS
+from ..module_utils._influxdb.legacy.connection import connect
+from ..module_utils._influxdb.legacy.shard_space import read_spaces
 
 OPTIONS = dict(ARGUMENTS, database={"type": "str"}, data_age={"type": "str"})
 

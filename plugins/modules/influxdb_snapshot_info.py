@@ -97,10 +97,11 @@ import os
 
 from ..module_utils._errors import FleetError, run_module
 from ..module_utils._host.paths import os_path
-from ..module_utils._influxdb.metastore import parser
-from ..module_utils._influxdb.storage.shards import DIRECTORY_OPTIONS
-from ..module_utils._influxdb_data import job, placement, snapshot
-from ..module_utils._influxdb_data.restore import Restore
+from ..module_utils._influxdb.formats import meta_file
+from ..module_utils._influxdb.formats.shards import DIRECTORY_OPTIONS
+from ..module_utils._influxdb.snapshot import placement, snapshot
+from ..module_utils._influxdb.snapshot.restore import Restore
+from ..module_utils._influxdb.verify import job
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -118,11 +119,11 @@ def read_users(meta_dirs):
     for side, directory in meta_dirs.items():
         path = os.path.join(directory, "meta.db")
         try:
-            stored = parser.load(path)
+            stored = meta_file.load(path)
         except FleetError:
             continue
         databases = [{"name": one["name"]} for one in stored["databases"]]
-        found[side] = {"users": stored["users"], "databases": databases, "password_digests": parser.password_digests(path)}
+        found[side] = {"users": stored["users"], "databases": databases, "password_digests": meta_file.password_digests(path)}
     return found
 
 

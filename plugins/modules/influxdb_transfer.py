@@ -219,8 +219,8 @@ reason:
 
 from ..module_utils._errors import run_module
 from ..module_utils._host.job import detach
-from ..module_utils._influxdb_transfer.call import Call
-from ..module_utils._influxdb_transfer.transfer import OPTIONS, Transfer
+from ..module_utils._influxdb.transfer.call import Call
+from ..module_utils._influxdb.transfer.transfer import OPTIONS, Transfer
 
 if __name__ == "__main__":
     run_module(lambda params, check_mode: Call(Transfer, params, check_mode, detach).perform(), OPTIONS)

@@ -205,7 +205,7 @@ reason:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb_trial.control import ARGUMENTS, trial
+from ..module_utils._influxdb.trial.control import ARGUMENTS, trial
 
 if __name__ == "__main__":
     run_module(trial, ARGUMENTS, required_if=[("state", "completed", ["run_id"])])

@@ -78,8 +78,8 @@ reason:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.client import CLUSTER_ARGUMENTS, connect
-from ..module_utils._influxdb.writers import read_writers
+from ..module_utils._influxdb.api.client import CLUSTER_ARGUMENTS, connect
+from ..module_utils._influxdb.api.writers import read_writers
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

@@ -171,10 +171,10 @@ not_compared:
 from ..module_utils._couchdb.observe.observer import CloudantObserver, CouchdbObserver
 from ..module_utils._errors import run_module
 from ..module_utils._haproxy.observer import HaproxyObserver
-from ..module_utils._influxdb2_change.observer import Influxdb2Observer
-from ..module_utils._influxdb_data.cluster_observer import DataNodeObserver, MetaNodeObserver
-from ..module_utils._influxdb_data.observer import InfluxdbObserver
-from ..module_utils._influxdb_join.observer import JoinObserver
+from ..module_utils._influxdb.conversion.observer import Influxdb2Observer
+from ..module_utils._influxdb.join.observer import JoinObserver
+from ..module_utils._influxdb.observe.cluster_observer import DataNodeObserver, MetaNodeObserver
+from ..module_utils._influxdb.observe.observer import InfluxdbObserver
 from ..module_utils._service.baseline import STATES
 from ..module_utils._service.observer import Observer
 

@@ -602,12 +602,12 @@ import uuid
 
 from ..module_utils._errors import FleetError, run_module
 from ..module_utils._host.job import detach
-from ..module_utils._influxdb.data_changes import data_changes
-from ..module_utils._influxdb.swap_hooks import swap_hooks
-from ..module_utils._influxdb2_change import conversion
-from ..module_utils._influxdb2_change import snapshots as converted_snapshots
-from ..module_utils._influxdb_data import swap_snapshots
-from ..module_utils._influxdb_data.snapshot import FILE_OPTIONS
+from ..module_utils._influxdb.conversion import conversion
+from ..module_utils._influxdb.conversion import snapshots as converted_snapshots
+from ..module_utils._influxdb.snapshot.snapshot import FILE_OPTIONS
+from ..module_utils._influxdb.swap import swap_snapshots
+from ..module_utils._influxdb.swap.data_changes import data_changes
+from ..module_utils._influxdb.swap.swap_hooks import swap_hooks
 from ..module_utils._swap.backup import Backup
 from ..module_utils._swap.journal import Store
 from ..module_utils._swap.node import node_from, request_from

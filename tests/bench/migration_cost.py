@@ -41,7 +41,7 @@ SHAPES = {
 JOBS = ("transfer", "comparison")
 WORKER = """
 import json, re, sys, time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import call, compare, transfer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer import call, compare, transfer
 params = {name: spec.get("default") for name, spec in {**transfer.OPTIONS, **compare.OPTIONS}.items()}
 kind = transfer.Transfer if sys.argv[1] == "transfer" else compare.Comparison
 began = time.process_time()

@@ -28,7 +28,7 @@ PACKAGES = {one.version: one.file for one in vendor_packages.packages() if one.p
 NAMES = ("v1", "v2", "prometheus", "collectd")
 WRITER = ("agents", "lab-agents-pw")
 COLLECTD_PORT = 25826
-TABLE = runpy.run_path(str(TESTS.parent / "plugins/module_utils/_influxdb_clients/routes.py"))
+TABLE = runpy.run_path(str(TESTS.parent / "plugins/module_utils/_influxdb/clients/routes.py"))
 ARGUMENTS = {
     "ALTER RETENTION POLICY": "p ON d DEFAULT",
     "CREATE CONTINUOUS QUERY": "q ON d BEGIN SELECT mean(v) INTO n FROM m GROUP BY time(1h) END",

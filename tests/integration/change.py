@@ -12,9 +12,10 @@ import signal
 import time
 from contextlib import contextmanager
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, swap_snapshots
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.check import Check
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.verify import Verification
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap import swap_snapshots
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.check import Check
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.verify import Verification
 from dbfleet_lab.shell import wait_until
 
 

@@ -15,12 +15,11 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metadata_copy
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import parser as metastore
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.client import connect
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import meta_file as metastore
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import stored_metadata
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import compare, transfer
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.call import Call
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer import compare, metadata_copy, transfer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer.call import Call
 from dbfleet_lab.loopback.influxdb_cluster import VARIABLE
 
 needs_cluster = pytest.mark.skipif(not os.environ.get(VARIABLE), reason=f"{VARIABLE} is not set")

@@ -17,8 +17,8 @@ import pytest
 import requests
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients import comparison
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change.observer import Influxdb2Observer
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion.observer import Influxdb2Observer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe.observer import InfluxdbObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.clients import Move
 from dbfleet_lab.datasets import influxdb2_fixture

@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import placement
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster import placement
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_hinted_handoff_info
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute
 from dbfleet_lab.loopback.influxdb_cluster import VARIABLE, LoopbackCluster, address

@@ -13,12 +13,12 @@ import pytest
 from change import Change
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import encode
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import bolt
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import settings, store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import snapshots
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import api2, integrity, job
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import control, doubts
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import snapshots
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import bolt, integrity
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.meta_file import encode
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control, doubts
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import api2, settings, store
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job
 from dbfleet_lab.clients import influxdb2_api as api
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.datasets import influxdb2_fixture as fixture

@@ -11,8 +11,8 @@ from contextlib import closing
 import pytest
 from test_influxdb2 import Change2
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import settings, startup, store, translation
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import losses, snapshots
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import losses, snapshots
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import settings, startup, store, translation
 from dbfleet_lab.clients import influxdb2_api as api
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.datasets import influxdb2_fixture as fixture

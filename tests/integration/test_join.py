@@ -23,14 +23,14 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import files, procfs
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.compaction_guard import CompactionGuard
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_join import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.join import (
     conversion,
     directories,
     inspection,
     record,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import state as transfer_state
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.compaction_guard import CompactionGuard
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer import state as transfer_state
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
 
 OSS, DATA = "influxdb", "influxdb-data"

@@ -14,8 +14,8 @@ from dataclasses import replace
 import pytest
 from migration import Migration, needs_cluster, rows
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.users import UserApi, copy_users
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import narrowing, reader
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.users import UserApi, copy_users
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer import narrowing, reader
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import objection
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_metadata
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible.in_process import execute

@@ -10,9 +10,9 @@ import pytest
 from migration import needs_cluster, rows
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import files, replicas, transfer
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer.state import State
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import tsm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import tsm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer import files, replicas, transfer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer.state import State
 from dbfleet_lab.shell import wait_until
 
 WEEK, HOSTS = 7 * 86400 * 10**9, 300

@@ -16,7 +16,7 @@ from migration import rows
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import detach
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import compare, transfer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer import compare, transfer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
 from dbfleet_lab.datasets.production_model import WEEK
 

@@ -10,9 +10,9 @@ from urllib.request import urlopen
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import settings
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import pending
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api2 import Api2
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe import pending
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import settings
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2.api2 import Api2
 from dbfleet_lab.datasets import influxdb2_fixture
 from dbfleet_lab.loopback.influxd2 import VARIABLE, Influxd2
 

@@ -10,10 +10,10 @@ import time
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster import replicas
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.data_nodes import DataNodes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.local_reader import whole_shard
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_cluster.routing import series_hash
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster import replicas
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.data_nodes import DataNodes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.local_reader import whole_shard
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.routing import series_hash
 from dbfleet_lab.loopback.influxd import Influxd
 
 PARAMS = {"ssl": False, "validate_certs": True, "ca_path": None, "username": None, "password": None, "timeout": 60}

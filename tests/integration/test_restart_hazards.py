@@ -15,7 +15,7 @@ import struct
 import pytest
 from trial import Trial, close_segment
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import placement
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.snapshot import placement
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.verification import data_findings
 from dbfleet_lab.shell import wait_until
 

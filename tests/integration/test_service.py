@@ -10,9 +10,9 @@ import time
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import cluster_observer
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.observer import InfluxdbObserver
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import Api
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe import cluster_observer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe.observer import InfluxdbObserver
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.baseline import STATES
 from dbfleet_lab.loopback import processes
 

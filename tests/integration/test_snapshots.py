@@ -13,7 +13,12 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Lock
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import mirror, placement, restore, snapshot
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.snapshot import (
+    mirror,
+    placement,
+    restore,
+    snapshot,
+)
 from dbfleet_lab.datasets import production
 from dbfleet_lab.shell import wait_until
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import pytest
 from migration import Migration, rows
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_transfer import transfer
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer import transfer
 from dbfleet_lab.datasets.production_model import SECOND, WEEK
 
 MONDAY = 1_699_833_600 * SECOND

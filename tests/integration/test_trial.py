@@ -20,13 +20,9 @@ from trial import USER, Trial, until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.removal import clean
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.rehearsal import Sandbox
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import (
-    control,
-    resources,
-    supervisor,
-)
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.server import Server
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.server.rehearsal import Sandbox
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control, resources, supervisor
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.server import Server
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.datasets import production

@@ -18,7 +18,7 @@ from contextlib import contextmanager, suppress
 import pytest
 from trial import Trial, close_segment
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import census, doubts
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import census, doubts
 from dbfleet_lab.clients.production_clients import Clients
 from dbfleet_lab.shell import LabError
 

@@ -10,8 +10,8 @@ import random
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import column
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm.shard import Shard
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import column
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.shard import Shard
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
 from dbfleet_lab.clients.production_clients import Clients
 from dbfleet_lab.datasets import production

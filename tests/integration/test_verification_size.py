@@ -10,10 +10,10 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import workers
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import job, serving, task
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.check import Check
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.verify import Verification
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._tsm import encoding, outline, tsm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import encoding, outline, tsm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job, serving, task
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.check import Check
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.verify import Verification
 from dbfleet_lab.shell import wait_until
 
 HOSTS, WEEK = 3000, 7 * 86400 * 10**9

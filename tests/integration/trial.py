@@ -13,7 +13,7 @@ import subprocess
 import time
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import control, worker
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control, worker
 from dbfleet_lab.datasets.influxdb_fixture import ADMIN
 
 USER = "nobody" if os.getuid() == 0 else pwd.getpwuid(os.getuid()).pw_name

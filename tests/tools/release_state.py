@@ -122,13 +122,13 @@ def write_service_baseline(dest, directory):
 def write_influxdb2(dest, directory):
     """Archive the unit tests' fake servers after an upgrade of 2.x and after a conversion, and servers.json of each."""
     unit, root = "tests.unit.plugins.", py.path.local(directory).ensure_dir()
-    upgraded = released(unit + "module_utils._influxdb2.test_downgrade").Server(root / "upgraded", 7)
+    upgraded = released(unit + "module_utils._influxdb.v2.test_downgrade").Server(root / "upgraded", 7)
     dirs = {**upgraded.dirs, **{part: str(upgraded.root.ensure_dir("süd", part)) for part in ("data", "wal")}}
-    snapshot = released("plugins.module_utils._influxdb_data.snapshot")
+    snapshot = released("plugins.module_utils._influxdb.snapshot.snapshot")
     snapshot.Builder(dirs, str(upgraded.root / "backup")).finish(snapshot.UPGRADE)
     upgraded.migrate()
 
-    servers = released(unit + "module_utils._influxdb2_change.servers")
+    servers = released(unit + "module_utils._influxdb.conversion.servers")
     with pytest.MonkeyPatch.context() as patch:
         servers.simulate(patch, root.dirpath())
         servers.Server(root.mkdir("converted")).convert().write_under_v2()

@@ -13,8 +13,8 @@ import os
 from .._host import run_state
 from .._host.paths import matches, os_path
 from .._host.store import read_json
-from .._influxdb_data import snapshot
-from .._influxdb_data.integrity import is_internal
+from .._influxdb.formats.integrity import is_internal
+from .._influxdb.snapshot import snapshot
 from .._node_state import FINDINGS, Evidence, state_of
 from .._packages import installed
 from .._release import number

@@ -18,11 +18,11 @@ from .._host.change_record import has_new_copy, old_copy_was_written
 from .._host.copies import CLEANED
 from .._host.paths import list_dir, os_path
 from .._host.store import read_json
+from .._influxdb.conversion import conversion
+from .._influxdb.join.directories import SAVED
+from .._influxdb.snapshot.placement import SNAPSHOTS_SUFFIX
 from .._influxdb.storage.shard_conversion import KEPT, Conversion
-from .._influxdb2_change import conversion
-from .._influxdb_data.placement import SNAPSHOTS_SUFFIX
-from .._influxdb_join.directories import SAVED
-from .._influxdb_trial.workspace import Workspace
+from .._influxdb.trial.workspace import Workspace
 
 try:
     from typing import Iterator, List, Optional, Set  # noqa: F401 (read by type comments)

@@ -22,7 +22,7 @@ from .._host.files import remove_entry
 from .._host.job import try_flock
 from .._host.paths import list_dir, os_path, path_text
 from .._host.store import make_dir, read_json, write_json
-from .._influxdb_trial.workspace import Workspace
+from .._influxdb.trial.workspace import Workspace
 from . import blockers, drift, in_use, leftovers
 
 try:

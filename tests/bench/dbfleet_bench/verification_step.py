@@ -44,7 +44,7 @@ def check(options: Options) -> Iterator[Any]:
 
 def snapshot(options: Options) -> Iterator[Any]:
     swap = {"snapshot": {**options, "restore": False}, "state": "swapped"}
-    hooks = _plugin("module_utils._influxdb_data.swap_snapshots")
+    hooks = _plugin("module_utils._influxdb.swap.swap_snapshots")
     _changes, snapshots = hooks.from_options(swap, options["backup_dir"], (options["host"], options["port"]))
     yield snapshots.prepare()
     yield snapshots.take()
@@ -57,7 +57,7 @@ def verify(options: Options) -> Iterator[Any]:
 
 
 def trial(options: Options) -> Iterator[Any]:
-    control = _plugin("module_utils._influxdb_trial.control")
+    control = _plugin("module_utils._influxdb.trial.control")
     params = _with_defaults(control.ARGUMENTS, {**options, "run_id": "bench", "verify_files": False, "interval": 0})
     result = control.trial(params, False)
     control.trial({**params, "state": "absent"}, False)
@@ -65,8 +65,8 @@ def trial(options: Options) -> Iterator[Any]:
 
 
 def _migration(name: str, job: str, options: Options) -> Any:
-    module = _plugin(f"module_utils._influxdb_transfer.{name}")
-    call = _plugin("module_utils._influxdb_transfer.call").Call
+    module = _plugin(f"module_utils._influxdb.transfer.{name}")
+    call = _plugin("module_utils._influxdb.transfer.call").Call
     return call(
         getattr(module, job), _with_defaults(module.OPTIONS, options), False, lambda action, _log: action()
     ).perform()

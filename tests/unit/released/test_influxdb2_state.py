@@ -11,12 +11,12 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import store
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2.downgrade import Downgrade
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2_change import inspection
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb2 import stores
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb2_change import servers
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import inspection
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.snapshot.restore import Restore
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import store
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2.downgrade import Downgrade
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.conversion import servers
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.v2 import stores
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._products.influxdb2 import test_steps as steps
 
 ARCHIVES = sorted(Path(__file__).parents[2].glob("fixtures/released/*/influxdb2.tar.gz"))

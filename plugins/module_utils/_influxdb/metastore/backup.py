@@ -20,9 +20,9 @@ from ..._errors import FleetError
 from ..._host.files import digest_of, remove_entry, sync_tree
 from ..._host.paths import os_path, path_text
 from ..._host.store import make_dir, read_json, write_json
+from ..formats.meta_file import content_of, counts, load, parse, shards_of
 from ..storage.backup import MARKER, execute, expected_shards
 from .completeness import differences, named_on_disk, shards_on_disk, unknown_on_disk, unknown_to_backup
-from .parser import content_of, counts, load, parse, shards_of
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

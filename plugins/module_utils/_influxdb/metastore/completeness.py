@@ -20,9 +20,9 @@ from ansible.module_utils.common.text.converters import container_to_text, to_na
 from ..._errors import FleetError
 from ..._host.paths import list_dir, path_text
 from ..._host.procfs import mask_logins
-from ..metadata import INTERNAL
-from ..storage.shards import subdirectories
-from .parser import shards_of
+from ..api.metadata import INTERNAL
+from ..formats.meta_file import shards_of
+from ..formats.shards import subdirectories
 
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)

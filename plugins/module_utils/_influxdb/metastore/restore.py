@@ -24,8 +24,8 @@ from ..._host.error_output import failure_text
 from ..._host.files import digest_of
 from ..._host.paths import os_path, path_text
 from ..._host.store import make_dir, read_json, write_json
+from ..formats.meta_file import content_of, counts, load, metastore_in, parse, same_passwords
 from .backup import META_DB, RAFT, single_backup
-from .parser import content_of, counts, load, metastore_in, parse, same_passwords
 from .process import refuse_running
 
 try:

@@ -8,8 +8,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..metadata import WRITE_LIMITS
-from ..timestamps import BILLION
+from ..api.metadata import WRITE_LIMITS
+from ..api.timestamps import BILLION
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)

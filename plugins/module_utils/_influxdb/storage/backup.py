@@ -29,7 +29,7 @@ from ..._host.error_output import failure_text
 from ..._host.files import digest_of
 from ..._host.paths import os_path, path_text
 from ..._host.store import native, replace, write_json
-from ..metastore.parser import BYTES, content_of, encode, fields, load, only_database, parse_metastore, shards_of
+from ..formats.meta_file import BYTES, content_of, encode, fields, load, only_database, parse_metastore, shards_of
 
 try:
     from typing import Any, BinaryIO, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)

@@ -18,7 +18,7 @@ import struct
 
 from ..._host import files
 from ..._host.paths import move_aside
-from ..metastore.parser import content_of, fields
+from ..formats.meta_file import content_of, fields
 
 try:
     from typing import Any, Dict, Iterator  # noqa: F401 (read by type comments)

@@ -18,8 +18,8 @@ import os
 from ..._host import files, links
 from ..._host.error_output import failure_text
 from ..._host.paths import list_dir, move_aside, os_path, path_text
+from ..formats.series_file import COMPACTS_SINCE, SERIES, is_compacted
 from . import field_index
-from .series_file import COMPACTS_SINCE, SERIES, is_compacted
 
 try:
     from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)

@@ -12,8 +12,8 @@ from typing import cast
 from ....module_utils._clients import verdict
 from ....module_utils._clients.usage import listing
 from ....module_utils._clients.verdict import LONG, Break
-from ....module_utils._influxdb.metadata import INTERNAL
-from ....module_utils._influxdb_clients import routes
+from ....module_utils._influxdb.api.metadata import INTERNAL
+from ....module_utils._influxdb.clients import routes
 from ..._records import Facts, Finding
 from ..._versions import release
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ....module_utils._errors import FleetError
-from ....module_utils._influxdb.settings import same
+from ....module_utils._influxdb.server.settings import same
 from ..._node.checks import finding
 from ..._records import Finding
 from ..._toml import MARK, TomlEditor, is_secret, parse, source_text, unwrap

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ....module_utils._influxdb.settings import same
+from ....module_utils._influxdb.server.settings import same
 from ..._node.checks import finding
 from ..._records import Finding
 from ..._toml import MARK, TomlEditor, parse, source_text, unwrap

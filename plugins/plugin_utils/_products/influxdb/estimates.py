@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ansible.module_utils.common.text.formatters import bytes_to_human
 
-from ....module_utils._influxdb_clients.routes import INPUTS
+from ....module_utils._influxdb.clients.routes import INPUTS
 from ..._node.checks import finding
 from ..._records import Facts, Finding
 

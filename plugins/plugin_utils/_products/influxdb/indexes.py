@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from ....module_utils._influxdb.formats.series_file import COMPACTS_SINCE
 from ....module_utils._influxdb.storage.reindex import INMEM2TSI_SINCE, tsi_format_changes
-from ....module_utils._influxdb.storage.series_file import COMPACTS_SINCE
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding, Recovery, Severity
 from ..._versions import release, same

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ....module_utils._errors import FleetError
-from ....module_utils._influxdb.metadata import NAMES_KEPT_SINCE
+from ....module_utils._influxdb.api.metadata import NAMES_KEPT_SINCE
 from ..._node.changes import swap_id, unfinished
 from ..._records import Facts, NodeInfo
 from ..._toml import slurp_text

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ....module_utils._influxdb.storage.series_file import COMPACTS_SINCE
+from ....module_utils._influxdb.formats.series_file import COMPACTS_SINCE
 from ..._node.product import Installation, Product, crosses, package_footprint
 from ..._records import Facts
 from .scope import InfluxDB

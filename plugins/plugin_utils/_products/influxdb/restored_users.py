@@ -12,8 +12,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ....module_utils._errors import name_list
-from ....module_utils._influxdb.metadata import INTERNAL
-from ....module_utils._influxdb.metadata_copy import NONE
+from ....module_utils._influxdb.api.metadata import INTERNAL
+from ....module_utils._influxdb.transfer.metadata_copy import NONE
 from ..._node.checks import finding
 from ..._records import Facts, Finding
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
-from ....module_utils._influxdb.metadata import NAMES_KEPT_SINCE
+from ....module_utils._influxdb.api.metadata import NAMES_KEPT_SINCE
 from ....module_utils._text import plural
 from ..._node.checks import some
 from ..._versions import release

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from ....module_utils._errors import name_list, split_remedy
-from ....module_utils._influxdb_trial.resources import size
+from ....module_utils._influxdb.trial.resources import size
 from ....module_utils._verdict import accepted_ids, gaps, objection
 from ..._inputs.values import target_version
 from ..._node.checks import blocker_messages, finding

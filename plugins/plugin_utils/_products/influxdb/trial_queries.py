@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from ....module_utils._errors import FleetError, name_list
-from ....module_utils._influxdb_trial.queries import MAX_ROWS
-from ....module_utils._influxdb_trial.statements import validate
+from ....module_utils._influxdb.trial.queries import MAX_ROWS
+from ....module_utils._influxdb.trial.statements import validate
 from ....module_utils._text import plural
 from ..._node.checks import finding
 from ..._records import Facts, Finding

@@ -14,9 +14,9 @@ from collections.abc import Iterator, Sequence
 from ansible.module_utils.common.text.formatters import bytes_to_human
 
 from ....module_utils._errors import name_list
-from ....module_utils._influxdb.settings import PING, QUERY
-from ....module_utils._influxdb2 import settings as v2_settings
-from ....module_utils._influxdb2.translation import dropped, translate, unused
+from ....module_utils._influxdb.server.settings import PING, QUERY
+from ....module_utils._influxdb.v2 import settings as v2_settings
+from ....module_utils._influxdb.v2.translation import dropped, translate, unused
 from ....module_utils._service.observer import digest
 from ....module_utils._service.rule import ALLOWED, REFUSED
 from ..._node.checks import finding, some

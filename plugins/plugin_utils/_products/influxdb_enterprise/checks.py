@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from ....module_utils._errors import split_remedy
-from ....module_utils._influxdb.timestamps import parse_time
-from ....module_utils._influxdb_cluster.survival import has_majority
+from ....module_utils._influxdb.api.timestamps import parse_time
+from ....module_utils._influxdb.cluster.survival import has_majority
 from ....module_utils._release import number
 from ..._node.changes import is_current
 from ..._node.checks import finding, of_restart, some

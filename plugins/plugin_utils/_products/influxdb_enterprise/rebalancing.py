@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ....module_utils._errors import FleetError, name_list
-from ....module_utils._influxdb_cluster.truncation import ACCEPT_FUTURE
+from ....module_utils._influxdb.cluster.truncation import ACCEPT_FUTURE
 from ....module_utils._text import plural
 from ....module_utils._verdict import ACCEPT_PARTIAL
 from ..._records import Facts

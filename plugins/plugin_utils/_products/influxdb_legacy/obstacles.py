@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from ....module_utils._errors import name_list, problem_of
-from ....module_utils._influxdb_legacy.shard_space import MICROSECONDS, shard_duration
+from ....module_utils._influxdb.legacy.shard_space import MICROSECONDS, shard_duration
 from ....module_utils._text import plural
 from ..._node.checks import finding
 from ..._records import Facts, Finding

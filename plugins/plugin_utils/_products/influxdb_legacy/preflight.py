@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 
 from ....module_utils._errors import FleetError, problem_of
-from ....module_utils._influxdb_legacy.migration import go_duration
+from ....module_utils._influxdb.legacy.migration import go_duration
 from ....module_utils._text import plural
 from ..._node.checks import finding, rollback_package_findings, some
 from ..._records import Change, Facts, Finding

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from posixpath import normpath
 
-from ....module_utils._influxdb_legacy.fingerprint import metadata_objects, unpack
+from ....module_utils._influxdb.legacy.fingerprint import metadata_objects, unpack
 from ....module_utils._text import plural
 from ..._node.checks import finding, some
 from ..._records import Change, Facts, Finding

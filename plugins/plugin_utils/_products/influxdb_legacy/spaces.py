@@ -15,9 +15,9 @@ from operator import itemgetter
 from typing import Any
 
 from ....module_utils._errors import FleetError, split_remedy
-from ....module_utils._influxdb_legacy.client import segment
-from ....module_utils._influxdb_legacy.shard_regex import EVERYTHING, check_regex, shape
-from ....module_utils._influxdb_legacy.shard_space import (
+from ....module_utils._influxdb.legacy.client import segment
+from ....module_utils._influxdb.legacy.shard_regex import EVERYTHING, check_regex, shape
+from ....module_utils._influxdb.legacy.shard_space import (
     DEFAULTS,
     NAMES,
     VALUES,

@@ -9,7 +9,7 @@ from __future__ import annotations
 import posixpath
 from collections.abc import Sequence
 
-from ....module_utils._influxdb_legacy.fingerprint import totals, unpack
+from ....module_utils._influxdb.legacy.fingerprint import totals, unpack
 from ....module_utils._text import plural
 from ....module_utils._verdict import objection
 from ..._node.changes import read_note

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from ....module_utils._errors import name_list
-from ....module_utils._influxdb.metadata import INTERNAL
-from ....module_utils._influxdb_cluster.survival import held_only_by
-from ....module_utils._influxdb_join import record
+from ....module_utils._influxdb.api.metadata import INTERNAL
+from ....module_utils._influxdb.cluster.survival import held_only_by
+from ....module_utils._influxdb.join import record
 from ..._node.checks import finding, of_restart
 from ..._node.installation import of_installation
 from ..._records import Facts, Finding

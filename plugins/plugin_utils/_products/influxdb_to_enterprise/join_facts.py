@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ....module_utils._influxdb_join.record import JOINED
+from ....module_utils._influxdb.join.record import JOINED
 from ....module_utils._text import plural
 from ..._node.changes import package_facts
 from ..._records import Change, Facts, NodeSummary, Recovery

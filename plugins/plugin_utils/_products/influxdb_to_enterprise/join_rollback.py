@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ....module_utils._errors import FleetError, name_list
-from ....module_utils._influxdb.settings import QUERY
+from ....module_utils._influxdb.server.settings import QUERY
 from ....module_utils._service import rule
 from ..._node.checks import finding
 from ..._records import Facts, Finding

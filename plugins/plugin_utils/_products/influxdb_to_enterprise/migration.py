@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from fnmatch import fnmatchcase
 from typing import Any, TypedDict
 
-from ....module_utils._influxdb.metadata import INTERNAL
+from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._text import plural
 from ....module_utils._verdict import objection
 from ..._node.changes import read_note

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ....module_utils._influxdb import settings
-from ....module_utils._influxdb.metadata import INTERNAL
+from ....module_utils._influxdb.api.metadata import INTERNAL
+from ....module_utils._influxdb.server import settings
 from ....module_utils._service import rule
 from ..._node.checks import finding
 from ..._records import Facts, Finding

@@ -10,7 +10,7 @@ import re
 from collections.abc import Mapping
 from pathlib import Path
 
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import session
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.legacy import session
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recording import Relay, Serving, path_of
 from dbfleet_lab.loopback.processes import HOST, change, ports, running
 from dbfleet_lab.shell import LabError, wait_until

@@ -11,7 +11,7 @@ from urllib.parse import urlencode
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import session
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.legacy import session
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recording import Recording, path_of, text_of
 
 

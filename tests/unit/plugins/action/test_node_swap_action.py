@@ -14,8 +14,8 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 
 from ansible_collections.dbfleet.upgrade.plugins.action import node_swap
 from ansible_collections.dbfleet.upgrade.plugins.action.node_swap import STEPS
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.data_changes import Metastore, Shards
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.restore import Restore
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.snapshot.restore import Restore
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap.data_changes import Metastore, Shards
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.forward import SERVING_ORDER, STOPPED_ORDER
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.rollback import SERVING_ORDER as BACK_ORDER
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import follower

@@ -11,11 +11,11 @@ __metaclass__ = type
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import version_tuple
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.metadata import version_tuple
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import commands, execute
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb import session as couchdb
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import session as influxdb
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import (
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.legacy import (
     session as influxdb_legacy,
 )
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recording import (

@@ -27,9 +27,9 @@ from ansible.module_utils.common.text.converters import to_bytes, to_text
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import extract_version
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy import fingerprint_values
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.client import Client, Response
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.fingerprint import fingerprint
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy import fingerprint_values
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.client import Client, Response
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.fingerprint import fingerprint
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_legacy_fingerprint
 
 HERE = os.path.dirname(os.path.abspath(__file__))

@@ -12,11 +12,11 @@ import os
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.connection import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.info import read_legacy
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.connection import connect
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.info import read_legacy
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_legacy_info
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import data_directory as real
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy.server import (
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.legacy import data_directory as real
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.legacy.server import (
     LONG_TERM,
     PASSWORD,
     SHARD,

@@ -11,7 +11,7 @@ import os
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_migrated_shards
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy import data_directory as real
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.legacy import data_directory as real
 
 
 @pytest.mark.parametrize(

@@ -12,10 +12,10 @@ import time
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.connection import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_legacy.shard_space import read_spaces
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.connection import connect
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.legacy.shard_space import read_spaces
 from ansible_collections.dbfleet.upgrade.plugins.modules import influxdb_shard_space, influxdb_shard_space_info
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb_legacy.server import (
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.legacy.server import (
     LONG_TERM,
     PASSWORD,
     SHARD,

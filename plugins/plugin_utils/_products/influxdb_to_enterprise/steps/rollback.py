@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from .....module_utils._errors import FleetError
-from .....module_utils._influxdb_join.record import JOINED
+from .....module_utils._influxdb.join.record import JOINED
 from .....module_utils._verdict import ACCEPT_PARTIAL, objection
 from ...._node import outage
 from ...._records import Facts, Result

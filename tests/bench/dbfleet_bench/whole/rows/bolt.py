@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import store
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import store
 from dbfleet_bench.fleets import Bench
 from dbfleet_bench.whole.figure import Figure
 from dbfleet_lab.datasets import influxdb2_fixture
@@ -23,9 +23,9 @@ PRELUDE = """
 import os, sys, types
 sys.path[:] = {path!r}
 import ansible.module_utils.basic
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2 import downgrade, startup
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data import api2, catalog
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial import clone
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import api2, downgrade, startup
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import catalog
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import clone
 from ansible_collections.dbfleet.upgrade.plugins.modules import node_swap
 root, token = {root!r}, {token!r}
 dirs = dict(bolt=root + "/influxd.bolt", sqlite=root + "/influxd.sqlite", data=root + "/engine/data")

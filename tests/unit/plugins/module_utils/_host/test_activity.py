@@ -17,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import activity
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.backup import execute
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_trial.server import Server
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.server import Server
 
 PRELUDE = "import os, sys, time\nheld = []\n"
 OPENS = "for n in range(20): held.append(open('shard%d' % n)); time.sleep(0.1)\n"

@@ -23,7 +23,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import
     extract_version,
     wait_ready,
 )
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_data.api import Api
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import Api
 
 FIXTURES = os.path.join(os.path.dirname(__file__), "..", "..", "..", "..", "fixtures", "ready")
 SERVER, OWN, ANOTHER = [os.path.join(FIXTURES, name) for name in ("server.pem", "certificate.pem", "another.pem")]

@@ -12,8 +12,8 @@ import os
 import struct
 import tarfile
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb import metadata
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import content_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api import metadata
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.meta_file import content_of
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.responses import client_of, recorded
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recording import FIXTURES
 

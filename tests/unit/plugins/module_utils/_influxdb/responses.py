@@ -10,7 +10,7 @@ __metaclass__ = type
 
 import json
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import Client
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.client import Client
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.session import ADMIN
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recording import Recording, lines_of
 

@@ -9,9 +9,9 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.client import connect
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metadata import read_info, read_metadata
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verification.fingerprint import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.client import connect
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.metadata import read_info, read_metadata
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.fingerprint.fingerprint import (
     LEVELS,
     fingerprint,
 )

@@ -15,7 +15,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Installed
-from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb2_change.servers import (
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.conversion.servers import (
     LATER_TSM,
     Server,
     simulate,

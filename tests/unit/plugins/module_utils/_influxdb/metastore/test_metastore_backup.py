@@ -16,8 +16,8 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.meta_file import metastore_in
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import backup as metastore_backup
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import metastore_in
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files as files
 
 DONE = Result(0, "", "2026/11/21 01:16:14 backing up metastore to DIR/meta.00\n2026/11/21 01:16:14 backup complete\n")

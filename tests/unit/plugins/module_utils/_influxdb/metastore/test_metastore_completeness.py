@@ -12,8 +12,8 @@ import os
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.meta_file import load
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import completeness as proof
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import load
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files as files
 
 

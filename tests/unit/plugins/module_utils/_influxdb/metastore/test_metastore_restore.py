@@ -18,13 +18,13 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import digest_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import restore as metastore_restore
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import restore_task
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore.parser import (
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.meta_file import (
     content_of,
     fields,
     metastore_in,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import restore as metastore_restore
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.metastore import restore_task
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb import metastore_files as files
 
 

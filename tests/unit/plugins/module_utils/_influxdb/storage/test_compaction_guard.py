@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.compaction_guard import CompactionGuard
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap_hooks import StorageHooks
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.swap.swap_hooks import StorageHooks
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap import test_forward as swaps
 
 host = swaps.host

@@ -12,8 +12,8 @@ import struct
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.series_file import is_compacted
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage import reindex
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.storage.series_file import is_compacted
 
 TSI1, INMEM, EMPTIED = ["1.tsm", "fields.idx", "index", "index/0"], ["1.tsm", "fields.idx"], ["1.tsm", "index"]
 FULL = 4 << 20

@@ -7,8 +7,8 @@
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import new_use
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_clients import routes
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb_clients.reader_v2 import uses_of
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.clients import routes
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.clients.reader_v2 import uses_of
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.clients import Move
 
 UP, BACK = Move("1.8.10", "2.9.1", "u", "o", {"_db": "v1_db/p"}), Move("2.9.1", "1.8.10", "u")

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.reverted import reverted_settings
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.server.reverted import reverted_settings
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.config import merge
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.config_rollback import carry_back
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.rollback import reverted_findings

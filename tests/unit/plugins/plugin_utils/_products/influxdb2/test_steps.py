@@ -10,7 +10,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import new_use
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb2.settings import summary
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2.settings import summary
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb2 import checks, conversion
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb2.scope import InfluxDB2
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb2.steps import (

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.settings import QUERY
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.server.settings import QUERY
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise import inventory
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_to_enterprise import checks, migration
 

@@ -1,0 +1,214 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Client for InfluxDB 0.10 to 1.x on the influxdb library. Every failure is a FleetError with a ``reason``."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+# pylint: disable=unknown-option-value,use-yield-from  # Python 2.7 has no yield from, and older pylint lacks the rule
+
+import contextlib
+import traceback
+
+from ansible.module_utils.basic import missing_required_lib
+from ansible.module_utils.common.text.converters import to_bytes
+
+from ..._errors import FleetError
+from ..._http import connection, session
+from ..._release import canonical
+from . import query
+
+IMPORT_ERROR = None
+try:
+    from influxdb import InfluxDBClient
+    from influxdb import __version__ as LIBRARY_VERSION
+    from influxdb.exceptions import InfluxDBClientError, InfluxDBServerError
+except ImportError:
+    IMPORT_ERROR = traceback.format_exc()
+
+try:
+    from typing import Any, Dict, Iterator, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ARGUMENTS = connection.arguments(8086)
+CLUSTER_ARGUMENTS = dict(
+    {name: option for name, option in ARGUMENTS.items() if name != "host"},
+    data_nodes={"type": "list", "elements": "dict", "required": True, "options": connection.ADDRESS},
+)
+
+
+def connect(params):
+    # type: (Dict[str, Any]) -> Client
+    """Build a client from the module's parameters, without sending a request."""
+    _check_library()
+    return Client(_transport(params, params["username"]), connection.base_url(params), _transport(params, None), params["timeout"])
+
+
+def _check_library():
+    # type: () -> None
+    if IMPORT_ERROR:
+        raise FleetError(missing_required_lib("influxdb"), exception=IMPORT_ERROR, reason="library")
+    if tuple(int(number) for number in LIBRARY_VERSION.split(".")[:2]) < (5, 3):
+        raise FleetError(
+            "The Python library influxdb is too old ({0})".format(LIBRARY_VERSION),
+            "5.3.0 or newer, which can ignore the environment's proxies and credentials",
+            "upgrade it on the host on which the module runs",
+            reason="library",
+        )
+
+
+def _transport(params, username):
+    # type: (Dict[str, Any], Optional[str]) -> Any
+    """Build the library's client. Credentials are passed as bytes, because requests encodes text as Latin-1."""
+    return InfluxDBClient(
+        host=connection.address(params["host"]),
+        port=params["port"],
+        username=to_bytes(username, nonstring="passthru"),
+        password=to_bytes(params["password"] or "") if username else None,
+        ssl=params["ssl"],
+        verify_ssl=session.verification(params),
+        timeout=params["timeout"],
+        retries=1,
+        session=session.new_session(),
+        headers={"Accept": "application/json"},
+    )
+
+
+class Client(query.QueryReader):
+    """A client for one server. transport and anonymous implement InfluxDBClient.request()."""
+
+    def __init__(self, transport, url, anonymous, patience=0):
+        # type: (Any, str, Any, float) -> None
+        super(Client, self).__init__(patience)
+        self.url = url
+        self._transport = transport
+        self._anonymous = anonymous
+
+    def ping(self):
+        # type: () -> Dict[str, Optional[str]]
+        """Version and build of the server."""
+        with _library_errors(self.url):
+            response = self._ping()
+        found = response.headers.get("X-Influxdb-Version")
+        if not found:
+            raise FleetError(
+                "{0} responds, but does not report a version".format(self.url),
+                "an InfluxDB server",
+                "check host and port",
+                reason="server",
+            )
+        return {"version": canonical(found), "build": response.headers.get("X-Influxdb-Build")}
+
+    def _ping(self):
+        # type: () -> Any
+        """With ping-auth-enabled the 401 still names the version. Only a proxy's 401 does not, and needs the credentials."""
+        try:
+            return self._anonymous.request("ping", expected_response_code=204)
+        except InfluxDBClientError as error:
+            if error.code not in (401, 403):
+                raise
+            # The library's exception has no headers.
+            refusal = self._anonymous.request("ping", expected_response_code=error.code)
+        if refusal.headers.get("X-Influxdb-Version"):
+            return refusal
+        return self._transport.request("ping", expected_response_code=204)
+
+    def requires_authentication(self):
+        # type: () -> bool
+        """Return whether the server refuses a query without credentials."""
+        try:
+            Client(self._anonymous, self.url, None, self._patience).query(u"SHOW DATABASES")
+        except FleetError as error:
+            if error.facts.get("reason") != "credentials":
+                raise
+            return True
+        return False
+
+    def accepts_login(self):
+        # type: () -> bool
+        """Return whether the server takes the password, whatever the user's privileges are."""
+        with _library_errors(self.url):
+            try:
+                self._transport.request("query", params={"q": "SHOW DATABASES"})
+            except InfluxDBClientError as error:
+                return bool(error.code != 401)
+        return True
+
+    def anonymous_status(self, path):
+        # type: (str) -> int
+        """Return the status of a GET without credentials."""
+        with _library_errors(self.url):
+            try:
+                return int(self._anonymous.request(path).status_code)
+            except InfluxDBClientError as error:
+                return int(error.code)
+
+    def writes(self, seconds):
+        # type: (int) -> Dict[str, int]
+        """Count HTTP writes for some seconds, by "user:address" or address. Needs 1.3 or later."""
+        with _library_errors(self.url):
+            found = self._transport.request("debug/requests", params={"seconds": seconds}).json()
+            return {name: found[name]["writes"] for name in found if found[name]["writes"]}
+
+    def execute(self, text, shown):
+        # type: (str, str) -> None
+        """Execute a statement that may contain a password. It is sent in the body, and errors quote ``shown`` instead."""
+        request = {"method": "POST", "data": query.encode_form({"q": text}), "headers": dict(query.FORM, Accept="application/json")}
+        query.retried(lambda: list(query.parse_series(self._request(**request), shown)), self._patience)
+
+    def tables(self, text, database, **options):
+        # type: (str, str, str) -> Iterator[Dict[str, Any]]
+        """Return series() with times in nanoseconds."""
+        return self.series(text, database, True, epoch="n", **options)
+
+    def _response(self, params):
+        # type: (Dict[str, str]) -> Iterator[bytes]
+        return self._request(params=params, stream=True)
+
+    def _request(self, **request):
+        # type: (Any) -> Iterator[bytes]
+        with _library_errors(self.url):
+            for piece in self._transport.request("query", **request).iter_content(query.READ_SIZE):
+                yield piece
+
+
+@contextlib.contextmanager
+def _library_errors(url):
+    # type: (str) -> Iterator[None]
+    """Translate the library's exceptions. They contain no credentials, because the URL has none."""
+    try:
+        with session.request_errors(url, query.SERVER):
+            yield
+    except InfluxDBClientError as error:
+        raise _status_error(url, error.code, connection.error_text(error.content))
+    except InfluxDBServerError as error:
+        raise FleetError(
+            "{0} returned an error: {1}".format(url, connection.error_text(error.args[0])),
+            "a successful response",
+            "check the server's log",
+            reason="server",
+        )
+    except (ValueError, KeyError, AttributeError, TypeError) as error:
+        raise FleetError(
+            "The response of {0} cannot be understood: {1}".format(url, error),
+            "JSON of an InfluxDB server",
+            "check that host and port are those of InfluxDB",
+            reason="server",
+        )
+
+
+def _status_error(url, code, text):
+    # type: (str, Optional[int], str) -> FleetError
+    if code in (401, 403):
+        return query.credentials_error(text)
+    if query.SYNTAX in text:
+        return query.QueryFailed(text)
+    if "HTTPS server" in text:
+        return FleetError("{0} uses HTTPS".format(url), "plain HTTP", "set ssl to true", reason="tls")
+    return FleetError(
+        "{0} responded with {1}: {2}".format(url, code, text), "a successful response", "check the server's log", reason="server"
+    )

@@ -1,0 +1,171 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Queries the databases, users and shards of InfluxDB 0.10 to 1.x. Columns are read by name, because versions differ."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import re
+
+from ..._errors import FleetError
+from .query import quote
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+INTERNAL = "_internal"
+"""The server's own monitoring database, which is not user data."""
+
+WRITE_LIMITS = {"future_write_limit": "futureWriteLimit", "past_write_limit": "pastWriteLimit"}
+"""Retention policy properties of 1.12 and later, with their columns."""
+WRITE_LIMITS_SINCE = [1, 12]
+
+NAMES_KEPT_SINCE = (0, 13)
+"""The first version that still serves measurements with a space or comma after a restart (influxdata/influxdb#6496).
+
+Observed: 0.10.3 hides those with a comma, 0.11.1 and 0.12.2 both, 0.13.0 none.
+"""
+
+
+def read_info(client, gather, has_user):
+    # type: (Any, List[str], bool) -> Dict[str, Any]
+    """Return the result of influxdb_info for the parts in gather."""
+    info = client.ping()  # type: Dict[str, Any]
+    try:
+        return _complete(info, client, gather, has_user)
+    except FleetError as error:
+        error.facts["running"] = info["version"]
+        raise
+
+
+def _complete(info, client, gather, has_user):
+    # type: (Dict[str, Any], Any, List[str], bool) -> Dict[str, Any]
+    info["version_tuple"] = version_tuple(info["version"])
+    info["auth_enabled"] = client.requires_authentication()
+    info["authenticated"] = (has_user and _accepted(client)) if info["auth_enabled"] else None
+    if "metadata" in gather:
+        info["metadata"] = read_metadata(client)
+    if "shards" in gather:
+        info["shards"] = read_shards(client)
+    if "measurements" in gather:
+        names = [row["name"] for row in client.query(u"SHOW DATABASES") if row["name"] != INTERNAL]
+        info["measurements"] = {name: [row["name"] for row in client.query(u"SHOW MEASUREMENTS", database=name)] for name in names}
+    return info
+
+
+def _accepted(client):
+    # type: (Any) -> bool
+    try:
+        client.query(u"SHOW USERS")
+    except FleetError as error:
+        if error.facts.get("reason") != "credentials":
+            raise
+        return False
+    return True
+
+
+def version_tuple(version):
+    # type: (str) -> List[int]
+    """Return the numbers of a version such as 1.8.10-c1.8.10 or 1.4.3~rc1, or []."""
+    found = re.match(r"v?(\d+)\.(\d+)(?:\.(\d+))?", version)
+    return [int(number or 0) for number in found.groups()] if found else []
+
+
+def read_metadata(client):
+    # type: (Any) -> Dict[str, Any]
+    """Return the databases and users, sorted by name.
+
+    SHOW USERS comes first, because it fails for a non-administrator, whereas SHOW DATABASES silently omits databases.
+    """
+    users = client.query(u"SHOW USERS")
+    continuous_queries = client.query(u"SHOW CONTINUOUS QUERIES")
+    subscriptions = client.query(u"SHOW SUBSCRIPTIONS")
+    names = sorted(row["name"] for row in client.query(u"SHOW DATABASES"))
+    return {
+        "databases": [_database(client, name, continuous_queries, subscriptions) for name in names],
+        "users": sorted((_user(client, row) for row in users), key=_name),
+    }
+
+
+def _name(item):
+    # type: (Dict[str, Any]) -> str
+    return item["name"]
+
+
+def _database(client, name, continuous_queries, subscriptions):
+    # type: (Any, str, List[Dict[str, Any]], List[Dict[str, Any]]) -> Dict[str, Any]
+    policies = client.query(u"SHOW RETENTION POLICIES ON {0}".format(quote(name)), database=name)
+    return {
+        "name": name,
+        "retention_policies": sorted((_policy(row) for row in policies), key=_name),
+        "continuous_queries": sorted(
+            ({"name": row["name"], "query": row["query"]} for row in continuous_queries if row["_name"] == name),
+            key=_name,
+        ),
+        "subscriptions": sorted(
+            (_subscription(row) for row in subscriptions if row["_name"] == name),
+            key=lambda item: (item["policy"], item["name"]),
+        ),
+    }
+
+
+def _policy(row):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    policy = {
+        "name": row["name"],
+        "duration": row["duration"],
+        # not shown before 0.12
+        "shard_group_duration": row.get("shardGroupDuration"),
+        "replica_n": row["replicaN"],
+        "default": row["default"],
+    }
+    policy.update((key, row[column]) for key, column in WRITE_LIMITS.items() if column in row)
+    return policy
+
+
+def _subscription(row):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    return {
+        "policy": row["retention_policy"],
+        "name": row["name"],
+        "mode": row["mode"],
+        "destinations": sorted(row["destinations"]),
+    }
+
+
+def _user(client, row):
+    # type: (Any, Dict[str, Any]) -> Dict[str, Any]
+    grants = client.query(u"SHOW GRANTS FOR {0}".format(quote(row["user"])))
+    return {
+        "name": row["user"],
+        "admin": row["admin"],
+        "grants": {grant["database"]: grant["privilege"] for grant in grants},
+    }
+
+
+def read_shards(client):
+    # type: (Any) -> List[Dict[str, Any]]
+    """Return the shards, sorted by id. expiry is None for infinite retention."""
+    client.query(u"SHOW USERS")  # needs an administrator, as in read_metadata
+    return sorted((_shard(row) for row in client.query(u"SHOW SHARDS")), key=lambda shard: shard["id"])
+
+
+def _shard(row):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    """An infinite policy is shown as an expiry equal to the end, as its duration is 0 (coordinator/statement_executor.go)."""
+    expiry = row["expiry_time"]
+    return {
+        "id": int(row["id"]),
+        "database": row["database"],
+        "policy": row["retention_policy"],
+        "group": int(row["shard_group"]),
+        "start": row["start_time"],
+        "end": row["end_time"],
+        "expiry": None if expiry in ("", None, row["end_time"]) else expiry,
+        "owners": row["owners"],
+    }

@@ -1,0 +1,110 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Queries the server from its own node, with the standard library only."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+# pylint: disable=unknown-option-value,use-yield-from  # Python 2.7 has no yield from, and older pylint lacks the rule
+
+import contextlib
+import socket
+
+try:
+    from http.client import HTTPException
+except ImportError:  # Python 2.7
+    from httplib import HTTPException  # type: ignore[import-not-found, no-redef]
+
+from ansible.module_utils.common.text.converters import to_native
+
+from ..._errors import FleetError
+from ..._http.client import basic_auth
+from ..._http.connection import USER_AGENT
+from ..._http.ready import OTHER_CERTIFICATE, Probe, describe
+from .metadata import read_shards, version_tuple
+from .query import FORM, QueryFailed, QueryReader, body_of, encode_form
+
+try:
+    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ARGUMENTS = {
+    "url": {"type": "str", "default": "http://127.0.0.1:8086"},
+    "certificate": {"type": "path"},
+    "username": {"type": "str"},
+    "password": {"type": "str", "no_log": True},
+    "token": {"type": "str", "no_log": True},
+    "timeout": {"type": "int", "default": 30},
+}  # type: Dict[str, Dict[str, Any]]
+SIZES = {"cache": ("tsm1_cache", "memBytes"), "files": ("tsm1_filestore", "diskBytes")}
+
+
+class Api(QueryReader):
+    """With HTTPS the server must present the certificate that its configuration names."""
+
+    def __init__(self, params):
+        # type: (Dict[str, Any]) -> None
+        super(Api, self).__init__(params["timeout"])
+        self._url = params["url"].rstrip("/")
+        self._probe = Probe(self._url + "/ping", certificate=params["certificate"])
+        self._timeout = params["timeout"]
+        self._headers = dict(FORM, Connection="close")
+        self._headers["User-Agent"] = USER_AGENT
+        self._headers.update(basic_auth(params["username"], params["password"]))
+        ping = self._probe.request(self._timeout)
+        if ping.error.startswith(OTHER_CERTIFICATE):
+            remedy = "if the file was renewed since the start, restart the service so that it serves the new certificate"
+            raise FleetError("At {0}, {1}".format(self._url, ping.error), remedy=remedy, reason="api-tls")
+        if not self._probe.passes(ping):
+            raise self._unreachable(describe(ping))
+        self.version = version_tuple(ping.version) or [1, 8, 0]
+
+    def shards(self):
+        # type: () -> List[Dict[str, Any]]
+        """Return id, database, policy, start, end and expiry of each shard. The first three name its directory."""
+        return read_shards(self)
+
+    def shard_sizes(self, name):
+        # type: (str) -> Dict[str, int]
+        """Return by shard id the bytes in the "cache", or in the open TSM "files"; nothing if the server does not say."""
+        module, column = SIZES[name]
+        try:
+            rows = self.query(u"SHOW STATS FOR '{0}'".format(module)) if self.version >= [1, 0] else []
+        except QueryFailed:
+            return {}
+        return {to_native((row["_tags"] or {}).get("path", "")).rpartition("/")[2]: row[column] for row in rows if column in row}
+
+    def started(self):
+        # type: () -> List[Any]
+        """Return when the server started, or nothing if it does not say."""
+        try:
+            return [row.get("started") for row in self.query(u"SHOW DIAGNOSTICS FOR 'system'")]
+        except QueryFailed:
+            return []
+
+    def _response(self, params):
+        # type: (Dict[str, str]) -> Iterator[bytes]
+        """Versions before 0.13 accept only GET."""
+        form = encode_form(params)
+        method, path, body = ("GET", "/query?" + to_native(form), None) if self.version < [0, 13] else ("POST", "/query", form)
+        return self._request(method, path, body)
+
+    def _request(self, method, path, body=None):
+        # type: (str, str, Optional[bytes]) -> Iterator[bytes]
+        try:
+            with contextlib.closing(self._probe.connection(self._timeout)) as connection:
+                connection.request(method, path, body, self._headers)
+                for piece in body_of(connection.getresponse(), self._url):
+                    yield piece
+        except socket.timeout:
+            raise QueryFailed("timed out after {0} seconds".format(self._timeout))
+        except (EnvironmentError, HTTPException) as error:
+            raise self._unreachable(str(error) or type(error).__name__)
+
+    def _unreachable(self, cause):
+        # type: (str) -> FleetError
+        return FleetError("InfluxDB does not respond at {0}: {1}".format(self._url, cause), remedy="check its log", reason="unreachable")

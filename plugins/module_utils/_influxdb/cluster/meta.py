@@ -1,0 +1,214 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""HTTP client for a meta node of InfluxDB Enterprise or InfluxDB Cluster."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import base64
+import hashlib
+import hmac
+import json
+import time
+
+from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
+
+from ..._errors import FleetError
+from ..._http import connection
+from ..._http import session as http_session
+from ..._http.client import StdlibSession
+from ..._release import canonical
+
+try:
+    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+
+    Found = Dict[str, Any]
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SERVER = "a meta node of InfluxDB Enterprise or InfluxDB Cluster"
+TOKEN_LIFE = 60
+"""Token lifetime in seconds, as in influxd-ctl."""
+LOCAL_TIMEOUT = 60
+"""Seconds. A meta node queries every data node before it lists the shards."""
+NO_TIME = "0001-01-01T00:00:00Z"
+"""What Go writes for a time that is not set."""
+
+
+def spec(**options):
+    # type: (Any) -> Found
+    """Return the arguments of AnsibleModule for a module that queries the meta nodes; options are its own."""
+    common = dict(connection.arguments(8091), shared_secret={"type": "str", "no_log": True})
+    # meta_nodes replaces it.
+    del common["host"]
+    nodes = {"type": "list", "elements": "dict", "default": [{"host": "localhost"}], "options": connection.ADDRESS}
+    return {
+        "argument_spec": dict(common, meta_nodes=nodes, **options),
+        "mutually_exclusive": [["password", "shared_secret"]],
+        "required_by": {"password": ["username"], "shared_secret": ["username"]},
+    }
+
+
+class MetaNode(object):
+    """A client of one meta node. session is a requests session."""
+
+    _version = None  # type: Optional[str]
+
+    def __init__(self, params, session=None, clock=time.time):
+        # type: (Dict[str, Any], Any, Any) -> None
+        self.url = connection.base_url(params)
+        self._params = params
+        self._clock = clock
+        self._session = session or http_session.new_session()
+        self._session.verify = http_session.verification(params)
+        if params["username"] and not params["shared_secret"]:
+            # As bytes, because requests would send text as Latin-1.
+            self._session.auth = (to_bytes(params["username"]), to_bytes(params["password"] or ""))
+
+    def status(self):
+        # type: () -> Found
+        """Return the node's version, and the Raft addresses of itself, its leader (or None) and its peers."""
+        with self._understood("/status"):
+            found = self._get("/status")
+            return {
+                "raft_address": found["raftAddr"],
+                "leader": found["leader"] or None,
+                "peers": sorted(found["peers"] or []),
+                "version": _version(self._version),
+            }
+
+    def members(self):
+        # type: () -> List[Found]
+        """Return meta and data nodes by id. Without a quorum the list is empty, so query the leader."""
+        with self._understood("/show-cluster"):
+            found = self._get("/show-cluster")
+            members = [_member("meta", row, row["addr"], row["addr"]) for row in found["meta"] or []]
+            members += [_member("data", row, row["tcpAddr"], row["httpAddr"]) for row in found["data"] or []]
+            return sorted(members, key=lambda member: member["id"] or 0)
+
+    def shards(self):
+        # type: () -> List[Found]
+        """Return all shards by id, with the state of each replica."""
+        with self._understood("/show-shards"):
+            return sorted([_shard(row) for row in self._get("/show-shards?verbose=true") or []], key=lambda row: row["id"])
+
+    def _get(self, path):
+        # type: (str) -> Any
+        return json.loads(self._send("GET", path, None))
+
+    def _send(self, method, path, form):
+        # type: (str, str, Optional[Dict[str, str]]) -> str
+        """Return the body of a successful response."""
+        code, text = self._exchange(method, path, form)
+        if code not in (200, 204):
+            raise self._http_error(method + " " + path, code, text)
+        return text
+
+    def _exchange(self, method, path, form):
+        # type: (str, str, Optional[Dict[str, str]]) -> Tuple[int, str]
+        """Return the status and body of the response."""
+        with http_session.request_errors(self.url, SERVER):
+            response = self._session.request(
+                method, self.url + path, data=form, headers=self._token(), timeout=self._params["timeout"], allow_redirects=False
+            )
+        self._version = response.headers.get("X-Influxdb-Version")
+        return response.status_code, to_text(response.content, errors="surrogate_or_replace")
+
+    def _token(self):
+        # type: () -> Dict[str, str]
+        """Return the JWT header if a shared secret is set."""
+        if not self._params["shared_secret"]:
+            return {}
+        expires = self._clock() + TOKEN_LIFE
+        return {"Authorization": "Bearer " + token(self._params["username"], self._params["shared_secret"], expires)}
+
+    def _http_error(self, request, code, text):
+        # type: (str, int, str) -> FleetError
+        found = "{0} returned {1} for {2}: {3}".format(self.url, code, request, connection.error_text(text))
+        if code in (401, 403):
+            remedy = "set username, and password or shared_secret (the meta nodes' shared-secret, not their internal-shared-secret)"
+            return FleetError(found, "valid credentials", remedy, reason="credentials")
+        return FleetError(found, "a successful response", "see the log of the meta node", reason="server")
+
+    def _understood(self, path):
+        # type: (str) -> Any
+        remedy = "check that host and port are those of a meta node, not of a data node"
+        return connection.parsing(self.url, "GET " + path, "JSON of a meta node", remedy)
+
+
+def local_meta_node(params):
+    # type: (Dict[str, Any]) -> MetaNode
+    """Return a read-only client without credentials that needs only the standard library."""
+    params = dict(params, ca_path=None, username=None, shared_secret=None, timeout=LOCAL_TIMEOUT)
+    return MetaNode(params, StdlibSession(params, SERVER))
+
+
+def token(user, secret, expires):
+    # type: (str, str, float) -> str
+    """Return a JSON Web Token signed with the shared secret (HS256). expires: seconds since 1970."""
+    parts = [{"alg": "HS256", "typ": "JWT"}, {"username": to_text(user), "exp": int(expires)}]
+    signed = b".".join(_base64url(to_bytes(json.dumps(part, sort_keys=True))) for part in parts)
+    signature = hmac.new(to_bytes(secret), signed, hashlib.sha256).digest()
+    return to_native(signed + b"." + _base64url(signature))
+
+
+def _base64url(data):
+    # type: (bytes) -> bytes
+    return base64.urlsafe_b64encode(data).rstrip(b"=")
+
+
+def _member(kind, row, address, http_address):
+    # type: (str, Found, str, str) -> Found
+    """address: what influxd-ctl calls the member. Its version comes by gossip, and is blank for a while after a start."""
+    return {
+        # Early versions of InfluxDB Enterprise document no id for meta nodes.
+        "id": int(row["id"]) if kind == "data" or "id" in row else None,
+        "kind": kind,
+        "address": address,
+        "http_address": http_address,
+        "https": row.get("httpScheme") == "https",
+        "tcp_address": row["tcpAddr"],
+        "version": _version(row.get("version")),
+    }
+
+
+def _shard(row):
+    # type: (Found) -> Found
+    return {
+        "id": int(row["id"]),
+        "database": row["database"],
+        "retention_policy": row["retention-policy"],
+        "replicas": row["replica-n"],
+        "group": int(row["shard-group-id"]),
+        "start": row["start-time"],
+        "end": row["end-time"],
+        "expires": _time(row.get("expire-time")),
+        "truncated": _time(row.get("truncated-at")),
+        "owners": sorted([_owner(owner) for owner in row.get("owners") or []], key=lambda owner: owner["id"]),
+    }
+
+
+def _owner(row):
+    # type: (Found) -> Found
+    """Early versions of InfluxDB Enterprise report only id and address. The size is None then."""
+    return {
+        "id": int(row["id"]),
+        "address": row["tcpAddr"],
+        "state": row.get("state") or None,
+        "modified": _time(row.get("last-modified")),
+        "size": row.get("size"),
+        "error": row.get("err") or None,
+    }
+
+
+def _version(text):
+    # type: (Optional[str]) -> Optional[str]
+    return canonical(text) if text and text != "unknown" else None
+
+
+def _time(text):
+    # type: (Optional[str]) -> Optional[str]
+    return None if not text or text == NO_TIME else text

@@ -1,0 +1,102 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Observes and predicts the service of InfluxDB 2, also in comparison with that of 1.x before a conversion."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from ..._host.account import account_for
+from ..._service import listeners, rule
+from ..._service.observer import Observer, digest
+from ..clients.reader_v2 import V2Reader
+from ..observe.observer import REQUESTS
+from ..server import rehearsal
+from ..server import settings as v1_settings
+from ..v2 import settings, translation
+from ..v2.api2 import Api2
+
+try:
+    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SETUP = "the initial setup"
+ABSENT = ("administrators", "jobs")
+"""The kinds that only 1.x has."""
+
+
+class Influxdb2Observer(Observer):
+    """Users, tokens and tasks are metadata, which the verification of the data compares."""
+
+    variables = settings.PREFIX
+
+    def parts(self):
+        # type: () -> List[Callable[[], Dict[str, Any]]]
+        return [self._settings, self._anonymous, lambda: {kind: {} for kind in ABSENT if self._was_v1()}]
+
+    def client_reader(self, observation):
+        # type: (Dict[str, Any]) -> Any
+        return V2Reader(self.processes[0], self.probe, self.params["timeout"])
+
+    def same(self, one, other):
+        # type: (str, str) -> bool
+        return v1_settings.same(one, other)
+
+    def _settings(self):
+        # type: () -> Dict[str, Any]
+        program = self.params["program"]
+        environment = settings.running_environment(self.processes[0]["pid"] if self.processes else "none")
+        return _read(program, environment, account_for(program, self.service))
+
+    def _anonymous(self):
+        # type: () -> Dict[str, Any]
+        """Profiling that is off is forbidden. A server that has not found its data lets anyone set it up."""
+        found = {name: rule.REFUSED if self.status(method, path) in (401, 403) else rule.ALLOWED for name, method, path in REQUESTS}
+        found[SETUP] = rule.ALLOWED if Api2(dict(self.params, token=None, bolt_path="")).is_empty() else rule.REFUSED
+        return {"anonymous": found}
+
+    def predict(self, now):
+        # type: (Dict[str, Any]) -> Dict[str, Any]
+        """The package's scripts cannot change the configuration, because the swap undoes that."""
+        environment = settings.next_environment(dict(self.service, pid=self.processes[0]["pid"]))
+        with rehearsal.unpacked(self.params["target"]["package"], self.params["program"]) as program, rehearsal.Sandbox(
+            program, self.processes[0]["user"], self.params["service"]
+        ) as sandbox:
+            return _read(sandbox.command, environment, sandbox)
+
+    def _was_v1(self):
+        # type: () -> bool
+        return "[http] bind-address" in self.baseline.get("settings", ())
+
+    def is_edit(self, difference, after):
+        # type: (rule.Difference, Dict[str, Any]) -> bool
+        """After a conversion all files are new, so only the configuration can be told from its staged copy."""
+        if not self._was_v1():
+            return super(Influxdb2Observer, self).is_edit(difference, after)
+        return after["files"].get(self.params["config"]) not in (self.baseline.get("staged"), digest(""))
+
+    def expected(self, after, announced):
+        # type: (Dict[str, Any], List[Dict[str, Any]]) -> Tuple[Dict[str, Any], List[Dict[str, Any]]]
+        """Preflight has named what 2.x cannot do, and announced its paths. The translated settings and the API's port must be as before."""
+        before = self.baseline
+        if not self._was_v1():
+            return before, announced
+        port = listeners.name_of("TCP", before["settings"]["[http] bind-address"].rpartition(":")[2])
+        paths = {one["name"]: one["after"] for one in announced}
+        gone = [{"kind": kind, "name": name} for kind in ABSENT for name in before[kind]]
+        closed = [{"kind": "anonymous", "name": name} for name in (v1_settings.QUERY, v1_settings.WRITE, v1_settings.PROFILE)]
+        others = [{"kind": "listeners", "name": name} for name in before["listeners"] if name != port]
+        translated = dict(translation.translate(before["settings"], before["defaults"]), **paths)
+        if v1_settings.METRICS not in before["anonymous"]:  # a baseline of release 0.2.0
+            now = after.get("settings", {})
+            translated.update({name: now[name] for name in translated if name.startswith(translation.SINCE_0_3) and name in now})
+        anonymous = dict(before["anonymous"], **{SETUP: rule.REFUSED})
+        return dict(before, settings=translated, defaults=after.get("defaults", {}), anonymous=anonymous), gone + closed + others
+
+
+def _read(program, environment, account):
+    # type: (str, Dict[str, str], Any) -> Dict[str, Any]
+    return {"settings": settings.read(program, environment, account), "defaults": settings.defaults(program, account)}

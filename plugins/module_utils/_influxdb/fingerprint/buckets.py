@@ -1,0 +1,81 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The buckets of a fingerprint, which are the time ranges of shard groups, and their queries."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+
+from ..api.query import literal, quote
+from ..api.selection import Selection, within_limits
+from ..api.timestamps import BILLION, parse_time
+
+try:
+    from typing import Any, Callable, Dict, Iterable, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+QUERY_LENGTH = 3000
+"""Length after which no statement is added to a query. It is sent in the URL, which proxies may truncate."""
+
+FIRST_TIME = -(2**63)
+"""The server's minimum time. Its shard group (September 1677) is not counted, because results vary between queries and restarts
+(observed).
+"""
+LAST_TIME = 2**63 - 2
+
+BUCKET = ("database", "policy", "start", "end")
+"""The keys that identify a bucket: the time range of a shard group."""
+
+
+def bucket_key(bucket):
+    # type: (Dict[str, Any]) -> Tuple[str, ...]
+    return tuple(bucket[key] for key in BUCKET)
+
+
+def expired(bucket, now):
+    # type: (Dict[str, Any], float) -> bool
+    """Return whether retention may have removed a bucket. now: seconds since 1970."""
+    return bucket["expiry"] is not None and parse_time(bucket["expiry"]) <= now * BILLION
+
+
+def describe(place, field):
+    # type: (Tuple[str, ...], str) -> str
+    """Describe a field for a message. place: a bucket's key and a measurement."""
+    return u'Database "{0}", policy "{1}", measurement "{4}", field "{field}", from {2} to {3}'.format(*place, field=field)
+
+
+def selection_of(bucket, measurement, ends, earliest=FIRST_TIME):
+    # type: (Dict[str, Any], str, int, int) -> Selection
+    start, end = max(earliest, parse_time(bucket["start"])), min(ends, parse_time(bucket["end"]))
+    return Selection.of(bucket_key(bucket), measurement, start, end, is_current=False)
+
+
+def tag_condition(tags):
+    # type: (Dict[str, str]) -> str
+    """Return the continuation of a WHERE clause that selects the series with these tags."""
+    return u"".join(u" AND {0} = {1}".format(quote(tag), literal(tags[tag])) for tag in sorted(tags))
+
+
+def first_rows(client, selection, limits):
+    # type: (Any, Selection, str) -> Iterator[Dict[str, Any]]
+    """Yield the first rows of each series. limits: the LIMIT and SLIMIT clauses."""
+    results = within_limits(client, selection, lambda part: client.query(part.select(u"*") + u" GROUP BY * " + limits, part.database))
+    return (row for rows in results for row in rows)
+
+
+def batches(items, size, enough):
+    # type: (Iterable[Any], Callable[[Any], int], int) -> Iterator[List[Any]]
+    """Group items, ending each group as soon as its size exceeds enough."""
+    batch, total = [], 0
+    for item in items:
+        batch.append(item)
+        total += size(item)
+        if total > enough:
+            yield batch
+            batch, total = [], 0
+    if batch:
+        yield batch

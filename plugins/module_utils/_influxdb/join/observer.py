@@ -1,0 +1,39 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Observes the service of a host that is an OSS server on one side of a change, and a data node on the other."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from ..._service import listeners
+from ..observe.observer import InfluxdbObserver
+
+try:
+    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+class JoinObserver(InfluxdbObserver):
+    """The two products have different settings and units. The plan compares their configuration files instead."""
+
+    variables = "INFLUXDB_"
+
+    def parts(self):
+        # type: () -> List[Callable[[], Dict[str, Any]]]
+        return [self._anonymous, self._metadata]
+
+    def _find_processes(self):
+        # type: () -> Set[listeners.Socket]
+        """If no process has the program's name, the service's main process counts."""
+        return super(JoinObserver, self)._find_processes() or listeners.sockets_of(self.service["pid"] or 0)
+
+    def observe(self):
+        # type: () -> Dict[str, Any]
+        found = super(JoinObserver, self).observe()
+        for name, addresses in found.get("listeners", {}).items():
+            found["listeners"][name] = "::" if addresses == "0.0.0.0" else addresses
+        return found

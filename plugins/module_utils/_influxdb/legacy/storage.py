@@ -1,0 +1,131 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reads the data directory of an InfluxDB 0.7 or 0.8 server.
+
+    DATA/raft                          databases, users, shards; without it the server knows none of them
+    DATA/db/shard_db/00001             a shard of 0.7 (LevelDB)
+    DATA/db/shard_db/00001/MIGRATED    "done.", once 0.8 has migrated it, or believes so
+    DATA/db/shard_db/00001/VERIFIED-T  empty; the log has confirmed the marker that was written at the time T
+    DATA/db/shard_db_v2/00014          a shard of 0.8
+    DATA/db/shard_db_v2/00014/type     its engine; leveldb where this file is missing
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import io
+import os
+
+from ansible.module_utils.common.text.converters import to_native
+
+from ..._errors import FleetError
+from ..._host.paths import list_dir, os_path, path_text, status, unreadable
+
+try:
+    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+STORAGE_ARGUMENTS = {
+    "data_dir": {"type": "path", "default": "/opt/influxdb/shared/data"},
+    "log_file": {"type": "path", "default": "/opt/influxdb/shared/log.txt"},
+}
+
+OLD, NEW = "shard_db", "shard_db_v2"
+MARKER = "MIGRATED"
+DONE = b"done.\n"
+
+
+class Storage(object):
+    """The directories below data_dir."""
+
+    def __init__(self, data_dir):
+        # type: (str) -> None
+        self._data = os_path(data_dir)
+
+    def has_raft(self):
+        # type: () -> bool
+        """Return whether the raft directory has any content."""
+        return bool(list_dir(os.path.join(self._data, "raft")))
+
+    def require(self):
+        # type: () -> None
+        """Fail if this is not a data directory, which would otherwise look like one without shards."""
+        if not (any(os.path.isdir(os.path.join(self._data, "db", name)) for name in (OLD, NEW)) or self.has_raft()):
+            found = "There are no shards in {0}/db".format(path_text(self._data))
+            raise FleetError(found, "the parent of [storage] dir and [raft] dir", "correct data_dir", reason="data-dir")
+
+    def old_shards(self):
+        # type: () -> List[Dict[str, Any]]
+        """Return the 0.7 shards, sorted by id. marked: the shard has a valid MIGRATED file."""
+        return [dict(describe_shard(path), marked=_is_marked(path)) for path in self._shards(OLD)]
+
+    def marks(self):
+        # type: () -> Dict[str, bool]
+        """Return whether each 0.7 shard is marked as migrated."""
+        return {path_text(os.path.basename(path)): _is_marked(path) for path in self._shards(OLD)}
+
+    def record_verified(self):
+        # type: () -> None
+        """Note that the log confirms every marker, because it may be rotated away. Without write access, the log stays the only record."""
+        for path in self._shards(OLD):
+            if os.access(path, os.W_OK) and not os.path.lexists(_confirmation(path)):
+                os.close(os.open(_confirmation(path), os.O_CREAT | os.O_EXCL, 0o644))
+
+    def is_verified(self):
+        # type: () -> bool
+        return all(_is_marked(path) and os.path.isfile(_confirmation(path)) for path in self._shards(OLD))
+
+    def new_shards(self):
+        # type: () -> List[Dict[str, Any]]
+        return [dict(describe_shard(path), engine=_engine(path)) for path in self._shards(NEW)]
+
+    def _shards(self, name):
+        # type: (str) -> List[str]
+        directory = os.path.join(self._data, "db", name)
+        return [os.path.join(directory, one) for one in list_dir(directory) if os.path.isdir(os.path.join(directory, one))]
+
+
+def describe_shard(path):
+    # type: (str) -> Dict[str, Any]
+    return {"id": path_text(os.path.basename(path)), "path": path_text(path), "bytes": sum(size for _name, size in file_sizes(path))}
+
+
+def _is_marked(path):
+    # type: (str) -> bool
+    return _content(os.path.join(path, MARKER)) == DONE
+
+
+def _confirmation(path):
+    # type: (str) -> str
+    return os.path.join(path, "VERIFIED-{0:.3f}".format(os.path.getmtime(os.path.join(path, MARKER))))
+
+
+def _engine(path):
+    # type: (str) -> str
+    return to_native(_content(os.path.join(path, "type")) or b"leveldb", errors="surrogate_or_replace").strip()
+
+
+def file_sizes(directory):
+    # type: (str) -> Iterator[Tuple[str, int]]
+    """Yield name and size of each file. A running server may remove files meanwhile."""
+    for where, _directories, names in os.walk(directory):
+        for name in names:
+            found = status(os.path.join(where, name), False)
+            if found:
+                yield path_text(name), found.st_size
+
+
+def _content(path):
+    # type: (str) -> Optional[bytes]
+    """Return a small file's content, or None if it does not exist."""
+    if status(path, True) is None:
+        return None
+    try:
+        with io.open(path, "rb") as stream:
+            return stream.read(100)
+    except EnvironmentError as error:
+        raise unreadable(path, error)

@@ -1,0 +1,192 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Observes and predicts the service of InfluxDB 0.10 to 1.x: a single server, or a data node."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import re
+
+from ansible.module_utils.common.text.converters import to_native, to_text
+
+from ..._errors import FleetError
+from ..._host import procfs, unit_environment
+from ..._host.account import account_for
+from ..._host.command import run_command
+from ..._service import rule
+from ..._service.observer import Observer
+from ..api.metadata import WRITE_LIMITS_SINCE, version_tuple
+from ..api.node_client import Api
+from ..clients.reader_v1 import V1Reader
+from ..server import rehearsal, settings
+from ..verify import catalog
+from . import policies, scheduled
+
+try:
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+START_SECONDS = 60
+START_SCRIPT = "influxd-systemd-start.sh"
+MISSING = re.compile("^fails: .*not found")
+REQUESTS = (
+    (settings.QUERY, "GET", "/query?q=SHOW+DATABASES"),
+    (settings.WRITE, "POST", "/write?db=dbfleet-no-such-database"),
+    (settings.PING, "GET", "/ping"),
+    (settings.METRICS, "GET", "/metrics"),
+    (settings.PROFILE, "GET", "/debug/pprof/"),
+)
+
+
+class InfluxdbObserver(Observer):
+    """Every version reads the bcrypt hashes of every other, so logins are not observed."""
+
+    variables = "INFLUXD"
+    api_class = Api  # type: Any
+    explains = True
+    has_traffic = True
+
+    def __init__(self, params, baseline):
+        # type: (Dict[str, Any], Dict[str, Any]) -> None
+        super(InfluxdbObserver, self).__init__(params, baseline)
+        self._api = self.api_class and self.api_class(params)
+        self._meta_dir = ""
+
+    def parts(self):
+        # type: () -> List[Callable[[], Dict[str, Any]]]
+        return [self._settings, self._anonymous, self._metadata]
+
+    def client_reader(self, observation):
+        # type: (Dict[str, Any]) -> Any
+        return self._api and V1Reader(self.processes[0], self._api, observation.get("settings", {}), self.has_traffic)
+
+    def same(self, one, other):
+        # type: (str, str) -> bool
+        return settings.same(one, other)
+
+    def tls_ports(self, observation):
+        # type: (Dict[str, Any]) -> List[int]
+        inputs = [value for name, value in observation.get("settings", {}).items() if re.match(r"\[\[opentsdb.* bind-address$", name)]
+        return [self.probe.port] + [int(port) for value in inputs for port in re.findall(r":(\d+)$", value)]
+
+    def is_edit(self, difference, after):
+        # type: (rule.Difference, Dict[str, Any]) -> bool
+        """Clients change users, policies and jobs. Each such change raises the index of meta.db, and a restored copy has an earlier one."""
+        if difference.kind not in ("administrators", "jobs") and not difference.name.startswith(policies.PREFIX):
+            return super(InfluxdbObserver, self).is_edit(difference, after)
+        old, new = self.baseline.get("metadata"), after.get("metadata")
+        is_successor = not old or not new or (old[0] == new[0] and old[1] < new[1])
+        if difference.kind != "jobs" or None in (difference.before, difference.after):
+            return is_successor
+        was_replaced = self.baseline["queries"].get(difference.name) != after["queries"].get(difference.name)
+        lost_its_database = MISSING.search(difference.after)
+        was_disabled = difference.after == "not started" and self.files_were_edited(after)
+        return bool(is_successor and (was_replaced or lost_its_database)) or was_disabled
+
+    def _environment(self):
+        # type: () -> Dict[str, str]
+        try:
+            found = procfs.inspect(self.processes[0]["pid"] if self.processes else "none", "environ", procfs.variables)
+        except EnvironmentError as error:
+            raise FleetError("The environment of influxd cannot be read: {0}".format(error))
+        return {name: value for name, value in found.items() if name.startswith("INFLUXDB_") or name in ("HOME", "USER")}
+
+    def _next_environment(self):
+        # type: () -> Dict[str, str]
+        """A variable that the unit lacks was removed since the start, unless a script of the operator's may set it."""
+        now = self._environment()
+        if not self.service["exec"]:
+            return now
+        is_direct = os.path.basename(self.service["exec"].split()[0]) in (os.path.basename(self.params["program"]), START_SCRIPT)
+        found = {name: value for name, value in now.items() if not (is_direct and name.startswith("INFLUXDB_"))}
+        stated = unit_environment.at_next_start(self.service["unit"], run_command)
+        return dict(found, **{name: value for name, value in stated.items() if name.startswith("INFLUXDB_")})
+
+    def _configured(self):
+        # type: () -> Dict[str, Any]
+        environ = self._environment()
+        return settings.read(self.params["program"], self.params["config"], environ, account_for(self.params["program"], self.service))
+
+    def _settings(self):
+        # type: () -> Dict[str, Any]
+        found = self._configured()
+        if self._api.version >= [1, 3]:
+            settings.apply_diagnostics(found["settings"], self._api.query(u"SHOW DIAGNOSTICS"))
+        if self._api.version >= WRITE_LIMITS_SINCE:
+            found["settings"].update(policies.write_limits(self._api))
+        self._meta_dir = found["settings"].get("[meta] dir", "")
+        return found
+
+    def _anonymous(self):
+        # type: () -> Dict[str, Any]
+        """With profiling off, its page is not found. The database of the write is not found either, but only after the login."""
+        statuses = {name: self.status(method, path) for name, method, path in REQUESTS}
+        refused = [name for name, status in statuses.items() if status in (401, 403) or (name, status) == (settings.PROFILE, 404)]
+        return {"anonymous": {name: rule.REFUSED if name in refused else rule.ALLOWED for name in statuses}}
+
+    def _metadata(self):
+        # type: () -> Dict[str, Any]
+        """The index is read on the side of the queries that makes it cover a concurrent change."""
+        index = self._index()
+        queries = scheduled.continuous_queries(self._api)
+        explains = self.baseline.get("explains", self.explains) and self._api.version >= scheduled.EXPLAINS_SINCE
+        states = {name: scheduled.query_error(self._api, text, explains) or rule.RUNS for name, text in queries.items()}
+        return {
+            "administrators": {to_native(row["user"]): rule.ADMINISTRATOR for row in self._api.query(u"SHOW USERS") if row["admin"]},
+            "jobs": dict(scheduled.subscriptions(self._api), **states),
+            "queries": {name: to_native(text) for name, text in queries.items()},
+            "explains": explains,
+            "metadata": self._index() if self.baseline else index,
+        }
+
+    def _index(self):
+        # type: () -> List[int]
+        """Clusters, 0.10 and 0.11 have no meta.db."""
+        dirs = {"meta": self._meta_dir}
+        found = catalog.Catalog(dirs) if self._meta_dir and catalog.exists(dirs) else None
+        return [found.cluster_id, found.index] if found else []
+
+    def predict(self, now):
+        # type: (Dict[str, Any]) -> Dict[str, Any]
+        """Ask the target's own binary for its settings, and whether it runs the continuous queries. Only single servers are started."""
+        target, environ, found = self.params["target"], self._next_environment(), {}  # type: Any, Dict[str, str], Dict[str, Any]
+        user, is_single = self.processes[0]["user"], now.get("metadata") or (self._api and self._api.version < [0, 12])
+        with rehearsal.unpacked(target["package"], self.params["program"]) as program, rehearsal.Sandbox(
+            program, user, self.params["service"]
+        ) as sandbox:
+            config = sandbox.copy(target["config"] or self.params["config"])
+            if "settings" in now:
+                found = _with_consequences(now, settings.read(sandbox.command, config, environ, sandbox))
+                if version_tuple(target["version"]) >= WRITE_LIMITS_SINCE:
+                    found["settings"].update(one for one in now["settings"].items() if one[0].startswith(policies.PREFIX))
+            if now.get("queries") and is_single and version_tuple(target["version"]) >= [0, 12]:
+                found["jobs"] = self._predict_jobs(now, sandbox, config, environ)
+        return found
+
+    def _predict_jobs(self, now, sandbox, config, environ):
+        # type: (Dict[str, Any], rehearsal.Sandbox, str, Dict[str, str]) -> Dict[str, str]
+        if sandbox.start(config, dict(environ, INFLUXDB_HTTP_HTTPS_ENABLED="false", INFLUXDB_HTTP_AUTH_ENABLED="false"), START_SECONDS):
+            raise FleetError("{0} does not start with this node's configuration".format(self.params["target"]["version"]))
+        api = Api(dict(self.params, url="http://" + sandbox.address, certificate=None, username=None, password=None))
+        queries = {name: to_text(text) for name, text in now["queries"].items()}
+        explains = now["explains"] and api.version >= scheduled.EXPLAINS_SINCE
+        if explains:
+            policies.recreate(self._api, api, u" ".join(queries.values()))
+        errors = {name: scheduled.query_error(api, text, explains) or "" for name, text in queries.items()}
+        return dict(now["jobs"], **{name: error for name, error in errors.items() if error and not MISSING.search(error)})
+
+
+def _with_consequences(now, predicted):
+    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    """Add the listeners and the access: as observed, except where the predicted settings change them."""
+    for kind, derive in (("listeners", settings.ports), ("anonymous", settings.access)):
+        old, new = derive(now["settings"]), derive(predicted["settings"])
+        if kind in now:
+            predicted[kind] = {name: value for name, value in now[kind].items() if old.get(name) == new.get(name)}
+            predicted[kind].update((name, value) for name, value in new.items() if old.get(name) != value)
+    return predicted

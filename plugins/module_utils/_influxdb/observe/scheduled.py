@@ -1,0 +1,69 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Whether a server runs its continuous queries and subscriptions."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import re
+
+from ansible.module_utils.common.text.converters import to_native
+
+from ..._service.rule import RUNS
+from ..api.query import QueryFailed
+from ..server.settings import query_name
+
+try:
+    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SELECT = re.compile(u" BEGIN (SELECT .*) END$", re.DOTALL)
+EXPLAINS_SINCE = [1, 4]
+
+
+def continuous_queries(api):
+    # type: (Any) -> Dict[str, str]
+    """Return the stored text of each continuous query by its name in messages."""
+    rows = api.query(u"SHOW CONTINUOUS QUERIES")
+    return {query_name(row["name"], row["_name"]): row["query"] for row in rows}
+
+
+def query_error(api, text, explains):
+    # type: (Any, str, bool) -> Optional[str]
+    """Return why a continuous query does not run, or None.
+
+    It is stored as text without optional quotes, and parsed before each run. A new keyword therefore stops it.
+    """
+    error = api.parse_error(text)
+    if error:
+        return "does not parse: {0}".format(error)
+    return _plan_error(api, text) if explains else None
+
+
+def _plan_error(api, text):
+    # type: (Any, str) -> Optional[str]
+    """Return why the server cannot execute a continuous query, or None. It is explained for one nanosecond, and writes nothing."""
+    select = SELECT.search(text)
+    try:
+        if select:
+            api.query(u"EXPLAIN SELECT * FROM ({0}) WHERE time >= 0 AND time < 1".format(select.group(1)))
+    except QueryFailed as failure:
+        if not failure.is_limit:
+            return "fails: " + failure.error
+    return None
+
+
+def subscriptions(api):
+    # type: (Any) -> Dict[str, str]
+    """From 1.0, the server has statistics for each subscription that it has set up."""
+    rows = api.query(u"SHOW SUBSCRIPTIONS")
+    tags = [row["_tags"] or {} for row in api.query(u"SHOW STATS FOR 'subscriber'")] if rows else []
+    started = {(one.get("database"), one.get("retention_policy"), one.get("name")) for one in tags}
+    return {
+        to_native(u'subscription "{2}" on "{0}"."{1}"'.format(*key)): RUNS if key in started or api.version < [1, 0] else "not started"
+        for key in [(row["_name"], row["retention_policy"], row["name"]) for row in rows]
+    }

@@ -1,0 +1,239 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Test-starts influxd as its service would, on empty directories and free ports.
+
+A valid configuration can still fail at startup, for example on a missing types.db or an unreadable certificate.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import contextlib
+import io
+import os
+import pwd
+import re
+import shutil
+import subprocess
+import time
+
+from ansible.module_utils.common.text.converters import to_native
+
+from ..._errors import FleetError
+from ..._host import execution, files, links, unit_environment
+from ..._host.account import Account, unit_groups
+from ..._host.activity import StartProgress
+from ..._host.command import PATH, run_command
+from ..._host.error_output import error_line
+from ..._host.job import finish, monotonic
+from ..._host.procfs import read_text
+from ..._host.start_needs import bind_error
+from ..._packages import staging
+from . import settings
+
+try:
+    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SERVER_ARGUMENTS = {
+    "program": {"type": "path", "default": "/usr/bin/influxd"},
+    "package": {"type": "path"},
+    "config": {"type": "path", "default": "/etc/influxdb/influxdb.conf"},
+    "service": {"type": "str", "default": "influxdb"},
+    "user": {"type": "str", "default": "influxdb"},
+    "environment_files": {"type": "list", "elements": "path", "default": []},
+}  # type: Dict[str, Dict[str, Any]]
+IS_UP = re.compile("Listening for signals")
+"""Logged at level info by 0.9 and later once all services are open."""
+
+HTTP_ADDRESS = re.compile(r"Listening on HTTP.*?127\.0\.0\.1:(\d+)\D")
+DEPRECATED = "deprecated config"
+"""Logged for a section that has its old name (influxdata/influxdb, cmd/influxd/run/config.go)."""
+
+LISTENERS = ("GRAPHITE", "COLLECTD", "OPENTSDB", "UDP")
+MAX_LISTENERS = 20
+PAUSE = 0.02
+
+
+def service_environment(params):
+    # type: (Dict[str, Any]) -> Dict[str, str]
+    """Return the variables of the service's next start. Without systemd, only its environment files count."""
+    return unit_environment.at_next_start(params["service"], run_command, files=params["environment_files"])
+
+
+def input_sections(most):
+    # type: (int) -> List[str]
+    """Return the names that environment variables use for the input sections, up to a number of each kind."""
+    return list(LISTENERS) + ["{0}_{1}".format(name, number) for name in LISTENERS for number in range(most)]
+
+
+def isolating_environment(directory):
+    # type: (str) -> Dict[str, str]
+    """Return environment variables that isolate a test server from production's data, ports and peers.
+
+    Port 0 selects a free port. influxd ignores variables for unknown or absent settings.
+    """
+    found = {"INFLUXDB_{0}_DIR".format(name): os.path.join(directory, name) for name in ("META", "DATA")}
+    found["INFLUXDB_DATA_WAL_DIR"] = os.path.join(directory, "WAL")
+    found.update(INFLUXDB_REPORTING_DISABLED="true", INFLUXDB_LOGGING_LEVEL="info", INFLUXDB_HTTP_UNIX_SOCKET_ENABLED="false")
+    for name in ("SUBSCRIBER", "CONTINUOUS_QUERIES", "RETENTION", "MONITOR_STORE", "IFQL"):
+        found["INFLUXDB_{0}_ENABLED".format(name)] = "false"
+    found["INFLUXDB_HTTP_ACCESS_LOG_PATH"] = os.devnull
+    for name in ["HTTP_", "ADMIN_", ""] + [name + "_" for name in input_sections(MAX_LISTENERS)]:
+        found["INFLUXDB_{0}BIND_ADDRESS".format(name)] = "127.0.0.1:0"
+    return found
+
+
+def rehearse(params, unit):
+    # type: (Dict[str, Any], Dict[str, str]) -> Dict[str, Any]
+    """Return the result of influxdb_rehearsal. unit: the service's variables."""
+    with unpacked(params["package"], params["program"]) as program, Sandbox(program, params["user"], params["service"]) as sandbox:
+        config = sandbox.copy(params["staged_config"]) if params["staged_config"] else params["config"]
+        begun = monotonic()
+        problem = sandbox.start(config, unit, params["timeout"]) or _unusable_address(sandbox, config, unit)
+        return {
+            "changed": False,
+            "starts": not problem,
+            "problem": problem,
+            "deprecated": "".join([line.strip() for line in read_text(sandbox.log).splitlines() if DEPRECATED in line][:1]),
+            "seconds": round(monotonic() - begun, 3),
+        }
+
+
+def _unusable_address(sandbox, config, environ):
+    # type: (Sandbox, str, Dict[str, str]) -> str
+    """Return why the server could not open the ports and the socket that the test start replaces, or "".
+
+    A running server keeps them although their address or directory is gone.
+    """
+    printed = run_command([sandbox.command, "config", "-config", config], environ, account=sandbox)
+    found = settings.parse(to_native(printed.out), "")["settings"]
+    for name, host in sorted(settings.ports(found).items()):
+        error = bind_error(host)
+        if error:
+            return "{0} cannot be opened on {1}: {2}".format(name, host, error)
+    path = directory = found.get("[http] bind-socket", "") if found.get("[http] unix-socket-enabled") == "true" else ""
+    while os.path.isabs(directory) and not os.path.isdir(directory):
+        directory = os.path.dirname(directory)
+    if os.path.isabs(directory) and run_command(["test", "-w", directory], account=sandbox).rc:
+        return "the socket {0} cannot be created, because the service's user cannot write to {1}".format(path, directory)
+    return ""
+
+
+@contextlib.contextmanager
+def unpacked(package, program):
+    # type: (Optional[str], str) -> Iterator[str]
+    """Yield the path of a package's binary, or without a package the installed one."""
+    if not package:
+        yield program
+        return
+    directory = package + ".unpacked"
+    try:
+        staging.unpack(package, directory, program)
+        with execution.runnable(directory + program) as path:
+            yield path
+    finally:
+        shutil.rmtree(directory, ignore_errors=True)
+
+
+def service_account(user, service):
+    # type: (str, Optional[str]) -> Account
+    try:
+        entry = pwd.getpwnam(user)
+    except KeyError:
+        raise FleetError("There is no user {0} on this node".format(user), "the user of the service")
+    return Account(entry.pw_uid, entry.pw_gid, unit_groups(service))
+
+
+class Exited(FleetError):
+    """A test server ended by itself. Its facts have the cause."""
+
+
+class Sandbox(object):
+    """Runs a binary as a user, in a directory of its own. Leaving the context stops the server and removes the directory."""
+
+    is_up, listens = IS_UP, HTTP_ADDRESS
+
+    def __init__(self, program, user, service=None, directory=None):
+        # type: (str, str, Optional[str], Optional[str]) -> None
+        self.command = "./" + os.path.basename(program)  # a relative path works even if the user cannot traverse the binary's parents
+        self._program = program
+        self._owner = service_account(user, service)
+        self.directory = directory or execution.shared_temporary_directory("dbfleet-rehearsal-")
+        self.process = None  # type: Any
+        self.address = ""
+        self.log = os.path.join(self.directory, "log")
+        os.chown(self.directory, self._owner.uid, self._owner.gid)
+
+    def __enter__(self):
+        # type: () -> Sandbox
+        return self
+
+    def __exit__(self, *_exception):
+        # type: (*Any) -> None
+        if self.process and self.process.poll() is None:
+            self.process.terminate()
+            self.process.wait()
+        files.remove_entry(self.directory)
+
+    def copy(self, config, name="influxdb.conf"):
+        # type: (str, str) -> str
+        """Copy a root-owned file so that the user can read it."""
+        path = os.path.join(self.directory, name)
+        files.remove_file(path)
+        files.replace_file(config, path, self._owner.uid, self._owner.gid, 0o400)
+        return path
+
+    def switch(self):
+        # type: () -> None
+        """Prepare a child process to run the command, as an Account does."""
+        os.chdir(os.path.dirname(self._program))
+        self._owner.switch()
+
+    def start(self, config, variables, limit):
+        # type: (str, Dict[str, str], int) -> str
+        """Start 1.x on empty directories, and return its startup error or "". timeout stops an orphaned server."""
+        environ = dict(variables, PATH=PATH, HOME=self.directory, **isolating_environment(self.directory))
+        self.launch(["timeout", "-k", "10", str(limit + 10), self.command, "-config", config], environ)
+        try:
+            return "" if self.wait(limit) else "it was not up after {0} seconds".format(limit)
+        except Exited as error:
+            return str(error.facts["cause"])
+
+    def launch(self, argv, environ):
+        # type: (List[str], Dict[str, str]) -> None
+        with open(os.devnull, "rb") as nothing, links.create(self.log) as output:
+            self.process = subprocess.Popen(  # pylint: disable=ansible-bad-function
+                argv, stdin=nothing, stdout=output, stderr=output, env=environ, close_fds=False, preexec_fn=self.switch
+            )
+
+    def wait(self, timeout):
+        # type: (int) -> bool
+        """Return whether the server comes up before it has made no progress for some seconds, and set the address of its API."""
+        progress, deadline = StartProgress(lambda: [self.process.pid], time.time(), timeout, monotonic), monotonic() + timeout
+        line = ""
+        with io.open(self.log, "rb") as log:
+            while not self.is_up.search(line):
+                more = to_native(log.readline().decode("utf-8", "replace"))
+                line = more if line.endswith("\n") else line + more
+                self.address = self.address or "".join("127.0.0.1:" + port for port in self.listens.findall(line))
+                if progress.advanced():
+                    deadline = monotonic() + timeout
+                if monotonic() > deadline:
+                    return False
+                if not more:
+                    self.ensure_running(PAUSE)
+        return True
+
+    def ensure_running(self, seconds):
+        # type: (float) -> None
+        """Raise Exited if the server exits within a time."""
+        code = finish(self.process, seconds)
+        if code is not None:
+            lines = read_text(self.log).splitlines()
+            cause = error_line(lines) or "".join(lines[-1:]) or "exit code {0}".format(code)
+            raise Exited("The trial server exited with status {0}: {1}".format(code, cause), cause=cause)

@@ -1,0 +1,138 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The data migrations that a swap runs while InfluxDB is stopped: b1 and bz1 shards to tsm1, and raft.db to meta.db."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from ..._host.paths import move_aside, os_path, path_text
+from ..._swap.data import DataChange
+from ..._text import plural
+from ..formats.meta_file import load, shards_of
+from ..metastore.backup import META_DB, RAFT
+from ..metastore.completeness import shards_on_disk
+from ..metastore.restore import refuse_stale
+from ..metastore.restore_task import restore
+from ..storage.shard_conversion import Conversion
+
+try:
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+RESTORE_LIMIT = 300
+"""Timeout in seconds for influxd restore, which normally takes under a second."""
+
+
+def data_changes(parameters, directory, run_command, clock):
+    # type: (Dict[str, Any], str, Callable[..., Any], Callable[[], float]) -> List[DataChange]
+    """Return the migrations that node_swap's options request, in order. directory is the swap's backup directory."""
+    changes = []  # type: List[DataChange]
+    if parameters["shards"]:
+        changes.append(Shards(Conversion(parameters["shards"], run_command)))
+    if parameters["metastore"]:
+        changes.append(Metastore(parameters["metastore"], directory, run_command, clock))
+    return changes
+
+
+class Shards(DataChange):
+    """The conversion of shards to tsm1. It may take hours."""
+
+    step = "shards"
+
+    def __init__(self, conversion):
+        # type: (Conversion) -> None
+        self.conversion = conversion
+
+    def refuse(self):
+        # type: () -> None
+        self.conversion.refuse()
+
+    def is_unfinished(self):
+        # type: () -> bool
+        return self.conversion.is_unverified()
+
+    def needs_undo(self):
+        # type: () -> bool
+        return bool(self.conversion.undoable())
+
+    def perform(self, note):
+        # type: (Callable[[str], None]) -> bool
+        made = self.conversion.convert()
+        for line in made.get("notes", []):
+            note(line)
+        if made.get("shards"):
+            note(
+                "{0} with {1} converted to tsm1 (NaN and infinite values dropped: {filtered}); "
+                "the original files, {bytes} bytes, are in {2}: remove them when you no longer need a rollback".format(
+                    plural(len(made["shards"]), "shard"), plural(made["points"], "point"), path_text(self.conversion.kept), **made
+                )
+            )
+        return bool(made)
+
+    def undo(self, note):
+        # type: (Callable[[str], None]) -> bool
+        """Runs before the metadata is restored, so that the old version cannot start on half-restored shards."""
+        if not self.conversion.kept_any():
+            return False
+        stay = self.conversion.undo()
+        if stay:
+            note(
+                "{0} left as tsm1 because of later writes or deletes; the original files are "
+                "in {1}".format(plural(len(stay), "shard"), path_text(self.conversion.kept))
+            )
+        return True
+
+
+class Metastore(DataChange):
+    """The metastore migration. params is node_swap's option metastore, and directory receives the original state."""
+
+    step = "metastore"
+
+    def __init__(self, params, directory, run_command, clock):
+        # type: (Dict[str, Any], str, Callable[..., Any], Callable[[], float]) -> None
+        self.params = params
+        self.directory = directory
+        self.run_command = run_command
+        self.clock = clock
+        self.meta = os.path.realpath(os_path(params["meta_dir"]))
+
+    def needs_copy(self):
+        # type: () -> bool
+        """Return whether meta.db exists, which 0.10 and 0.11 never create."""
+        return os.path.exists(os.path.join(self.meta, META_DB))
+
+    needs_undo = needs_copy
+
+    def refuse_stale(self):
+        # type: () -> None
+        if not self.needs_copy():
+            refuse_stale(os.path.join(self.meta, RAFT), self.params["raft_sha256"])
+
+    def perform(self, note):
+        # type: (Callable[[str], None]) -> bool
+        keep = os.path.join(self.directory, "metastore")
+        params = dict(self.params, keep=keep, timeout=RESTORE_LIMIT)
+        return bool(restore(params, self.run_command, self.clock)["changed"])
+
+    def undo(self, note):
+        # type: (Callable[[str], None]) -> bool
+        """Move aside the shards that the old metastore lacks. The old version would reuse their ids and serve their contents."""
+        if not self.needs_copy():
+            return False
+        directories = [os_path(self.params[name]) for name in ("data_dir", "wal_dir")]
+        unknown = shards_on_disk(directories) - shards_of(load(os_path(self.params["backup"])), deleted=True)
+        moved = []
+        for directory in directories:
+            for database, policy, number in sorted(unknown):
+                shard = os.path.join(directory, os_path(database), os_path(policy), str(number))
+                if os.path.lexists(shard):
+                    moved.append(move_aside(shard, directory))
+        if moved:
+            note("shards that the old version does not know were moved away: {0}".format(", ".join(moved)))
+        return bool(moved)

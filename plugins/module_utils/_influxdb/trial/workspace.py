@@ -1,0 +1,87 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The files of a trial, in STATE_DIR/trial. The caller may stage the package and the configuration there too.
+
+    lock          held by the supervisor and the worker
+    lease         touched by each call of the module; the trial ends when it is old or gone
+    status.json   the worker's progress and results
+    result.json   written when the server and its data are gone
+    package/      the unpacked package
+    storage/      the snapshot and the server's directories; a symbolic link if hard links need another file system
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from ..._errors import FleetError
+from ..._host import execution
+from ..._host.files import remove_entry
+from ..._host.job import Lock, wait_until
+from ..._host.paths import list_dir, os_path, path_text
+from ..._host.store import make_dir
+from ..formats.shard import unless_removed
+from ..snapshot import placement
+
+NAME = "trial"
+STOP_SECONDS = 300
+
+
+class Workspace(object):
+    def __init__(self, state_dir):
+        # type: (str) -> None
+        self.path = os.path.join(os.path.abspath(os_path(state_dir)), NAME)
+        self.lock = Lock(os.path.join(self.path, "lock"))
+        self.lease = os.path.join(self.path, "lease")
+        self.status = os.path.join(self.path, "status.json")
+        self.result = os.path.join(self.path, "result.json")
+        self.log = os.path.join(self.path, "supervisor.log")
+        self.package = os.path.join(self.path, "package")
+        self.storage = os.path.join(self.path, "storage")
+
+    def storage_for(self, data_dir):
+        # type: (str) -> str
+        parent = placement.external_parent(data_dir, self.path)
+        return os.path.join(parent, NAME) if parent else self.storage
+
+    def create_storage(self, data_dir):
+        # type: (str) -> None
+        """The link comes first, so that the directory can be found after any interruption."""
+        target = self.storage_for(data_dir)
+        if target != self.storage:
+            os.symlink(target, self.storage)
+            make_dir(os.path.dirname(target))
+            remove_entry(target)
+        make_dir(target)
+
+    def remove_data(self):
+        # type: () -> None
+        parent = os.path.dirname(os.path.realpath(self.storage))
+        if parent.endswith(placement.SNAPSHOTS_SUFFIX) and os.path.isdir(parent):
+            remove_entry(os.path.join(parent, NAME))
+            if not list_dir(parent):
+                os.rmdir(parent)
+        remove_entry(self.storage)
+        remove_entry(self.package)
+        execution.remove_abandoned()
+
+    def cancel(self):
+        # type: () -> None
+        """Stop any trial, and remove its files."""
+        remove_entry(self.lease)
+        if not wait_until(self.lock.is_free, STOP_SECONDS):
+            raise FleetError("The trial in {0} did not stop within {1} seconds".format(path_text(self.path), STOP_SECONDS))
+        self.remove()
+
+    def remove(self):
+        # type: () -> None
+        """The lock goes last: once it is gone, another process may finish the removal."""
+        self.remove_data()
+        for name in sorted(list_dir(self.path), key="lock".__eq__):
+            remove_entry(os.path.join(self.path, name))
+        with unless_removed():
+            os.rmdir(self.path)

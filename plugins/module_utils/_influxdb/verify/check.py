@@ -1,0 +1,160 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The check before a change: are the files intact, and does the running version serve them?"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import contextlib
+import functools
+import os
+
+from ..._host.paths import list_dir, os_path, path_text
+from ..formats import integrity, tsm_file
+from ..formats import shard as shards
+from ..formats.errors import Damaged
+from ..formats.outline import Outline
+from ..snapshot import placement
+from ..storage import field_index
+from . import job, memory
+from .probes import Probes
+from .unserved import ScreeningJob, Search
+
+try:
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SIZES = ("index_bytes", "inmem_index_bytes", "wal_values", "series")
+
+
+class Check(ScreeningJob):
+    """Implements influxdb_data_check. Its baseline lets the verification recognize problems that predate the change."""
+
+    def shards(self):
+        # type: () -> List[str]
+        listed = self.listed_shards()
+        return [path for path in map(path_text, shards.find(self.dirs["data"]).values()) if path in listed]
+
+    def _damage(self, check):
+        # type: (Callable[[], None]) -> List[str]
+        def look():
+            # type: () -> List[str]
+            try:
+                check()
+            except Damaged as error:
+                return [error.sentence]
+            return []
+
+        return job.persistent(look, self.pause)
+
+    def shard(self, task):
+        # type: (Any) -> Dict[str, Any]
+        result = {}  # type: Dict[str, Any]
+        result["damage"] = self._damage(lambda: self._check_shard(task, result))
+        return result
+
+    def _check_shard(self, task, result):
+        # type: (Any, Dict[str, Any]) -> None
+        """The TSM files come first, because a task that pauses reads the WAL again."""
+        directory = os.path.join(self.dirs["data"], os_path(task.path))
+        for name in shards.names(directory, tsm_file.SUFFIX):
+            with shards.unless_removed(), contextlib.closing(tsm_file.TsmFile(os.path.join(directory, name))) as source:
+                task.examine(source, self.whole)
+        with Outline(self.dirs, os_path(task.path)) as live:
+            result["files"] = {source.name: task.examine(source, self.whole) for source in live.files}
+            integrity.check_index(directory)
+            if live.incomplete:
+                raise live.incomplete[0]
+            found = self._search(task, live) if self.params["level"] != "metadata" else {}
+            if live.skip or not found:  # only a pass over all columns finds the fields in two types
+                live.skip = {}
+                collections.deque(live.columns(), 0)
+            result.update(conflict=self._conflict(task.path, live), size=_size(live))
+        result["unserved"] = ["The server set {0} aside as corrupt".format(path) for path in shards.set_aside(directory)]
+        if found.get("counts"):
+            result["unserved"].append("Shard {0}, {1}".format(task.path, found["examples"][min(found["examples"])]))
+            result.update(counts=found["counts"], names=found["names"])
+        result.update(screened=found.get("screened"), skipped=found.get("skipped"), unqueried=found.get("unqueried"))
+
+    def _search(self, task, live):
+        # type: (Any, Outline) -> Dict[str, Any]
+        if not (self.params.get("query_all") or self.params["cluster"] or "search" in task.memo):  # a data node may use another replica
+            found = self.screen(task, live)
+            if found["screened"]:
+                return found
+        return Search(self.api, self.dirs, task, self.pause).run(Probes(live))
+
+    def _conflict(self, path, live):
+        # type: (str, Outline) -> str
+        """Every start rebuilds the field index of an inmem shard. A shard that is closed already has nothing to lose."""
+
+        def look():
+            # type: () -> List[str]
+            with shards.Shard(self.dirs, os_path(path)) as fresh:
+                return integrity.type_conflicts(fresh, live.mixed)
+
+        conflicts = job.persistent(look, self.pause) if live.mixed else []
+        if not conflicts or path not in (memory.open_shards(self.api) or ()):
+            return ""
+        present = set(list_dir(live.data_dir))
+        if "index" not in present or not present & {field_index.INDEX, field_index.LOG}:
+            raise Damaged(live.data_dir, "a restart does not open it, because " + conflicts[0])
+        return str(conflicts[0])
+
+    def policy(self, task):
+        # type: (Any) -> Dict[str, Any]
+        found = self.wrong_tags(task) if self.params["level"] != "metadata" else {}
+        if found.get("tags"):
+            example = found["tags"][min(found["tags"])]
+            found.update(counts=dict.fromkeys(found["tags"], 1), unserved=["In {0}, {1}".format(task.path, example)])
+        return found
+
+    def end(self):
+        # type: () -> Dict[str, Any]
+        listed = self.listed_shards()
+        paths = [path for path, size, _files in self.state["tasks"] if size is not None and path in listed]
+        removed = job.persistent(lambda: integrity.removed_while_open(self.dirs))
+        in_memory = job.persistent(lambda: memory.problems(self.api, self.dirs, paths))
+        damaged = {path for path, _sentence in in_memory}.union(self.results("damage"))
+        damaged.update(path for path in paths if any(os.sep + path + os.sep in sentence for sentence in removed))
+        disagreements = self.metadata_disagreements()
+        # What 2.x stores and does not list is no loss, and stays as it is.
+        unlisted = [name for name, _sentence in disagreements if name and "bolt" in self.dirs]
+        damage = [sentence for name, sentence in disagreements if name not in unlisted]
+        damage += removed + sorted({sentence for _path, sentence in in_memory})
+        # A start opens the series file of every directory, also those of _internal and of dropped databases.
+        for database in [os.path.join(self.dirs["data"], name) for name in list_dir(self.dirs["data"])]:
+            damage += self._damage(functools.partial(integrity.check_series_file, database)) if os.path.isdir(database) else []
+        sizes = {name: sum(size[name] for size in self.results("size").values()) for name in SIZES}
+        return {
+            "damage": damage + self.sentences("damage"),
+            "unserved": self.sentences("unserved"),
+            "conflicts": self.results("conflict"),
+            "not_compared": self.sentences("skipped"),
+            "unqueried": self.unqueried_buckets(),
+            "snapshot": placement.plan(self.dirs, self.backup_dir),
+            "size": dict(sizes, seconds=round(self.state["seconds"], 1), is_reported=bool(self.api.shard_sizes("files"))),
+            "baseline": {
+                "level": self.params["level"],
+                "expiry": {path: listed[path] for path in paths},
+                "removed": removed,
+                "files": {path: result["files"] for path, result in self.state["results"].items() if "files" in result},
+                "damaged": sorted(damaged),
+                "unserved": self.results("counts"),
+                "unserved_names": self.results("names"),
+                "unlisted": unlisted,
+            },
+        }
+
+
+def _size(shard):
+    # type: (Outline) -> Dict[str, int]
+    """Return what the time of a start and of the queries depends on."""
+    index = sum(source.index_bytes() for source in shard.files)
+    is_tsi1 = os.path.isdir(os.path.join(shard.data_dir, "index"))
+    return dict(zip(SIZES, (index, 0 if is_tsi1 else index, shard.logged, shard.length)))

@@ -1,0 +1,64 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The work on one shard, which can pause after any step and continue in another process."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import time
+
+from ..formats import integrity
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+WORK_PER_SETUP = 2
+"""A task that had to repeat much, such as reading the WAL, gets at least this many times as long for new work."""
+
+
+class Paused(Exception):
+    """The time of this call is over."""
+
+
+class Task(object):
+    """memo: what has been done, as JSON. A paused task starts again from the top, and skips what its memo has."""
+
+    def __init__(self, path, memo, deadline, throttle):
+        # type: (str, Dict[str, Any], float, Any) -> None
+        self.path = path
+        self.memo = memo
+        self._deadline = deadline
+        self._throttle = throttle
+        self._begun = time.time()
+        self._has_stepped = False
+
+    def step(self, size=0):
+        # type: (int) -> None
+        """Count bytes that were read, and pause if it is time."""
+        self.memo["bytes"] = self.memo.get("bytes", 0) + size
+        self._throttle.add(size)
+        now = time.time()
+        if not self._has_stepped:
+            self._has_stepped, self._deadline = True, max(self._deadline, now + WORK_PER_SETUP * (now - self._begun))
+        elif now > self._deadline:
+            raise Paused()
+
+    def examine(self, source, whole):
+        # type: (Any, bool) -> Dict[str, Any]
+        """Check a TSM file and return its manifest entry. Raises Damaged."""
+        return integrity.examine(source, whole, self._state(source), self.step)
+
+    def digest(self, source, whole):
+        # type: (Any, bool) -> int
+        return int(source.digest(whole, self._state(source), self.step))
+
+    def _state(self, source):
+        # type: (Any) -> Dict[str, Any]
+        """Hard links share a state, so each byte is read once. Any write to the file gives it a new one."""
+        identity = "{0.st_dev} {0.st_ino} {0.st_size} {0.st_ctime!r}".format(source.status)
+        return self.memo.setdefault("files", {}).setdefault(identity, {})
