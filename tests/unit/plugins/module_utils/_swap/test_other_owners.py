@@ -76,7 +76,10 @@ def test_the_lock_is_held_at_the_stop_and_not_needed_without_work(host):
     other.communicate()
 
 
-@pytest.mark.parametrize("pid,age,is_held", [(os.getpid(), 0, True), (os.getpid(), 10**7, False), (99999999, 0, False), ("", 0, False)])
+@pytest.mark.parametrize(
+    "pid,age,is_held", [(os.getpid(), 0, True), (os.getpid(), 10**7, False), (99999999, 0, False), ("", 0, False)],
+    ids=["alive", "reused", "ended", "empty"],
+)
 def test_the_pid_file_of_yum_counts_while_its_process_lives(tmpdir, pid, age, is_held):
     path = tmpdir.join("yum.pid")
     path.write(str(pid))
