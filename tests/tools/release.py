@@ -103,9 +103,8 @@ def record():
         directory.mkdir(parents=True, exist_ok=True)
         write_manifest(tree, directory)
         path = os.pathsep.join([scratch, str(common.REPOSITORY / "tests" / "lab")])
-        common.run(
-            sys.executable, Path(__file__).with_name("release_state.py"), tree, directory, env={"PYTHONPATH": path}
-        )
+        # The release's own copy knows its private names.
+        common.run(sys.executable, tree / "tests/tools/release_state.py", tree, directory, env={"PYTHONPATH": path})
         if history:
             start_next_version(common.REPOSITORY, tree, history)
     return True

@@ -70,10 +70,9 @@ def write_fingerprints(dest, scratch):
     simulator.stop()
 
 
-def write_nodes(tree, dest, scratch):
+def write_nodes(dest, scratch):
     """Archive the unit tests' fake node after a finished swap, and after one that was killed while the service was down."""
-    module = "_swap.test_forward" if (tree / "plugins/module_utils/_swap").is_dir() else "test_swap"
-    swaps = released(f"tests.unit.plugins.module_utils.{module}")
+    swaps = released("tests.unit.plugins.module_utils._swap.test_forward")
     for name, failing in (("finished", {}), ("interrupted", {"start": swaps.Killed()})):
         host = swaps.Host(tempfile.mkdtemp(dir=scratch))
         host.failing = failing
@@ -88,13 +87,13 @@ def write_nodes(tree, dest, scratch):
             archive.add(host.folder, ".")
 
 
-def write_snapshot(suite, dest, directory):
+def write_snapshot(dest, directory):
     """Archive a server together with the snapshot of a restart that has no verdict yet."""
     with Influxd(directory / "server", default_binary()) as server:
         server.query("CREATE DATABASE db")
         server.write("db", (dest.parent / "points.txt").read_text())
         server.flush()
-        change = released(f"tests.{suite}.change").Change(server, directory / "backup")
+        change = released("tests.integration.change").Change(server, directory / "backup")
         change.check()
         change.restart()
     pack(directory, dest / "snapshot.tar.gz")
@@ -146,15 +145,10 @@ def main(tree, dest):
     with tempfile.TemporaryDirectory() as scratch:
         write_plan_and_reports(tree, dest, Path(scratch))
         write_fingerprints(dest, scratch)
-        write_nodes(tree, dest, scratch)
-        # Older versions have the integration tests in tests/engine.
-        for suite in ("integration", "engine"):
-            if (tree / "tests" / suite / "change.py").exists():
-                write_snapshot(suite, dest, Path(scratch, "snapshot"))
-        if (tree / "tests/integration/test_service.py").exists():
-            write_service_baseline(dest, Path(scratch, "service"))
-        if (tree / "roles/influxdb2").exists():
-            write_influxdb2(dest, Path(scratch, "influxdb2"))
+        write_nodes(dest, scratch)
+        write_snapshot(dest, Path(scratch, "snapshot"))
+        write_service_baseline(dest, Path(scratch, "service"))
+        write_influxdb2(dest, Path(scratch, "influxdb2"))
 
 
 if __name__ == "__main__":

@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import itertools
 import re
+from importlib.util import resolve_name
 from pathlib import Path
 
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
 BASE = {"_errors", "_limits", "_node_state", "_records", "_release", "_text", "_verdict", "_versions"}
-IMPORT = re.compile(r"plugins\.(module_utils|plugin_utils)(?:\.(\w+))?[\w.]* import \(?\s*(\w+)")
+IMPORT = re.compile(r"^ *from (\.[\w.]*) import (\([^)]*|.*)", re.MULTILINE)
 
 
 def drawn(directory: str) -> set[tuple[str, str]]:
@@ -25,15 +26,21 @@ def drawn(directory: str) -> set[tuple[str, str]]:
     return {arrow for packages in lines for arrow in itertools.pairwise(packages)}
 
 
-def used(directory: str) -> set[tuple[str, str, str]]:
-    """Return the importing package, directory and imported package of every cross-package import."""
-    found = set()
+def imports(directory):
+    """Yield the importing and the imported name of each import in a directory, as paths below plugins."""
     for file in (ROOT / "plugins" / directory).rglob("*.py"):
-        package = file.relative_to(ROOT / "plugins" / directory).parts[0].removesuffix(".py")
-        source = file.read_text(encoding="utf-8").replace("_deprecated.facts", "_records")  # a table without imports
-        for where, inner, name in IMPORT.findall(source):
-            found.add((package, where, inner or name))
-    return {(package, where, other) for package, where, other in found if (where, other) != (directory, package)}
+        for origin, names in IMPORT.findall(file.read_text(encoding="utf-8")):
+            parts = resolve_name(origin, ".".join(file.parent.relative_to(ROOT).parts)).split(".")[1:]
+            if parts[-2:] != ["_deprecated", "facts"]:  # a table without imports
+                for name in re.findall(r"\w+", re.sub(r"#.*| as \w+", "", names)):
+                    yield file.relative_to(ROOT / "plugins").with_suffix(""), Path(*parts, name)
+
+
+def used(directory):
+    """Return the pairs of packages in a directory of which the first imports the second."""
+    inside = (pair for pair in imports(directory) if pair[1].is_relative_to(directory))
+    pairs = {tuple(path.relative_to(directory).parts[0] for path in pair) for pair in inside}
+    return {(package, other) for package, other in pairs if other not in {package, *BASE}}
 
 
 def reached(arrows: set[tuple[str, str]], start: str) -> set[str]:
@@ -42,13 +49,22 @@ def reached(arrows: set[tuple[str, str]], start: str) -> set[str]:
     return below.union(*(reached(arrows, package) for package in below))
 
 
-@pytest.mark.parametrize("directory", ["module_utils", "plugin_utils"])
+@pytest.mark.parametrize(
+    "directory", ["module_utils", "module_utils/_influxdb", "module_utils/_couchdb", "plugin_utils"]
+)
 def test_layers_use_what_their_arrows_lead_to(directory: str) -> None:
     arrows = drawn(directory)
-    inside = {(package, other) for package, where, other in used(directory) if where == directory and other not in BASE}
+    inside = used(directory)
     assert {(package, other) for package, other in inside if other not in reached(arrows, package)} == set()
     assert arrows - inside == set(), "drawn, and not used"
 
 
 def test_node_code_does_not_depend_on_controller_code() -> None:
-    assert {use for use in used("module_utils") if use[1] == "plugin_utils"} == set()
+    assert {other.parts[0] for kind in ("modules", "module_utils") for _file, other in imports(kind)} == {
+        "module_utils"
+    }
+
+
+def test_plugins_import_each_other_by_relative_names():
+    files = (ROOT / "plugins").rglob("*.py")
+    assert [file for file in files if "from ansible_collections" in file.read_text(encoding="utf-8")] == []

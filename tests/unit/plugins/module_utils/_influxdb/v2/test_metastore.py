@@ -28,7 +28,8 @@ ALL = "ALL PRIVILEGES"
 
 
 def policies(content):
-    return {(one["name"], rule["name"]): rule for one in meta_file.parse_metastore(content)["databases"] for rule in one["retention_policies"]}
+    return {(
+        one["name"], rule["name"]): rule for one in meta_file.parse_metastore(content)["databases"] for rule in one["retention_policies"]}
 
 
 def bounds(rule):
