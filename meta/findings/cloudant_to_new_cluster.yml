@@ -4,7 +4,7 @@
 cluster-same:
   severity: error
   meaning: Both groups lead to the same cluster.
-  action: List the new nodes in `cloudant_new`.
+  action: List the new nodes in the playbook's target group, `couchdb_new` or `cloudant_new`.
 database-deleted:
   severity: warning
   meaning: A database was deleted in the old cluster after its copy began.

@@ -1,3 +1,3 @@
 ---
 - name: Upgrade
-  ansible.builtin.import_playbook: dbfleet.upgrade.cloudant_db
+  ansible.builtin.import_playbook: dbfleet.upgrade.couchdb

@@ -5,6 +5,12 @@ ansible:
     LAB_UP: --product couchdb --nodes 3 --balancers 1
 provisioner:
   inventory:
+    hosts:
+      all:
+        children:
+          couchdb:
+            children:
+              cloudant_db: {}
     group_vars:
       all:
         fleet_target_version: "3.3.1"

@@ -1,3 +1,3 @@
 ---
 - name: Upgrade
-  ansible.builtin.import_playbook: dbfleet.upgrade.cloudant_lb
+  ansible.builtin.import_playbook: dbfleet.upgrade.haproxy

@@ -5,6 +5,12 @@ ansible:
     LAB_UP: --product couchdb --nodes 1 --balancers 2
 provisioner:
   inventory:
+    hosts:
+      all:
+        children:
+          haproxy:
+            children:
+              cloudant_lb: {}
     group_vars:
       all:
         fleet_target_version: "2.6.13"

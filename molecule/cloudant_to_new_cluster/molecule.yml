@@ -8,7 +8,10 @@ provisioner:
     hosts:
       all:
         children:
-          cloudant_new:
+          couchdb:
+            children:
+              cloudant_db: {}
+          couchdb_new:
             hosts:
               db3: {}
     group_vars:
@@ -19,4 +22,4 @@ provisioner:
         fleet_report_dir: "{{ molecule_ephemeral_directory }}/report"
 verifier:
   options:
-    hosts: ansible://cloudant_new
+    hosts: ansible://couchdb_new

@@ -12,6 +12,35 @@ from collections.abc import Sequence
 from ...module_utils._errors import FleetError
 from .._records import Facts, HostVars
 
+ALIASES = {
+    "cloudant_db": {
+        "cloudant_db": "couchdb",
+        "cloudant_new": "couchdb_new",
+        "cloudant_to_new_cluster": "couchdb_to_new_cluster",
+    },
+    "cloudant_lb": {"cloudant_lb": "haproxy"},
+}
+"""The other names of groups and playbooks, by the group whose hosts use them."""
+
+
+def name_for(name: str, variables: Facts) -> str:
+    """Return the name of a group or playbook as it applies to a host: its alias, or the name itself.
+
+    The playbook's group decides, so an unrelated group that is named like an alias has no effect. In a playbook for all hosts,
+    the host's own groups decide.
+    """
+    selected = variables.get("fleet_group", "all").partition("[")[0]
+    own, groups = variables.get("group_names", ()), variables.get("groups", {})
+    for group, aliases in ALIASES.items():
+        if name not in aliases:
+            continue
+        if selected != "all":
+            return aliases[name] if selected == aliases[group] else name
+        exists, alias_exists = bool(groups.get(name)), bool(groups.get(aliases[name]))
+        if aliases[group] in own and (group not in own if exists == alias_exists else alias_exists):
+            return aliases[name]
+    return name
+
 
 def cluster_of(name: str, facts: Facts) -> str:
     """Return a host's cluster. A host without fleet_cluster is a cluster of one."""

@@ -599,7 +599,7 @@ GAPS: tuple[Gap, ...] = (
         Span((1, 0), (1, 7)),
         Span((1, 0), (3,)),
         "CouchDB 1.x has a different storage layout from the clustered versions, so it cannot be upgraded in place",
-        "Install a new CouchDB 3 beside it, and run the playbook cloudant_to_new_cluster.yml",
+        "Install a new CouchDB 3 beside it, and run the playbook couchdb_to_new_cluster.yml or cloudant_to_new_cluster.yml",
     ),
 )
 

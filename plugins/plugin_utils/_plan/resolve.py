@@ -186,9 +186,10 @@ def _explain_gap(product: str, start: Version, target: Version, rows: Sequence[P
 
 
 def _by_name_only(path: Path) -> Refusal:
+    playbooks = f"{path.id}.yml or {path.role}.yml" if path.product == "couchdb" else f"{path.role}.yml"
     return Refusal(
         f"Only the path {path.id} reaches this target. It migrates the data to another cluster, so it is never chosen automatically",
-        f"Run the playbook {path.role}.yml if that is what you want",
+        f"Run the playbook {playbooks} if that is what you want",
     )
 
 

@@ -10,6 +10,7 @@ from typing import Any, TypedDict
 
 from ...module_utils._errors import problem_of
 from ...module_utils._verdict import accepted_ids
+from .._node.inventory import name_for
 from .._node.owners import owner_names, unchecked_update
 from .._plan.paths import PATHS
 from .._plan.resolve import dead_end, route
@@ -84,7 +85,10 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
         rollback_detail=rollback_detail,
         space=state.get("space"),
         footprint=list(state.get("footprint", ())),
-        route=[{"version": target, "path": path.id, "playbook": path.playbook or path.role} for path, target in hops],
+        route=[
+            {"version": target, "path": path.id, "playbook": name_for(path.playbook or path.role, facts)}
+            for path, target in hops
+        ],
         route_detail=dead_end(product, hops[-1][1] if hops else version) if version else "",
         route_note=CONVERSION if can_convert and account.get("name") == "consistent" else "",
         state=account.get("name", ""),

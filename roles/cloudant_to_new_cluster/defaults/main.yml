@@ -8,7 +8,7 @@ cloudant_to_new_cluster_limit: 600
 cloudant_to_new_cluster_watch: 10
 cloudant_to_new_cluster_sample: 100
 cloudant_to_new_cluster_work_dir: ""
-cloudant_to_new_cluster_nodes: "{{ groups['cloudant_new'] | default([]) }}"
+cloudant_to_new_cluster_nodes: "{{ groups[cloudant_to_new_cluster_groups.new | default('cloudant_new')] | default([]) }}"
 # The old cluster uses the variables of the role cloudant_db.
 cloudant_db_host: ""
 cloudant_db_port: 5984

@@ -43,7 +43,7 @@ argument_specs:
         description: Inventory hosts of the new cluster. The variables C(cloudant_new_*) are read from them.
         type: list
         elements: str
-        default: The group C(cloudant_new)
+        default: The group C(cloudant_new), or C(couchdb_new) with the playbook C(couchdb_to_new_cluster)
       cloudant_new_host:
         description: Address of a new node, as seen from O(cloudant_db_delegate) and the new cluster.
         type: str

@@ -20,6 +20,7 @@ from ..._node.checks import finding
 from ..._records import Facts, Finding, Severity
 from ..cloudant_db.health import of_cluster
 from .batch import OCCUPIED
+from .hosts import GROUPS
 
 EDITABLE = "couchdb/users_db_security_editable"
 NOT_LISTED = (EDITABLE, ENGINE, UPGRADE_HASH, "couchdb/max_document_size", "couchdb/database_dir", "cluster/n")
@@ -34,10 +35,12 @@ ASPECTS = {
 }
 
 
-def preflight(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) -> list[Finding]:
+def preflight(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts], groups: Facts = GROUPS) -> list[Finding]:
     """Return the findings about both clusters. members are their results of cloudant_cluster_info."""
     sides = {"old": old, "new": new}
-    unreachable = [_unreachable(name, info, batch["moved"]) for name, info in sides.items() if "version" not in info]
+    unreachable = [
+        _unreachable(name, groups[name], info, batch["moved"]) for name, info in sides.items() if "version" not in info
+    ]
     exempted = _finding_for(
         "validation-exempted",
         "warning",
@@ -57,7 +60,7 @@ def preflight(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) ->
     return [
         *unhealthy,
         *exempted,
-        *_identity(batch, old, new, members),
+        *_identity(batch, old, new, members, groups["new"]),
         *_selection(batch, old, new),
         *_history(batch),
         *_compatibility(batch, old, new),
@@ -71,17 +74,17 @@ def _finding_for(id_: str, severity: Severity, names: Sequence[str], message: st
     return [finding(id_, severity, f"{message}: {name_list(list(names))}", remedy)] if names else []
 
 
-def _unreachable(name: str, info: Facts, moved: bool) -> Finding:
-    group = "cloudant_db" if name == "old" else "cloudant_new"
+def _unreachable(name: str, group: str, info: Facts, moved: bool) -> Finding:
+    prefix = GROUPS[name]
     return finding(
         "old-cluster-unreachable" if name == "old" else "new-cluster-unreachable",
         "warning" if moved else "error",
         f"The {name} cluster cannot be queried: {split_remedy(info.get('msg') or 'it has no hosts')[0]}",
-        f"check the group {group}, and {group}_host, {group}_port, {group}_admin_user and {group}_admin_password",
+        f"check the group {group}, and {prefix}_host, {prefix}_port, {prefix}_admin_user and {prefix}_admin_password",
     )
 
 
-def _identity(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) -> Iterator[Finding]:
+def _identity(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts], group: str) -> Iterator[Finding]:
     if old["instance"] or new["instance"]:
         same = old["instance"] == new["instance"]
     else:
@@ -94,7 +97,7 @@ def _identity(batch: Facts, old: Facts, new: Facts, members: Sequence[Facts]) ->
             "cluster-same",
             "error",
             f"{' and '.join(batch['urls'])} are the same cluster",
-            "list the new nodes in the group cloudant_new",
+            f"list the new nodes in the group {group}",
         )
 
 

@@ -16,6 +16,8 @@ from ....module_utils._http import connection
 from ..._records import Facts
 
 NEW = "cloudant_new"
+GROUPS = {"old": "cloudant_db", "new": NEW}
+"""The clusters' groups unless aliases apply, and always the prefixes of their variables."""
 OPTIONS = ("port", "ssl", "validate_certs", "ca_path", "timeout")
 PORT = 5984
 

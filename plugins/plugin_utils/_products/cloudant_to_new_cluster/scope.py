@@ -35,6 +35,7 @@ class Migration(ProductScope):
     old = Setting[Facts](dict)  # from vars/main.yml
 
     batch = Fact[Result]({}, "cloudant_to_new_cluster_scene")  # see batch.plan_batch
+    groups = Fact[dict[str, str]]({})  # the inventory groups of the old and the new cluster
     old_info = Fact[Result]({})  # the results of couchdb_info at detection
     new_info = Fact[Result]({})
     new_api = Fact[Result]({})  # node, and options without the password, for vars/main.yml

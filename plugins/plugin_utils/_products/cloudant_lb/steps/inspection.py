@@ -10,6 +10,7 @@ from contextlib import suppress
 
 from ansible.errors import AnsibleUndefinedVariable
 
+from ...._node.inventory import name_for
 from ...._node.state import node_state, record_state
 from ...._records import Facts, Result
 from ...cloudant_db.balancers import without_login
@@ -46,8 +47,9 @@ def detect(lb: Balancer) -> None:
 
 def find_peers(lb: Balancer) -> None:
     """Not part of detect, because it reads the endpoints that the other hosts set there."""
-    name = lb.host.name
-    names = [name, *peers.peer_names(lb.host.hostvars, name, lb.fleet.cluster, lb.variables["groups"])]
+    name, groups = lb.host.name, lb.variables["groups"]
+    groups = {**groups, "cloudant_lb": groups.get(name_for("cloudant_lb", lb.variables), [])}
+    names = [name, *peers.peer_names(lb.host.hostvars, name, lb.fleet.cluster, groups)]
     lb.probes = [{"host": one, "argv": argv} for argv in (LIST_ADDRESSES, FIND_KEEPALIVED) for one in names]
 
 

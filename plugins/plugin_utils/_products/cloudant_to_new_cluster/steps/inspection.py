@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from .....module_utils._errors import FleetError
 from ...._node.changes import read_note
+from ...._node.inventory import name_for
 from .. import disk, findings, hosts, state
 from ..batch import plan_batch, summary, target_since
 from ..scope import Migration
@@ -17,6 +18,7 @@ from .replication import remove_exemptions
 def detect(db: Migration) -> None:
     fleet, path = db.fleet, db.state_file
     db.reset()
+    db.groups = {side: name_for(group, db.variables) for side, group in hosts.GROUPS.items()}
     found = db.host.call(
         "node_info", package="couchdb", program="beam.smp", service="couchdb", files=[path], state_dir=fleet.state_dir
     )
@@ -44,7 +46,7 @@ def preflight(db: Migration) -> None:
         return
     hostvars, members = db.host.hostvars, []
     if db.fleet.node["version"] and not db.batch["moved"]:
-        old_nodes = hosts.cluster_hosts(db.host.name, hostvars, db.variables["groups"].get("cloudant_db", []))
+        old_nodes = hosts.cluster_hosts(db.host.name, hostvars, db.variables["groups"].get(db.groups["old"], []))
         for server, names, prefix in ((db.old, old_nodes, "cloudant_db"), (db.new, db.nodes, hosts.NEW)):
             login = {**hosts.client_options(server), "host": None, "port": None}
             nodes = hosts.nodes(names, hostvars, prefix)
@@ -53,7 +55,7 @@ def preflight(db: Migration) -> None:
             name: disk.data_directory(hostvars[name].get("cloudant_new_data_dir", ""), db.new_info)
             for name in (db.nodes if db.batch["pending"] else ())
         }
-    db.fleet.findings = findings.preflight(db.batch, db.old_info, db.new_info, members)
+    db.fleet.findings = findings.preflight(db.batch, db.old_info, db.new_info, members, db.groups)
 
 
 def check_disk_space(db: Migration) -> None:
