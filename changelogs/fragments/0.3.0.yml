@@ -1,6 +1,9 @@
 ---
 release_summary: Upgrades that last on hosts that configuration management or automatic updates also manage.
 minor_changes:
+  - The playbooks ``couchdb``, ``couchdb_to_new_cluster`` and ``haproxy`` use the groups ``couchdb``, ``couchdb_new`` and ``haproxy``.
+  - A playbook fails instead of doing nothing because of ``--tags``, ``--skip-tags``, ``--start-at-task`` or an empty host selection. So do a role
+    and an entry point that are called outside their playbook.
   - cloudant_db - a single node is out of service only around its restart, whatever its number of databases.
   - cloudant_db - preflight names the clients that would break or be locked out. Search indexes and features are compared.
   - fleet - ``fleet_hook_preflight`` names a task file that can add findings, also in check mode.

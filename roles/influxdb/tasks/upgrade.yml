@@ -1,6 +1,6 @@
 ---
-# One operation on the node: install, stop, take the snapshot, convert the metastore and shards if needed, and start.
-- name: Swap to the target version
+# One operation on the node: install, stop, take the snapshot, restore the metastore and convert the shards if needed, and start.
+- name: Swap to the target version, with the metastore restore if needed
   dbfleet.upgrade.fleet_step: {step: influxdb.swap}
 
 - name: Repeat the backup and the swap if the metadata or a shard changed in between
