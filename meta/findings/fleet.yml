@@ -32,19 +32,24 @@ change-bypassed:
 change-undone:
   severity: error
   meaning: An older version than the last run left was installed from outside. A warning if it serves, or if this run resolves it.
-  action: Roll back; or correct whatever manages the host, and install the newer version again.
+  action: >-
+    Roll back; or correct whatever manages the host, and install the newer version again. If the rollback restores earlier data or metadata, as
+    to InfluxDB 0.11, install the newer version first.
 clients-ended:
   severity: warning
   meaning: Clients in the request log would break, but they have stopped or changed their login.
   action: Check that they do not return with their old settings.
 clients-seen:
   severity: info
-  meaning: The clients that preflight found, and the period that it saw.
+  meaning: >-
+    The clients that preflight found, and the period that it saw. It reads at most 64 MiB of a log, for at most three seconds. CouchDB's log
+    does not show tokens without `exp` or oversized documents.
   action: Check the clients that connect less often.
 clients-unknown:
   severity: warning
   meaning: The request log or the counters are off, filtered or unreadable. Only a note if the change is not known to break any client.
-  action: Turn them on, or check the clients yourself.
+  action: >-
+    Turn them on, or check the clients yourself. CouchDB must log at the level `notice` or `info`, to a file or the journal.
 cluster-busy:
   severity: error
   meaning: Another run has locked a member of the cluster that is outside this run.
@@ -56,7 +61,9 @@ cluster-incomplete:
 config-unprotected:
   severity: warning
   meaning: After an earlier rollback, a package update would overwrite edited configuration files.
-  action: Mark the files as edited, as the finding describes.
+  action: >-
+    Mark the files as edited, as the finding describes. If configuration management writes a file, add the blank line there too. On rpm hosts,
+    change a symbolic link to another spelling of its target, such as `/srv/./influxdb.conf`. An upgrade with the collection needs none of this.
 data-diverged:
   severity: error
   meaning: InfluxDB 1.x has run after the conversion to 2.x. A warning if 2.x is installed again.
@@ -87,7 +94,9 @@ file-fixed:
   action: Run the command in the finding.
 hold-unsupported:
   severity: [blocker, warning]
-  meaning: "`fleet_hold` is set, but the node cannot hold the package. In a rollback or recovery this is a warning."
+  meaning: >-
+    `fleet_hold` is set, but the node cannot hold the package. In a rollback or recovery this is a warning. Holds are not supported with dnf 5,
+    archives or Cloudant Local.
   action: Install the versionlock plugin, or set `fleet_hold=false` for the host.
 hook-failed:
   severity: error
@@ -100,11 +109,14 @@ host-managed:
 jobs-stopped:
   severity: blocker
   meaning: A continuous query, subscription or replication job runs before the change and not after it.
-  action: Recreate it in a form that the version accepts, remove it, or accept the finding.
+  action: >-
+    Recreate it in a form that the version accepts, remove it, or accept the finding. If a continuous query uses a name that has become a
+    keyword, quoting it does not help. Use another name, or recreate the query after the upgrade.
 link-unsafe:
   severity: blocker
   meaning: A symbolic link of the service's user leads to another user's files. Package scripts can follow it as root; the collection does not.
-  action: Remove the link, or give it to root with `chown -h`.
+  action: >-
+    Remove the link, or give it to root with `chown -h`. If you keep the link, InfluxDB's package gives its target to the service's user.
 logins-lost:
   severity: blocker
   meaning: The version that is to run cannot read the stored password hashes of some users, or a restored snapshot lacks their current passwords.
@@ -158,7 +170,9 @@ package-manager:
 package-mismatch:
   severity: error
   meaning: The installed version differs from the running one. It stops only an upgrade with another target.
-  action: Upgrade to the installed version, or install the running one again.
+  action: >-
+    Upgrade to the installed version, or install the running one again. To keep your configuration, pass `--force-confold` to dpkg. Set any hold
+    again afterwards.
 package-needs:
   severity: error
   meaning: The node lacks dependencies of the package.
@@ -174,7 +188,8 @@ package-product:
 package-refused:
   severity: error
   meaning: The node's settings refuse the rpm, because it is not signed or has MD5 digests in FIPS mode.
-  action: Use a package that the node accepts.
+  action: >-
+    Use a package that the node accepts. Import the key of a signed package on the node.
 package-removed:
   severity: error
   meaning: The package that the last run left was removed.
@@ -213,7 +228,9 @@ process-foreign:
   action: Name the right service, leave the host out, or stop that process.
 restart-differs:
   severity: blocker
-  meaning: A restart would change the service's user, arguments, environment, limits or a setting. Or an edited setting cannot be compared.
+  meaning: >-
+    A restart would change the service's user, arguments, environment, limits or a setting. Or an edited setting cannot be compared. InfluxDB
+    1.x does not report its shared secret, `[tls]` settings or Graphite templates, so any edit of a file that has them raises this finding.
   action: Review the changes, and undo any that you do not want. Then restart the service and check it, or accept the finding to let the run apply them.
 restart-prevented:
   severity: error

@@ -43,7 +43,9 @@ clients-precision:
   action: Change it to `s`, `ms` or `n` before the conversion.
 clients-statement:
   severity: [warning, blocker]
-  meaning: A program sends `SELECT INTO`, or keeps sending another statement that 2.x lacks or answers differently.
+  meaning: >-
+    A program sends `SELECT INTO`, or keeps sending another statement that 2.x lacks or answers differently. For example, 2.x needs `EXACT` in
+    `SHOW SERIES CARDINALITY`, and its `SHOW TAG VALUES` reads only the default retention policy.
   action: Use the replacement that the message names, and accept the finding.
 clients-tokens:
   severity: warning
@@ -243,7 +245,9 @@ snapshot-copy:
   action: Allow time for it.
 snapshot-none:
   severity: warning
-  meaning: The node is compared by query.
+  meaning: >-
+    The node is compared by query. About 9,000 backfilled values are tolerated. The comparison is partial beyond that, or if the old version
+    cannot return some data, such as times before 1970 on 0.10.
   action: Pause overwrites and deletes, or free disk space.
 snapshot-restore:
   severity: warning
@@ -275,7 +279,9 @@ trial-loss:
   action: Do not restart. [Save it](../rehearse.md#if-the-trial-finds-a-difference) first.
 trial-queries:
   severity: [info, warning, blocker, error]
-  meaning: The result of one of [your own queries](../rehearse.md#your-own-queries). It blocks if the query fails, differs or cannot run.
+  meaning: >-
+    The result of one of [your own queries](../rehearse.md#your-own-queries). It blocks if the query fails, differs or cannot run. The first
+    100,000 rows are compared in any order, and floats to ten digits. `now()` is fixed at 15 seconds before the trial.
   action: Change the query and its clients. A statement that could write is an error.
 trial-skipped:
   severity: [info, warning, error]
