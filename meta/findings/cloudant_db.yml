@@ -35,7 +35,7 @@ balancer-check:
   action: Set `option httpchk GET /_up` and `http-check disable-on-404`.
 balancer-none:
   severity: warning
-  meaning: No load balancer is configured, so draining is not verified.
+  meaning: No load balancer is configured, so draining is not verified. Its clients can see errors during the restart.
   action: Set `cloudant_db_balancers`.
 balancer-server:
   severity: error
@@ -256,7 +256,7 @@ traffic-unseen:
 views-changed:
   severity: blocker
   meaning: A view fails or gives different results on the new version.
-  action: Fix the design document and run again, run `recover`, or accept.
+  action: Fix the design document and run again, or accept. If you roll back with `recover`, rebuild the index, which the new version may have updated.
 weatherreport:
   severity: [blocker, warning]
   meaning: weatherreport printed an error or a warning.

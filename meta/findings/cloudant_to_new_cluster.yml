@@ -99,7 +99,7 @@ security-cloudant:
   action: Add `members` and `admins` to `_security`, then accept.
 security-differs:
   severity: blocker
-  meaning: The comparison found different security objects.
+  meaning: The comparison found different security objects. They are not copied again after a verification.
   action: Align them, for example with `couchdb_security`.
 settings-differ:
   severity: warning
@@ -124,7 +124,7 @@ users-security:
 views-differ:
   severity: blocker
   meaning: The comparison found an index that fails or returns other results.
-  action: Enable its query server, or fix the design document in the old cluster.
+  action: Enable its query server, or fix the design document in the old cluster. Accept it for a view that uses the time, random numbers or row order.
 validation-exempted:
   severity: warning
   meaning: An interrupted run left its temporary exemption from a validation function in the new cluster.

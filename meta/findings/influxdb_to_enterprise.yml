@@ -125,7 +125,7 @@ users-since-join:
   action: "Create them on the server."
 values-different:
   severity: blocker
-  meaning: "The comparison found other values in the cluster."
+  meaning: "The comparison found other values in the cluster. A correction on the server can cause this too, for example after a restore."
   action: Accept them, or set `influxdb_to_enterprise_conflicts=overwrite`.
 values-extra:
   severity: blocker
@@ -133,7 +133,7 @@ values-extra:
   action: Delete them there, or accept them.
 values-unsent:
   severity: blocker
-  meaning: "Some values cannot be transferred."
+  meaning: "Some values cannot be transferred. If their shard was sent as files earlier, they have arrived, and also count as extra."
   action: Review the file that the message names, then accept it.
 writes-since-join:
   severity: warning

@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Persistent state of transfers and comparisons, in the "transfer" subdirectory of the state directory."""
+"""Persistent state of transfers and comparisons, in the "transfer" subdirectory of the state directory.
+
+    finished.json  the transferred spans
+    sent/          the digests or checksums of the last transfer, which tell a correction on the source from a conflict
+    verified/      the results of earlier comparisons
+    strays/        the times of values outside their shard's range
+    began.json     the time of the first transfer, which tells newer values from extra ones
+    altered.json   a shard duration to restore
+    unsent/        the values that cannot be migrated
+"""
 
 from __future__ import absolute_import, division, print_function
 

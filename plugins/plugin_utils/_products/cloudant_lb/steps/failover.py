@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Takes a balancer out of service, and returns it once it is verified."""
+"""Takes a balancer out of service, and returns it once it is verified.
+
+keepalived is stopped, because a lower priority would need an edit of its configuration, and has no effect with nopreempt.
+"""
 
 from __future__ import annotations
 
