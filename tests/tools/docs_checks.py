@@ -16,7 +16,7 @@ import interfaces
 
 import docs
 
-PATH_HEADINGS = ["Supported versions", "Requirements", "Run", "What happens", "Downtime", "Rollback", "Limits"]
+PATH_HEADINGS = ["Example", "What happens", "Rollback", "Common problems", "Limits", "Supported versions"]
 BLOCK = re.compile(r"^ *```.*?^ *```|(?<=\n\n)(?: {4}[^\n]*\n)+", re.MULTILINE | re.DOTALL)
 SPAN = re.compile(r"`[^`\n]+`")
 LINK = re.compile(r'(?:\]\(|^\[[^]]+\]: +|\b(?:src|href)=")([^\s)"]+)', re.MULTILINE)
