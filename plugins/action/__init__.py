@@ -11,7 +11,16 @@ from __future__ import annotations
 
 from importlib import import_module
 
-from ..plugin_utils._ansible import bytecode
+from ansible.errors import AnsibleError
 
+from ..plugin_utils._ansible import bytecode, compatibility
+
+compatibility.warn_if_untested()
 bytecode.install()
-import_module("ansible_collections.dbfleet.upgrade.plugins.action.api")
+try:
+    import_module(".api", __name__)
+    import_module("..plugin_utils._ansible.executor", __name__)
+except ImportError as error:
+    if (error.name or "").partition(".")[0] != "ansible":
+        raise
+    raise AnsibleError(compatibility.refusal(error)) from None

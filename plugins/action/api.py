@@ -39,7 +39,7 @@ MODULES = {name: import_module(f"ansible_collections.dbfleet.upgrade.plugins.mod
 class ActionModule(ApiAction):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
         # Depending on the ansible-core version, resolved_action names either the module or this action.
-        name = self._task.action.rpartition(".")[2]
+        name = self.task.action.rpartition(".")[2]
         if name not in MODULES:  # Another collection redirects a name of its own to the module.
             result: Result = NormalAction.run(self, tmp, task_vars)
             return result

@@ -28,7 +28,7 @@ class ActionModule(FollowingAction):
     def _run(self) -> Result:
         """Return the last result with the total seconds and requests. The last call's duration is the lag."""
         self._arguments = self._validate(ARGUMENTS)
-        limit = 0 if self._task.check_mode else self._arguments["limit"]
+        limit = 0 if self.task.check_mode else self._arguments["limit"]
         self._deadline = Deadline(self._arguments["stall_timeout"], self.clock, limit)
         self._in_process = can_run_in_process(self, self.task_vars)
         self._previous: tuple[float, Result] | None = None
@@ -38,12 +38,12 @@ class ActionModule(FollowingAction):
             result = self._follow(reconnect_timeout=0, deadline=self._deadline)
             if "in_sync" in result:
                 result.update(lag=result["seconds"], seconds=round(self.clock() - begun, 1), requests=self._requests)
-        return result if self._task.check_mode else fail_if_behind(result, self._deadline.describe())
+        return result if self.task.check_mode else fail_if_behind(result, self._deadline.describe())
 
     def _poll(self, reconnecting: bool) -> Result:
         arguments = dict(self._arguments, limit=int(self._deadline.left()))
         if self._in_process:
-            return execute(cloudant_sync, arguments, self._task.check_mode)
+            return execute(cloudant_sync, arguments, self.task.check_mode)
         return self._call(self.module, arguments)
 
     def _observe(self, result: Result) -> bool:

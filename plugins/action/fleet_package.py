@@ -62,7 +62,7 @@ class ActionModule(ControllerAction):
     """Read a package on the controller, without connecting to a host."""
 
     def _run(self) -> Result:
-        self._task.args["package"] = package_source(self._task.args.get("package"))
+        self.task.args["package"] = package_source(self.task.args.get("package"))
         return _describe(to_builtin(self._validate(ARGUMENTS)), self.task_vars.get("playbook_dir", ""))
 
 

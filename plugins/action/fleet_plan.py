@@ -60,10 +60,10 @@ class ActionModule(ControllerAction):
             plan = _require_match(_load(saved), plan)
         if arguments["artifact"] is not None:
             plan = _require_match(read_plan(json.loads(unpack(arguments["artifact"], "plan"))), plan)
-        is_compact = C.DEFAULT_STDOUT_CALLBACK == "dbfleet.upgrade.fleet" and not self._display.verbosity
+        is_compact = C.DEFAULT_STDOUT_CALLBACK == "dbfleet.upgrade.fleet" and not self.display.verbosity
         # The summary explains a refusal.
-        self._display.display(table(plan, with_reason=plan.verdict != REFUSED, is_compact=is_compact))
-        if dest and not self._task.check_mode and not _same_file(saved, dest):
+        self.display.display(table(plan, with_reason=plan.verdict != REFUSED, is_compact=is_compact))
+        if dest and not self.task.check_mode and not _same_file(saved, dest):
             _save(plan, dest)
         return {
             "changed": False,

@@ -52,12 +52,12 @@ class ActionModule(ControllerAction):
         directory = Path(arguments["dest"] or Path(arguments["source"]).parent).absolute()
         report = load(files.read(source), str(source)) if source else _build(arguments)
         texts = files.rendered(report) if source else {**files.rendered(report), files.JSON: files.dumped(report)}
-        if not self._task.check_mode:
+        if not self.task.check_mode:
             files.write(directory, texts)
         if not arguments["quiet"]:
-            html = None if self._task.check_mode else str(directory / files.HTML)
+            html = None if self.task.check_mode else str(directory / files.HTML)
             lines = [summary(report, html, bool(arguments["plan"])), *decisions(report, arguments["accept"])]
-            self._display.display("\n".join(lines))
+            self.display.display("\n".join(lines))
         return {
             "changed": False,  # no node changes
             "quiet": arguments["quiet"],

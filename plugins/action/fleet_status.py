@@ -30,7 +30,7 @@ class ActionModule(ControllerAction):
         arguments = to_builtin(self._validate(ARGUMENTS))
         nodes = without_secrets(arguments["nodes"])
         status = {"format": 1, "nodes": nodes}
-        self._display.display(table(nodes))
-        if arguments["dest"] and not self._task.check_mode:
+        self.display.display(table(nodes))
+        if arguments["dest"] and not self.task.check_mode:
             files.write(Path(arguments["dest"]), {"status.json": files.dumped(status)})
         return {"changed": False, "status": status, "hops": select_hops(nodes, arguments["hops"])}

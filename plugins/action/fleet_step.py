@@ -15,16 +15,18 @@ from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleError
-from ansible.plugins.action import ActionBase
 
 from ..module_utils._errors import FleetError
-from ..plugin_utils._ansible.executor import Executor
+from ..plugin_utils._ansible import compatibility
+from ..plugin_utils._ansible.action import Base
 from ..plugin_utils._ansible.follower import HEARTBEAT
 from ..plugin_utils._ansible.heartbeat import WORKER
+from ..plugin_utils._ansible.results import PENDING
 from ..plugin_utils._engine.role import FLEET
 from ..plugin_utils._products.registry import PRODUCTS, UTILITIES
 from ..plugin_utils._records import Result
 from ..plugin_utils._steps.host import Host
+from ..plugin_utils._steps.trace import TracingExecutor, origin
 
 # ansible-playbook imports this action before it forks. Otherwise each worker would compile the actions that its step calls.
 for _file in Path(__file__).parent.glob("[a-z]*.py"):
@@ -36,59 +38,53 @@ STEPS = {
     f"{role.name}.{step.__name__}": (role.scope, step) for role in (FLEET, *PRODUCTS, *UTILITIES) for step in role.steps
 }
 
-PENDING = "_ansible_dbfleet_facts"
-"""Ansible ignores the facts of a failed task. They stay in its result under this key, which is never displayed."""
 
-
-class ActionModule(ActionBase):
+class ActionModule(Base):
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
+        if missing := compatibility.missing_names(self):
+            raise AnsibleActionFail(compatibility.refusal(f"it lacks {', '.join(missing)}"))
         super().run(tmp, task_vars)
         name = self.validate_argument_spec({"step": {"type": "str", "required": True}})[1]["step"]
         if name not in STEPS:
             raise AnsibleActionFail(f"There is no step {name}.")
         variables = dict(task_vars or {})
-        executor = Executor(self, variables)
-        host = Host(
-            variables,
-            self._templar.copy_with_new_env(available_variables=variables).template,
-            executor,
-            self._task.check_mode,
-        )
+        executor = TracingExecutor(self, variables, STEPS[name][1])
+        host = Host(variables, executor.renderer(), executor, self.task.check_mode)
         pending = (variables.get("ansible_failed_result") or {}).get(PENDING)
         if (
             pending
             and pending["__fleet_failed_step"] != variables.get("__fleet_failed_step")
-            and not self._task.delegate_facts
+            and not self.task.delegate_facts
         ):
             host.set(**pending)
-        label = f"{host.name}  {self._task.name or name}"
+        label = f"{host.name}  {self.task.name or name}"
         try:
             # A little later than the heartbeat of an action that the step calls, which says more.
-            with WORKER.every(
-                HEARTBEAT + 0.5, time.monotonic(), lambda text: self._display.display(f"{label}: {text}")
-            ):
-                result = _run_step(name, host)
+            with WORKER.every(HEARTBEAT + 0.5, time.monotonic(), lambda text: self.display.display(f"{label}: {text}")):
+                result = _run_step(name, host, executor)
         except AnsibleConnectionFailure as error:
-            if self._task.delegate_to or not self._task.ignore_unreachable:
+            if self.task.delegate_to or not self.task.ignore_unreachable:
                 raise
             result = {"msg": str(error), "failed": True}  # otherwise the next step would run without this one's facts
         finally:
             executor.close()
         if not result.get("failed"):
             return executor.publish(result, host.facts)
-        facts = {} if self._task.delegate_facts else host.facts
+        facts = {} if self.task.delegate_facts else host.facts
         return {**result, **executor.result, PENDING: {**facts, "__fleet_failed_step": uuid.uuid4().hex}}
 
 
-def _run_step(name: str, host: Host) -> Result:
+def _run_step(name: str, host: Host, executor: TracingExecutor) -> Result:
     scope, step = STEPS[name]
     try:
         return dict(step(scope(host)) or {})
     except AnsibleConnectionFailure:
         raise
-    except FleetError as error:
-        return {"msg": str(error), **error.facts, "failed": True}
-    except AnsibleError as error:
-        return {"msg": str(error), "failed": True}
     except Exception as error:  # A rollback depends on the facts that the step has set so far.
-        return {"msg": f"Internal error in {name}: {error!r}", "exception": traceback.format_exc(), "failed": True}
+        executor.show_traceback(error)
+        if isinstance(error, FleetError):
+            return {"msg": str(error), **error.facts, "failed": True}
+        if isinstance(error, AnsibleError):
+            return {"msg": str(error), "failed": True}
+        message = f"Internal error in {name}: {error!r} at {origin(error)}. -vvv shows the traceback"
+        return {"msg": message, "exception": traceback.format_exc(), "failed": True}

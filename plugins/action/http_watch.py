@@ -15,4 +15,4 @@ from ..plugin_utils._records import Result
 class ActionModule(Action):
     def _run(self) -> Result:
         with routed(self, self.task_vars, in_process=False):
-            return self._call("dbfleet.upgrade.http_watch", {"driver": playbook_pid(), **self._task.args})
+            return self._call("dbfleet.upgrade.http_watch", {"driver": playbook_pid(), **self.task.args})

@@ -72,7 +72,7 @@ class ActionModule(Action):
     """See plugins/modules/influxdb_config.py for the documentation."""
 
     def _run(self) -> Result:
-        is_rollback = self._task.args.get("direction") == "rollback"
+        is_rollback = self.task.args.get("direction") == "rollback"
         needed = "backup_dir" if is_rollback else "packaged"
         options = self._validate({**ARGUMENTS, needed: {"type": "str", "required": True}})
         return self._carry_back(options) if is_rollback else self._merge(options)
@@ -122,7 +122,7 @@ class ActionModule(Action):
         entry = next((one for one in before["files"] if one["existed"]), None)
         copy = f"{swap}/{entry['copy']}" if entry else path
         current, saved = decode(content), decode(self._read(copy))
-        printed = self._low_level_execute_command(command([options["program"], "config", "-config", "/dev/null"]))
+        printed = self.shell(command([options["program"], "config", "-config", "/dev/null"]))
         defaults = printed["stdout"] if printed["rc"] == 0 else ""  # a broken binary is a reason to roll back
         is_placed = hashlib.sha256(content).hexdigest() in json.loads(self._read(f"{swap}/placed.json", b"{}")).values()
         versions = options["from_version"], options["to_version"]
@@ -143,11 +143,11 @@ class ActionModule(Action):
 
     def _stage(self, dest: str | None, text: str, link: str) -> bool:
         """Stage a file that exists on the node as a link: that keeps its bytes, and follows a later edit."""
-        if not dest or (link and self._task.check_mode):
+        if not dest or (link and self.task.check_mode):
             return False
         if not link:
             return self._write(dest, text)
-        done = self._low_level_execute_command(shlex.join(["sh", "-c", LINK, link, dest]))
+        done = self.shell(shlex.join(["sh", "-c", LINK, link, dest]))
         if done["rc"] != 0:
             raise FleetError(f"{dest} cannot be written: {(done['stdout'] + done['stderr']).strip()}")
         return str(done["stdout"]).rstrip().endswith("linked")
@@ -155,7 +155,7 @@ class ActionModule(Action):
     def _candidate(self, options: dict[str, Any], merged: Merge, changed: bool) -> dict[str, Any]:
         """Apply the deprecated option validate_with, unless check mode left the file unwritten."""
         program, dest = options["validate_with"], options["dest"]
-        validated = bool(program) and not (changed and self._task.check_mode)
+        validated = bool(program) and not (changed and self.task.check_mode)
         if validated:
             advice = ("a configuration that the new version accepts", "correct the node's configuration and run again")
             warnings = self._run_config(program, dest, *advice, quiet=True)
@@ -175,7 +175,7 @@ class ActionModule(Action):
 
     def _run_config(self, program: str, path: str, expected: str, remedy: str, quiet: bool = False) -> str:
         """Run influxd config on a file and return the output. Unless quiet, it includes the file's secrets."""
-        done = self._low_level_execute_command(command([program, "config", "-config", path], quiet))
+        done = self.shell(command([program, "config", "-config", path], quiet))
         if done["rc"] != 0:
             output = mask(f"{done['stdout']}{done['stderr']}".strip()) or f"exit code {done['rc']}"
             raise FleetError(f"{program} rejects {path}: {output}", expected, remedy)

@@ -25,14 +25,14 @@ class ActionModule(ResumingAction):
     disconnect_note = "reading pauses"
 
     def _run(self) -> Result:
-        self._checkpoint = Checkpoint(self._task.args.get("checkpoint"), f"{self.module} {self._host()}")
+        self._checkpoint = Checkpoint(self.task.args.get("checkpoint"), f"{self.module} {self._host()}")
         self._begun = self.clock()
         self._first_only: Result = {}
         result = self._resume(self._checkpoint.arguments())
-        return with_alias({**self._first_only, **result}, self._task)
+        return with_alias({**self._first_only, **result}, self.task)
 
     def _host(self) -> str:
-        return self._task.delegate_to or super()._host()
+        return self.task.delegate_to or super()._host()
 
     def _observe(self, result: Result) -> bool:
         progress, is_running = result.get("progress", {}), "resume" in result

@@ -41,7 +41,7 @@ class ActionModule(Action):
         }
         text, found = plan(join, texts, options)
         rollback, changed = found.pop("rollback"), False
-        if not self._task.check_mode:
+        if not self.task.check_mode:
             rollback["config"] = None if text == texts["saved"] else text
             arguments = {"state": "prepared", "state_dir": options["state_dir"], "rollback": rollback}
             prepared = call("dbfleet.upgrade.influxdb_join", **arguments)

@@ -33,7 +33,7 @@ class ActionModule(FollowingAction):
     def _run(self) -> Result:
         """Return the result as if a single call had waited."""
         options = self._validate(self.spec)
-        total = None if self._task.args.get("limit") is None else options["limit"]
+        total = None if self.task.args.get("limit") is None else options["limit"]
         self._deadline = Deadline(
             options["stall_timeout" if "stall_timeout" in options else "limit"], self.clock, total
         )
@@ -51,7 +51,7 @@ class ActionModule(FollowingAction):
     def _poll(self, reconnecting: bool) -> Result:
         limit, start = min(self.wait, self._deadline.left()), self._start and not self._first
         # Pass the raw arguments: validation expanded the paths for the controller.
-        return self._call(self.module, {**self._task.args, "limit": limit, self.start_option: start})
+        return self._call(self.module, {**self.task.args, "limit": limit, self.start_option: start})
 
     def _observe(self, result: Result) -> bool:
         if "progress" in result:

@@ -32,5 +32,5 @@ class ActionModule(influxdb_migrate_data.ActionModule):
         )
 
     def _print(self, text: str) -> None:
-        if not self._task.check_mode:
+        if not self.task.check_mode:
             super()._print(text)

@@ -30,9 +30,9 @@ class ActionModule(Action):
             timeline, took = advance(timeline, event, time.time())
             if event["state"] != "started":
                 reported = line(str(self.task_vars.get("inventory_hostname", "")), event, took)
-                self._display.display(reported, color=COLORS[event["state"]])
+                self.display.display(reported, color=COLORS[event["state"]])
         result = {"changed": args["write"]}
-        if args["write"] and not self._task.check_mode:
+        if args["write"] and not self.task.check_mode:
             result.update(self._call("dbfleet.upgrade.node_journal", args))
         result["ansible_facts"] = {"fleet_timeline": timeline}
         return result

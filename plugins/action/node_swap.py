@@ -63,8 +63,8 @@ class ActionModule(FollowingAction):
     disconnect_note = "a swap that has begun continues by itself"
 
     def _run(self) -> Result:
-        arguments = self._arguments = dict(self._task.args)
-        if self._task.check_mode or arguments.get("state") == "prepared":  # no swap to follow
+        arguments = self._arguments = dict(self.task.args)
+        if self.task.check_mode or arguments.get("state") == "prepared":  # no swap to follow
             return self._call(self.module, arguments)
         arguments.setdefault("run", uuid.uuid4().hex)
         total = None if arguments.get("timeout") is None else int(arguments["timeout"])

@@ -30,8 +30,8 @@ from pathlib import Path
 from typing import Any
 
 from ansible import constants as C
-from ansible.plugins.callback.default import CallbackModule as Default
 
+from ..plugin_utils._ansible.callback import Callback, Event, including_task, rescuing_task, unpack
 from ..plugin_utils._report.screen import Screen
 from ..plugin_utils._steps.errors import reason
 
@@ -42,7 +42,7 @@ PROGRESS = re.compile(r"^(\S+)  (?:swap|sync|migrate): (.*)$")
 DETAILS = ("stderr", "module_stderr")
 
 
-class CallbackModule(Default):
+class CallbackModule(Callback):
     CALLBACK_VERSION = 2.0
     CALLBACK_TYPE = "stdout"
     CALLBACK_NAME = "dbfleet.upgrade.fleet"
@@ -52,33 +52,28 @@ class CallbackModule(Default):
         self._others = False
         self._reported = False
         self._report_pending = False
-        self._rescued: list[Any] = []
+        self._rescued: list[Event] = []
         self._screen: Screen | None = None
-        self._print = self._display.display
+        self._print = self.display.display
         self._process = os.getpid()
 
     def _is_ours(self, part: Any) -> bool:
         """Return whether a play or task belongs to this collection and gets compact output."""
         path = str(part.get_path() or "").rpartition(":")[0]
-        return not self._display.verbosity and COLLECTION in Path(os.path.realpath(path)).parents
+        return not self.display.verbosity and COLLECTION in Path(os.path.realpath(path)).parents
 
     def _is_rescued(self, task: Any) -> bool:
         """Return whether a rescue section of this collection handles the task's failure, and therefore reports it."""
-        ancestors = set()
-        while task is not None:
-            if getattr(task, "rescue", None) and any(child._uuid in ancestors for child in task.block):
-                return self._is_ours(task.rescue[0])
-            ancestors.add(task._uuid)
-            task = task._parent
-        return False
+        rescue = rescuing_task(task)
+        return rescue is not None and self._is_ours(rescue)
 
     # Status lines
 
     def v2_playbook_on_start(self, playbook: Any) -> None:
         super().v2_playbook_on_start(playbook)
-        if sys.stdout.isatty() and os.environ.get("TERM", "dumb") != "dumb" and not self._display.verbosity:
+        if sys.stdout.isatty() and os.environ.get("TERM", "dumb") != "dumb" and not self.display.verbosity:
             self._screen = Screen(sys.stdout)
-            self._display.display = self._display_above
+            self.display.display = self._display_above
             self._screen.start()
 
     def _display_above(self, msg: Any, *args: Any, **options: Any) -> None:
@@ -101,20 +96,20 @@ class CallbackModule(Default):
         elif self._screen:
             self._screen.update(host.name, task.name)
 
-    def _track_phase(self, result: Any) -> None:
+    def _track_phase(self, event: Event) -> None:
         """Update a node's status line from a node_journal result."""
-        timeline = (result._result.get("ansible_facts") or {}).get("fleet_timeline")
+        timeline = (event.result.get("ansible_facts") or {}).get("fleet_timeline")
         if self._screen and timeline:
             if timeline[-1]["ended"] is None:
-                self._screen.enter(result._host.name, timeline[-1]["phase"])
+                self._screen.enter(event.host, timeline[-1]["phase"])
             else:
-                self._screen.leave(result._host.name)
+                self._screen.leave(event.host)
 
     # Task output
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
         if self._is_ours(play):
-            self._play = play
+            self.enter_play(play)
             self._reported = False
         else:
             self._others = True
@@ -122,7 +117,7 @@ class CallbackModule(Default):
 
     def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
         if self._is_ours(task):
-            self._last_task_name = task.get_name().strip()  # the heading of --diff output
+            self.enter_task(task)
         else:
             super().v2_playbook_on_task_start(task, is_conditional)
 
@@ -131,80 +126,84 @@ class CallbackModule(Default):
             super().v2_playbook_on_handler_task_start(task)
 
     def v2_playbook_on_include(self, included_file: Any) -> None:
-        if not self._is_ours(included_file._task):
+        if not self._is_ours(including_task(included_file)):
             super().v2_playbook_on_include(included_file)
 
     def v2_runner_on_ok(self, result: Any) -> None:
-        if not self._is_ours(result._task):
+        event = unpack(result)
+        if not self._is_ours(event.task):
             super().v2_runner_on_ok(result)
             return
-        self._handle_warnings(result._result)
-        self._track_phase(result)
-        if "quiet" in result._result:  # the result of fleet_report
-            self._report_pending = bool(result._result.get("quiet"))
+        self.show_warnings(event)
+        self._track_phase(event)
+        if "quiet" in event.result:  # the result of fleet_report
+            self._report_pending = bool(event.result.get("quiet"))
             self._reported = not self._report_pending
             self._rescued.clear()
-        if result._task.action in C._ACTION_DEBUG:
-            message = result._result.get("msg", "")
+        if event.task.action == "ansible.builtin.debug":
+            message = event.result.get("msg", "")
             if isinstance(message, list):
-                prefix = "" if result._task.run_once else f"{result._host.name:<16}  "
+                prefix = "" if event.task.run_once else f"{event.host:<16}  "
                 message = "\n".join(f"{prefix}{line}" for line in message)
-            self._display.display(str(message))
+            self.display.display(str(message))
 
     def v2_runner_on_skipped(self, result: Any) -> None:
-        if not self._is_ours(result._task):
+        if not self._is_ours(unpack(result).task):
             super().v2_runner_on_skipped(result)
 
     def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
-        if not ignore_errors and self._is_rescued(result._task):
-            self._handle_warnings(result._result)
-            self._rescued.append(result)
-        elif not self._is_ours(result._task):
+        event = unpack(result)
+        if not ignore_errors and self._is_rescued(event.task):
+            self.show_warnings(event)
+            self._rescued.append(event)
+        elif not self._is_ours(event.task):
             super().v2_runner_on_failed(result, ignore_errors)
         else:
-            self._handle_warnings(result._result)
-            only_sets_exit_code = self._reported and result._task.action == "ansible.builtin.fail"
+            self.show_warnings(event)
+            only_sets_exit_code = self._reported and event.task.action == "ansible.builtin.fail"
             if not ignore_errors and not only_sets_exit_code:
-                self._print_failure(result, "failed")
+                self._print_failure(event, "failed")
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
-        if not self._is_ours(result._task):
+        event = unpack(result)
+        if not self._is_ours(event.task):
             super().v2_runner_on_unreachable(result)
-        elif not result._task.ignore_unreachable:
-            self._print_failure(result, "unreachable")
+        elif not event.task.ignore_unreachable:
+            self._print_failure(event, "unreachable")
 
-    def _print_failure(self, result: Any, what: str) -> None:
+    def _print_failure(self, event: Event, what: str) -> None:
         """Print a failure in full, as text and not as JSON."""
-        name, found = result._host.name, result._result
+        name, found = event.host, event.result
         if self._screen:
             self._screen.leave(name)
         message = ""
         for item in [item for item in found.get("results", ()) if item.get(what)] or [found]:
             for text in (item.get("censored") or reason(item), *(str(item.get(key) or "").strip() for key in DETAILS)):
                 message += "" if text in message else f"{text}\n"
-        self._display.display(f"{name:<16}  {what}: {result._task.name}", color=C.COLOR_ERROR)
+        self.display.display(f"{name:<16}  {what}: {event.task.name}", color=C.COLOR_ERROR)
         for line in message.splitlines():
-            self._display.display(f"  {line}", color=C.COLOR_ERROR)
+            self.display.display(f"  {line}", color=C.COLOR_ERROR)
 
     def v2_runner_item_on_ok(self, result: Any) -> None:
-        if not self._is_ours(result._task):
+        if not self._is_ours(unpack(result).task):
             super().v2_runner_item_on_ok(result)
 
     def v2_runner_item_on_failed(self, result: Any) -> None:
-        if not self._is_ours(result._task) and not self._is_rescued(result._task):
+        event = unpack(result)
+        if not self._is_ours(event.task) and not self._is_rescued(event.task):
             super().v2_runner_item_on_failed(result)
 
     def v2_runner_item_on_skipped(self, result: Any) -> None:
-        if not self._is_ours(result._task):
+        if not self._is_ours(unpack(result).task):
             super().v2_runner_item_on_skipped(result)
 
     def v2_runner_retry(self, result: Any) -> None:
-        if not self._is_ours(result._task):
+        if not self._is_ours(unpack(result).task):
             super().v2_runner_retry(result)
 
     def v2_playbook_on_no_hosts_matched(self) -> None:
         """Within a run, an empty play only means that no node needs that step."""
-        if not self._report_pending or not self._is_ours(self._play):
+        if not self._report_pending or not self._is_ours(self.play):
             super().v2_playbook_on_no_hosts_matched()
 
     def v2_playbook_on_no_hosts_remaining(self) -> None:
@@ -215,7 +214,7 @@ class CallbackModule(Default):
         """Print the recap only with -v, or if the user's own plays ran."""
         if self._screen:
             self._screen.end()
-        for result in self._rescued if self._report_pending else ():  # the run ended before its summary
-            self._print_failure(result, "failed")
-        if self._others or self._display.verbosity:
+        for event in self._rescued if self._report_pending else ():  # the run ended before its summary
+            self._print_failure(event, "failed")
+        if self._others or self.display.verbosity:
             super().v2_playbook_on_stats(stats)

@@ -15,7 +15,33 @@ from ...module_utils._errors import FleetError
 from .._records import Result
 
 
-class Action(ActionBase):
+class Base(ActionBase):
+    """Gives the actions what Ansible has only under private names."""
+
+    @property
+    def task(self) -> Any:
+        return self._task
+
+    @property
+    def display(self) -> Any:
+        return self._display
+
+    def shell(self, command: str) -> Result:
+        """Run a command without Python, also in check mode."""
+        return dict(self._low_level_execute_command(command))
+
+    def upload(self, source: str, name: str) -> str:
+        """Copy a file into the task's temporary directory on the node, and return its path there."""
+        shell = self._connection._shell
+        if shell.tmpdir is None:
+            self._make_tmp_path()
+        path: str = shell.join_path(shell.tmpdir, name)
+        self._transfer_file(source, path)
+        self._fixup_perms2((shell.tmpdir, path))
+        return path
+
+
+class Action(Base):
     """An action whose task fails on a FleetError."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:

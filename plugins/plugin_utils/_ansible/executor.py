@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs modules and sets facts from within an action. Of the steps, only this file and payload.py depend on Ansible's internals."""
+"""Runs modules and sets facts from within an action."""
 
 from __future__ import annotations
 
@@ -19,16 +19,15 @@ from typing import Any, NamedTuple
 from ansible import constants as C
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible.plugins import action as action_plugins
-from ansible.plugins.action import ActionBase
 from ansible.plugins.loader import action_loader, connection_loader, module_loader
-from ansible.release import __version__
 
 from ...module_utils._host import bytecode
 from .._records import Facts, Result
 from . import payload
+from .action import Base
+from .compatibility import ANSIBLE_CORE
 from .follower import playbook_alive
 
-ANSIBLE_CORE = tuple(int(part) for part in __version__.split(".")[:2])
 INTERPRETER = "discovered_interpreter_python"
 
 
@@ -43,7 +42,7 @@ class Target(NamedTuple):
 class Executor:
     """Runs modules as the action's own task would, and collects what Ansible shows of them."""
 
-    def __init__(self, action: ActionBase, variables: dict[str, Any]) -> None:
+    def __init__(self, action: Base, variables: dict[str, Any]) -> None:
         self._action = action
         self._variables = variables
         self._delegates: dict[str, Target] = {}
@@ -76,7 +75,11 @@ class Executor:
 
     def shell(self, command: str) -> Result:
         """Run a command without Python, also in check mode."""
-        return dict(self._action._low_level_execute_command(command))
+        return self._action.shell(command)
+
+    def renderer(self) -> Callable[[Any], Any]:
+        """Return the function that evaluates the templates in a value."""
+        return self._action._templar.copy_with_new_env(available_variables=self._variables).template
 
     def define(self, facts: Facts) -> None:
         """Show facts to the templates and modules of this step."""

@@ -26,6 +26,7 @@ from ansible.utils.display import Display
 from ...module_utils._errors import FleetError, without_secrets
 from ...module_utils._http import routing
 from .._records import Result
+from .action import Base
 from .follower import playbook_alive
 from .ssh_routes import Routes
 
@@ -33,7 +34,7 @@ QUIET = 4.0
 """Minimum seconds between progress lines."""
 
 
-class ApiAction(NormalAction):
+class ApiAction(Base, NormalAction):
     """Runs an API module in the process of its task if possible, otherwise as Ansible normally does."""
 
     module: ModuleType

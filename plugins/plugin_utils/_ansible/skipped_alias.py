@@ -13,7 +13,7 @@ from typing import Any
 
 from ansible.plugins.action import ActionBase
 
-from .executor import ANSIBLE_CORE
+from .compatibility import ANSIBLE_CORE
 
 
 def with_alias(result: dict[str, Any], task: Any) -> dict[str, Any]:

@@ -10,6 +10,7 @@ import re
 from typing import Any
 
 from ...module_utils._errors import FleetError, split_remedy
+from .._ansible.results import is_hidden
 from .._records import Facts, Finding
 
 _WRAPPED = re.compile(r"^.*(?:Task failed: (?:Action failed: )?|The filter plugin '[^']*' failed: )", re.DOTALL)
@@ -36,7 +37,7 @@ def reason(result: Facts) -> str:
 
 def hook_reason(result: Facts, hook: str, task: str, no_log: Any) -> str:
     """Return the error of a user's task. Ansible does not apply no_log to the result that a rescue section receives."""
-    hidden = no_log or any(one.get("_ansible_no_log") for one in [result, *result.get("results", ())])
+    hidden = no_log or is_hidden(result)
     return f"The {hook} hook failed at '{task}': {'the output is hidden by no_log.' if hidden else reason(result)}"
 
 

@@ -1,0 +1,81 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Checks that this ansible-core has the private names which this package uses."""
+
+from __future__ import annotations
+
+import multiprocessing
+from collections.abc import Callable
+from functools import partial
+from operator import attrgetter
+from pkgutil import resolve_name
+from typing import Any
+
+from ansible.release import __version__
+from ansible.utils.display import Display
+
+ANSIBLE_CORE = tuple(int(part) for part in __version__.split(".")[:2])
+NEWEST_TESTED = (2, 22)
+_INSTALL = "pip install 'ansible-core=={}.{}.*'".format(*NEWEST_TESTED)
+
+OF_ACTION = (
+    "_cleanup_remote_tmp",
+    "_connection._load_name",
+    "_connection._shell",
+    "_display",
+    "_execute_module",
+    "_fixup_perms2",
+    "_loader",
+    "_low_level_execute_command",
+    "_make_tmp_path",
+    "_play_context.set_task_and_variable_override",
+    "_shared_loader_obj",
+    "_task",
+    "_templar.copy_with_new_env",
+    "_transfer_file",
+)
+OF_MODULES = (
+    "ansible.constants:config.get_plugin_vars",
+    "ansible.plugins.connection.ssh:Connection._build_command",
+    "ansible.plugins.loader:module_loader.find_plugin_with_context",
+    "ansible.vars.manager:VariableManager.get_delegated_vars_and_hostname",
+)
+SINCE_2_21 = (
+    "ansible.plugins.action:ActionBase.register_host_variables",
+    "ansible.plugins.action:VariableLayer.CACHEABLE_FACT",
+    "ansible.plugins.action:VariableLayer.EPHEMERAL_FACT",
+)
+
+
+def warn_if_untested() -> None:
+    if ANSIBLE_CORE > NEWEST_TESTED:
+        Display().warning(
+            f"dbfleet.upgrade has not been tested with ansible-core {__version__}. For a tested version: {_INSTALL}"
+        )
+
+
+def refusal(problem: object) -> str:
+    return f"dbfleet.upgrade cannot run on ansible-core {__version__}: {problem}. Nothing was changed. What to do: {_INSTALL}"
+
+
+def missing_names(action: Any) -> list[str]:
+    """Return the names that a running action cannot reach. Some are first needed when a service is already stopped."""
+    of_modules = OF_MODULES + (SINCE_2_21 if ANSIBLE_CORE >= (2, 21) else ())
+    validation = "ansible.module_utils.common.arg_spec:ValidationResult"
+    lookups: dict[str, Callable[[], object]] = {
+        **{f"ActionBase.{name}": partial(attrgetter(name), action) for name in OF_ACTION},
+        **{name: partial(resolve_name, name) for name in of_modules},
+        "Play._action_groups": lambda: action._task.get_play()._action_groups,
+        "ValidationResult._no_log_values": lambda: resolve_name(validation)({})._no_log_values,
+        "VariableManager._inventory": lambda: action._task.get_variable_manager()._inventory,
+        "WorkerProcess._play_context": lambda: attrgetter("_play_context")(multiprocessing.current_process()),
+    }
+    missing = []
+    for name, lookup in lookups.items():
+        try:
+            lookup()
+        except (AttributeError, ImportError, TypeError):
+            missing.append(name)
+    return missing
