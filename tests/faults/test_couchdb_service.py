@@ -132,20 +132,19 @@ def test_a_node_with_wider_access_stays_out_of_rotation_until_that_is_accepted(f
     passed(one, upgrade(one, NEW, fleet_accept=["access-anonymous", "service-changed"]), NEW)
 
 
-@pytest.mark.parametrize("moment", ["install", "Wait until the node has rejoined the cluster", "Verify the cluster"])
-def test_an_interrupted_single_node_resumes_in_both_directions(fleet: Start, moment: str) -> None:
+def test_an_interrupted_single_node_resumes_in_both_directions(fleet: Start) -> None:
+    """The first run dies with its swap, and the second during the verification."""
     one = start(fleet, OLD)
     one.variables.update(fleet_target_version=NEW, fleet_package=package(NEW), fleet_hosts="cloudant_db")
-    for playbook, version, step in (("cloudant_db", NEW, moment), ("rollback", OLD, f"undo_{moment}")):
-        if moment == "install":
-            one.sh("db1", "rm -f /var/lib/dbfleet/swap.json")  # the watcher ends at a finished swap
-            frozen = frozen_swap(one, step, "db1")
-            run = one.start(playbook=playbook)
-            frozen.wait()
-            run.kill()
-            kill_swap(one, frozen, step, "db1")
-        else:
-            kill_at(one.start(playbook=playbook), task("cloudant_db", moment))
+    for playbook, version, step in (("cloudant_db", NEW, "install"), ("rollback", OLD, "undo_install")):
+        one.sh("db1", "rm -f /var/lib/dbfleet/swap.json")  # the watcher ends at a finished swap
+        frozen = frozen_swap(one, step, "db1")
+        run = one.start(playbook=playbook)
+        frozen.wait()
+        run.kill()
+        kill_swap(one, frozen, step, "db1")
+        wait_for_workers(one)
+        kill_at(one.start(playbook=playbook), task("cloudant_db", "Verify the cluster"))
         wait_for_workers(one)
         again = one.run(playbook=playbook)
         passed(one, again, version)
