@@ -2,12 +2,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """An interrupted change to InfluxDB 2, from it or within it is completed or undone without data loss.
 
-Each node of a fleet is interrupted at another moment, so that one run covers them all.
+Each node of a fleet is interrupted at another moment, so that one run covers them all. These are the moments that
+depend on dpkg or the server; the unit tests of the swap kill it at every other one.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import partial
 
 import pytest
 from conftest import Fleet, Run, task
@@ -21,11 +23,8 @@ from dbfleet_lab.shell import wait_until
 
 NO_PACKAGE = "no package"
 """The moment after the removal of one package and before the installation of the other."""
-UPGRADE = ("snapshot", NO_PACKAGE, "reload", "stop", "conversion", "start")
-ROLLBACK = ("undo_conversion", NO_PACKAGE, "undo_reload", "undo_ready")
-UPGRADE_WITHIN_2 = ("snapshot", "install", "stop", "ready")
-ROLLBACK_WITHIN_2 = ("undo_install", "undo_stop", "undo_metadata", "undo_ready")
-FORKS = ("--forks", str(len(UPGRADE)))
+UPGRADE = (NO_PACKAGE, "conversion")
+ROLLBACK = ("undo_conversion", NO_PACKAGE)
 
 SUSPEND = """
 import json, os, signal, sys, time
@@ -50,6 +49,7 @@ def interrupt(one: Fleet2, moments: Sequence[str], begin: Callable[[], Run]) -> 
     nodes = dict(zip(one.hosts, moments, strict=True))
     for node, moment in nodes.items():
         host = one.host(node)
+        host.sh("rm -f /root/suspended /etc/dpkg/dpkg.cfg.d/suspend")
         host.podman.write(host.container, "/root/suspend.py", SUSPEND)
         if moment == NO_PACKAGE:
             host.podman.write(host.container, "/etc/dpkg/dpkg.cfg.d/suspend", DPKG_HOOK)
@@ -77,52 +77,48 @@ def require_only_package(one: Fleet2, name: str) -> None:
         assert one.sh(node, "dpkg -l 'influxdb*' | awk '/^[ih]/ { print $1, $2 }'") == f"ii {name}", node
 
 
-@pytest.mark.parametrize("playbook", ["influxdb", "recover"])
-def test_a_killed_conversion(fleet: Callable[..., Fleet], playbook: str) -> None:
+def test_a_killed_conversion_is_recovered(fleet: Callable[..., Fleet]) -> None:
     one = start(fleet, V1, "--nodes", str(len(UPGRADE)))
     with one.load():
-        interrupt(one, UPGRADE, lambda: one.start(*FORKS, influxdb_trial="never"))
-        verified(one.run(*FORKS, playbook=playbook, influxdb_trial="never"))
-    one.require(V1 if playbook == "recover" else NEW)
-    require_only_package(one, "influxdb" if playbook == "recover" else "influxdb2")
+        interrupt(one, UPGRADE, lambda: one.start(influxdb_trial="never"))
+        verified(one.run(playbook="recover", influxdb_trial="never"))
+    one.require(V1)
+    require_only_package(one, "influxdb")
 
 
-def test_a_killed_rollback_to_1(fleet: Callable[..., Fleet]) -> None:
-    one = start(fleet, V1, "--nodes", str(len(ROLLBACK)))
+def test_a_killed_conversion_and_its_killed_rollback_resume(fleet: Callable[..., Fleet]) -> None:
+    one = start(fleet, V1, "--nodes", str(len(UPGRADE)))
     with one.load():
+        interrupt(one, UPGRADE, lambda: one.start(influxdb_trial="never"))
         verified(one.run(influxdb_trial="never"))
+    one.require(NEW)
+    require_only_package(one, "influxdb2")
+
+    with one.load():
         interrupt(one, ROLLBACK, lambda: one.start(playbook="rollback", fleet_hosts="influxdb"))
         verified(one.roll_back())
     one.require(V1)
     require_only_package(one, "influxdb")
 
 
-@pytest.mark.parametrize("playbook", ["influxdb", "recover"])
-def test_a_killed_upgrade_within_2(fleet: Callable[..., Fleet], playbook: str) -> None:
-    one = start(fleet, OLD, "--nodes", str(len(UPGRADE_WITHIN_2)))
-    before = [metadata(one.client(node)) for node in one.hosts]
-    with one.load():
-        interrupt(one, UPGRADE_WITHIN_2, lambda: one.start(*FORKS, influxdb_trial="never"))
-        verified(one.run(*FORKS, playbook=playbook, influxdb_trial="never"))
-    one.require(OLD if playbook == "recover" else NEW)
-    assert [metadata(one.client(node)) for node in one.hosts] == before
+def test_killed_changes_within_2_are_recovered_or_resumed(fleet: Callable[..., Fleet]) -> None:
+    one = start(fleet, OLD)
+    one.variables.update(influxdb_trial="never", fleet_hosts="influxdb")
+    before = metadata(one.client())
+    for killed, moment, sequel, version in (
+        ("influxdb", "ready", "recover", OLD),
+        ("influxdb", "ready", "influxdb", NEW),
+        ("rollback", "undo_metadata", "rollback", OLD),
+    ):
+        with one.load():
+            interrupt(one, [moment], partial(one.start, playbook=killed))
+            verified(one.run(playbook=sequel))
+        one.require(version)
+        assert metadata(one.client()) == before, sequel
 
 
-def test_a_killed_rollback_within_2(fleet: Callable[..., Fleet]) -> None:
-    one = start(fleet, OLD, "--nodes", str(len(ROLLBACK_WITHIN_2)))
-    before = [metadata(one.client(node)) for node in one.hosts]
-    with one.load():
-        verified(one.run(influxdb_trial="never"))
-        interrupt(one, ROLLBACK_WITHIN_2, lambda: one.start(playbook="rollback", fleet_hosts="influxdb"))
-        verified(one.roll_back())
-    one.require(OLD)
-    assert [metadata(one.client(node)) for node in one.hosts] == before
-
-
-@pytest.mark.parametrize("playbook", [pytest.param("influxdb", marks=pytest.mark.sample), "recover"])
-def test_a_host_that_crashes_before_the_conversion_does_not_start_empty(
-    fleet: Callable[..., Fleet], playbook: str
-) -> None:
+@pytest.mark.sample
+def test_a_host_that_crashes_before_the_conversion_does_not_start_empty(fleet: Callable[..., Fleet]) -> None:
     one = start(fleet, V1, "--restartable")
     host = one.host()
     host.pin_address()
@@ -131,8 +127,8 @@ def test_a_host_that_crashes_before_the_conversion_does_not_start_empty(
         assert reached
         wait_until("the service has tried to start", lambda: bool(host.sh("journalctl -u influxdb | grep -c .")))
         assert one.version(NODE) == ""
-        verified(one.run(playbook=playbook))
-    one.require(V1 if playbook == "recover" else NEW)
+        verified(one.run())
+    one.require(NEW)
 
 
 def test_a_controller_that_is_killed_in_one_phase_after_the_other(fleet: Callable[..., Fleet]) -> None:
