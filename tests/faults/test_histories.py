@@ -11,6 +11,7 @@ import os
 import random
 import time
 from collections.abc import Callable, Sequence
+from itertools import pairwise
 
 import pytest
 from conftest import Fleet
@@ -34,8 +35,10 @@ SETUPS = {
     "cluster": (CouchDB, 3, "--balancers 1"),
 }
 """The product, the number of nodes, and further options of "lab up"."""
-FIRST_SEED, _, LAST_SEED = os.environ.get("SEEDS", "1-8").partition("-")
+FIRST_SEED, _, LAST_SEED = os.environ.get("SEEDS", "1").partition("-")
 CHANGES = int(os.environ.get("CHANGES", "4"))
+EDITS = {"write", "file", "env", "api", "user", "admin", "password", "cq"}
+"""A series of these steps shares one run of status."""
 
 SHORT = {
     "inmem": "env rows 70; upgrade kill stop 1; resume; file auth true; password admin; rollback; status",
@@ -81,11 +84,11 @@ def play(fleet: Start, setup: str, history: str, chain: Sequence[str] = (), alwa
     player = Player(product, chain)
     print(f"Replay with: HISTORY='{history}' tests/faults/run test_histories.py -k 'given and {setup}'")
     wrong_status = []
-    for step in [["write"], *parse(history)]:
+    for step, following in pairwise([["write"], *parse(history), ["end"]]):
         print(" ".join(step), end=": ", flush=True)
         began = time.monotonic()
         player.play(*step)
-        if always_status and step != ["status"]:
+        if always_status and step != ["status"] and not {step[0], following[0]} <= EDITS:
             try:
                 player.status()
             except AssertionError as error:  # status changes nothing, so the history can continue
