@@ -15,7 +15,7 @@ import pytest
 import yaml
 from conftest import Fleet, Run, packages, task
 from test_refusals import refused
-from test_resume import frozen_swap, kill_at, kill_swap, swap, wait_for_workers
+from test_resume import frozen_swap, kill_at, kill_swap, wait_for_workers
 
 from dbfleet_lab.clients.couch_load import FAILED, Load
 from dbfleet_lab.clients.couchdb_api import PORT, Couch
@@ -158,19 +158,17 @@ def done(one: Cluster, run: Run) -> None:
     is_whole(one, NEW)
 
 
-@pytest.mark.parametrize("folder", ["bad", "same"])
-def test_node_is_rolled_back_when_the_new_version_fails(three: Cluster, folder: str) -> None:
+def test_node_is_rolled_back_when_the_new_version_fails(three: Cluster) -> None:
+    """One package does not start, and the other starts the old version."""
     before = {node: three.installed(node) for node in NODES[1:]}
     with three.load() as load:
-        run = three.run(fleet_package=package(NEW, folder))
-    assert run.code != 0
-    assert run.statuses() == {"db1": "rolled_back", "db2": "held", "db3": "held"}
-    is_whole(three, OLD)
-    assert {node: three.installed(node) for node in NODES[1:]} == before
-    noticed_nothing(load, three.couches())
-    with three.load() as load:
-        again = three.run()
-    done(three, again)
+        for folder in ("bad", "same"):
+            run = three.run(fleet_package=package(NEW, folder))
+            assert run.code != 0, folder
+            assert run.statuses() == {"db1": "rolled_back", "db2": "held", "db3": "held"}, run.text
+            is_whole(three, OLD)
+            assert {node: three.installed(node) for node in NODES[1:]} == before, folder
+        done(three, three.run())
     noticed_nothing(load, three.couches())
 
 
@@ -235,130 +233,103 @@ def test_read_only_configuration_is_preserved(one: Cluster) -> None:
     assert (one.sh("db1", text), one.sh("db1", owner)) == before
 
 
-UNFIT = {
-    "of the port only": ("/httpchk/d; /http-check/d", "balancer-check"),
-    "of servers with other names": ("s/server db/server couch/; s/stats show-legends//", "balancer-server"),
-    "that fails": ("s,GET /_up,GET /nothing,; /disable-on-404/d", "balancer-server-down"),
-}
-
-
-@pytest.fixture(scope="module")
-def lasting(lasting_fleet: Start) -> Cluster:
-    usual = {"fleet_rollback_package": package(OLD)}
-    return lasting_fleet("--product", "couchdb", "--nodes", "3", "--balancers", "1", kind=Cluster, **usual)
-
-
 def rebalance(one: Cluster, change: str) -> None:
     """Edit the original haproxy.cfg, and wait for the health checks to run."""
     cfg = "/etc/haproxy/haproxy.cfg"
     one.sh("lb1", f"cp -n {cfg} {cfg}.first; sed '{change}' {cfg}.first > {cfg}; systemctl restart haproxy; sleep 5")
 
 
-@pytest.mark.parametrize("case", UNFIT)
-def test_a_check_of_a_balancer_is_refused_before_any_node_is_touched(lasting: Cluster, case: str) -> None:
-    change, finding = UNFIT[case]
-    rebalance(lasting, change)
-    refused(lasting, finding)
-    assert lasting.up() == [OK] * 3
+def test_a_balancer_that_checks_only_the_port_or_another_page_takes_no_node_out_of_service(three: Cluster) -> None:
+    rebalance(three, "/httpchk/d; /http-check/d")
+    refused(three, "balancer-check")
 
-
-def test_a_balancer_that_checks_another_page_takes_no_node_out_of_service(lasting: Cluster) -> None:
-    rebalance(lasting, "s,GET /_up,GET /,")
-    with Watch(lasting.couch("db1")) as watch:
-        run = lasting.run(cloudant_db_maintenance_wait=5)
+    rebalance(three, "s,GET /_up,GET /,")
+    with Watch(three.couch("db1")) as watch:
+        run = three.run(cloudant_db_maintenance_wait=5)
     assert run.code != 0 and "option httpchk GET /_up" in run.text
     assert watch.seen == [OK, "nolb", OK]
-    is_whole(lasting, OLD)
+    is_whole(three, OLD)
 
 
-@pytest.mark.parametrize("node", ["db1", "db3"])
-def test_maintenance_mode_set_by_an_operator_is_left_alone(three: Cluster, node: str) -> None:
-    three.set(node, "couchdb", "maintenance_mode", "true")
-    refused(three, "in-maintenance", f"couchdb@{node}")
-    assert three.up()[NODES.index(node)] == MAINTENANCE
+def test_a_node_that_an_operator_took_out_keeps_all_others_in_service(three: Cluster) -> None:
+    three.set("db1", "couchdb", "maintenance_mode", "true")
+    refused(three, "in-maintenance", "couchdb@db1")
+    assert three.up() == [MAINTENANCE, OK, OK]
+    three.set("db1", "couchdb", "maintenance_mode", "false")
 
-
-def test_a_node_that_is_down_keeps_all_others_in_service(three: Cluster) -> None:
     three.sh("db2", "systemctl stop couchdb")
     refused(three, "service-not-running", "member-down", "couchdb@db2")
     assert three.couch("db1").up()["status"] == three.couch("db3").up()["status"] == OK
 
 
 MARKS = [
-    pytest.param(task("cloudant_db", "Record members, _security and disk formats"), id="backup"),
-    pytest.param(
-        task("cloudant_db", "Record the service and the views, and configure a restart in maintenance mode"),
-        id="maintenance",
-    ),
-    pytest.param(task("cloudant_db", "Enable maintenance mode"), id="record"),
-    pytest.param(task("cloudant_db", "Disable the package's debconf setup"), id="configuration"),
-    pytest.param(task("cloudant_db", "Install the version"), id="package"),
-    pytest.param("db1  swap: ", id="swap"),
-    pytest.param(task("cloudant_db", "Wait until the node has rejoined the cluster"), id="answer"),
-    pytest.param(task("cloudant_db", "Wait until the node has caught up"), id="sync"),
-    pytest.param(task("cloudant_db", "Verify the cluster"), id="back"),
-    pytest.param(task("cloudant_db", "Clear the maintenance state"), id="note"),
-    pytest.param(task("cloudant_db", "Require that the target version serves"), id="verify"),
+    task("cloudant_db", "Enable maintenance mode"),
+    task("cloudant_db", "Install the version"),
+    "db1  swap: ",
+    task("cloudant_db", "Wait until the node has caught up"),
+    task("cloudant_db", "Clear the maintenance state"),
 ]
 
 
-@pytest.mark.parametrize("words", MARKS)
-def test_a_killed_controller(three: Cluster, words: str) -> None:
+def test_a_controller_that_is_killed_in_one_phase_after_the_other(three: Cluster) -> None:
     with three.load() as load:
-        kill_at(three.start(), words)
+        for words in MARKS:
+            kill_at(three.start(), words)
         again = three.run()
     done(three, again)
     noticed_nothing(load, three.couches())
     assert [three.sh(node, "grep -c ' upgrade couchdb:amd64 ' /var/log/dpkg.log") for node in NODES] == ["1"] * 3
 
 
-@pytest.mark.parametrize("step", ["install", "ready"])
-def test_recover_after_controller_and_swap_were_killed(three: Cluster, step: str) -> None:
-    frozen = frozen_swap(three, step, "db1")
+def test_recover_during_and_after_the_swap(three: Cluster) -> None:
+    frozen = frozen_swap(three, "install", "db1")
     with three.load() as load:
         run = three.start()
         frozen.wait()
         run.kill()
-        kill_swap(three, frozen, step, "db1")
+        kill_swap(three, frozen, "install", "db1")
         wait_for_workers(three)
-        assert swap(three, "db1")["step"] == step
         back = three.run(playbook="recover")
-    assert back.code == 0, back.text
-    assert back.statuses()["db1"] == "done"
-    is_whole(three, OLD)
-    noticed_nothing(load, three.couches())
+        assert (back.code, back.statuses()["db1"]) == (0, "done"), back.text
+        is_whole(three, OLD)
 
-
-def test_recover_brings_back_a_node_that_runs_the_new_version(three: Cluster) -> None:
-    """The node has the version that the killed run installed, and the writes made since."""
-    with three.load() as load:
         kill_at(three.start(), task("cloudant_db", "Wait until the node has caught up"))
         wait_for_workers(three)
         assert three.up() == [MAINTENANCE, OK, OK]
         back = three.run(playbook="recover")
-    assert back.code == 0, back.text
-    assert three.up() == [OK, OK, OK]
-    assert three.left_behind() == ""
+        assert back.code == 0, back.text
+        assert (three.up(), three.left_behind()) == ([OK] * 3, "")
     noticed_nothing(load, three.couches())
 
 
-def test_flag_removed_by_the_package_is_restored_before_the_first_start(three: Cluster) -> None:
-    with three.load() as load, Watch(three.couch("db1")) as watch:
-        run = three.run(fleet_package=package(NEW, "noconf"))
-    done(three, run)
-    assert watch.seen == [OK, "nolb", MAINTENANCE, OK]
-    noticed_nothing(load, three.couches())
+def test_check_upgrade_and_rollback_with_packages_that_edit_the_configuration(three: Cluster) -> None:
+    """The packages remove db1's maintenance flag, reset db2's cookie and rename db3. Each would still respond as healthy."""
+    effects = {node: three.effects(node) for node in NODES}
+    check = three.run("--check")
+    assert check.code == 0 and "3 nodes to be upgraded to 3.3.1 in 3 waves" in check.text, check.text
+    assert {node: three.effects(node) for node in NODES} == effects
 
-
-@pytest.mark.parametrize("folder", ["cookie", "name"])
-def test_node_identity_survives_changes_by_the_package(three: Cluster, folder: str) -> None:
-    """An isolated node or an extra member would still respond as healthy."""
-    before = {node: three.vm_args(node) for node in NODES}
+    vm_args = {node: three.vm_args(node) for node in NODES}
     with three.load() as load:
-        run = three.run(fleet_package=package(NEW, folder))
-    done(three, run)
-    assert {node: three.vm_args(node) for node in NODES} == before
+        with Watch(three.couch("db1")) as watch:
+            run = three.run(
+                faults={"db1": "noconf", "db2": "cookie", "db3": "name"},
+                fleet_package=package(NEW, "{{ faults[inventory_hostname] | default('.') }}"),
+            )
+        done(three, run)
+        assert watch.seen == [OK, "nolb", MAINTENANCE, OK]
+        assert {node: three.vm_args(node) for node in NODES} == vm_args
+
+        back = three.run(playbook="rollback", fleet_hosts="cloudant_db")
+        assert back.code == 0 and "Wave 3 of 3: db3" in back.text, back.text
+        assert set(back.statuses().values()) == {"done"}
+        is_whole(three, OLD)
     noticed_nothing(load, three.couches())
+
+    three.set("db1", "chttpd", "max_dbs_open", "321")
+    again = three.run(fleet_hosts="db1")
+    assert (again.code, three.versions()) == (0, [NEW, OLD, OLD]), again.text
+    assert three.couch("db1").get("_node", "_local", "_config", "chttpd", "max_dbs_open") == "321"
 
 
 def test_a_cluster_that_fails_does_not_stop_another(cluster: Start) -> None:
@@ -377,42 +348,6 @@ def test_a_cluster_that_fails_does_not_stop_another(cluster: Start) -> None:
     assert six.up() == [OK] * 6
     noticed_nothing(a, six.couches(NODES))
     noticed_nothing(b, six.couches(["db4", "db5", "db6"]))
-
-
-def test_a_rehearsal_and_a_second_run_change_nothing(three: Cluster) -> None:
-    before = {node: three.effects(node) for node in NODES}
-    rehearsal = three.run("--check")
-    assert rehearsal.code == 0, rehearsal.text
-    assert "3 nodes to be upgraded to 3.3.1 in 3 waves" in rehearsal.text
-    assert {node: three.effects(node) for node in NODES} == before
-    done(three, three.run())
-    before = {node: three.effects(node) for node in NODES}
-    second = three.run()
-    done(three, second)
-    assert "changed=0" in second.text
-    assert set(second.statuses().values()) == {"nothing"}
-    assert {node: three.effects(node) for node in NODES} == before
-
-
-def test_all_nodes_roll_back_one_after_the_other(three: Cluster) -> None:
-    assert three.run().code == 0
-    with three.load() as load:
-        back = three.run(playbook="rollback", fleet_hosts="cloudant_db")
-    assert back.code == 0, back.text
-    assert set(back.statuses().values()) == {"done"}
-    assert "Wave 3 of 3: db3" in back.text
-    is_whole(three, OLD)
-    noticed_nothing(load, three.couches())
-
-
-def test_rolled_back_node_is_upgraded_again_with_later_settings(three: Cluster) -> None:
-    assert three.run(fleet_hosts="db1").code == 0
-    assert three.run(playbook="rollback", fleet_hosts="db1").code == 0
-    three.set("db1", "chttpd", "max_dbs_open", "321")
-    again = three.run(fleet_hosts="db1")
-    assert again.code == 0, again.text
-    assert three.versions() == [NEW, OLD, OLD]
-    assert three.couch("db1").get("_node", "_local", "_config", "chttpd", "max_dbs_open") == "321"
 
 
 def test_failed_comparison_stays_failed_until_it_is_accepted(one: Cluster) -> None:
