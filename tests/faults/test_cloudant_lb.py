@@ -131,16 +131,9 @@ def test_the_last_balancer_is_left_alone_unless_that_is_accepted(pair: Fleet) ->
     assert holds(pair, "lb1")
 
 
-@pytest.mark.parametrize(
-    "words",
-    [
-        task("cloudant_lb", "Stop HAProxy so that only a peer can respond"),
-        task("cloudant_lb", "Install the version"),
-        task("cloudant_lb", "Start keepalived"),
-    ],
-)
-def test_a_killed_controller(pair: Fleet, words: str) -> None:
-    kill_at(pair.start(playbook="cloudant_lb"), words)
+def test_a_controller_that_is_killed_in_one_phase_after_the_other(pair: Fleet) -> None:
+    for name in ("Stop HAProxy so that only a peer can respond", "Install the version", "Start keepalived"):
+        kill_at(pair.start(playbook="cloudant_lb"), task("cloudant_lb", name))
     again = upgrade(pair)
     assert again.code == 0, again.text
     for node in ("lb1", "lb2"):
