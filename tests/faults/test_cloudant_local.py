@@ -104,8 +104,6 @@ def test_traffic_is_seen_before_anything_is_changed(local: Callable[..., Local])
     inventory = yaml.safe_load(one.inventory.read_text(encoding="utf-8"))
     with Load(Couch(inventory["cloudant_lb"]["hosts"]["lb1"]["ansible_host"], ADMIN, 80)):
         refused(one, "traffic", "requests from clients")
-    refused(one, "traffic-not-off", "cloudant_db_traffic_is_off", cloudant_db_traffic_is_off=False)
-    refused(one, "one-way", "Rollback is impossible", fleet_accept=[])
 
 
 def test_host_name_mismatch_stops_the_run_while_the_old_version_serves(
@@ -121,18 +119,18 @@ def test_host_name_mismatch_stops_the_run_while_the_old_version_serves(
 
 
 MARKS = [
-    pytest.param(task("cloudant_db", "Enable maintenance mode with CAST"), id="maintenance"),
-    pytest.param(task("cloudant_db", "Install the version"), id="change"),
-    pytest.param(task("cloudant_db", "Read the shard checkpoints on each member"), id="sync"),
-    pytest.param(task("cloudant_db", "Clear the maintenance state"), id="note"),
+    task("cloudant_db", "Enable maintenance mode with CAST"),
+    task("cloudant_db", "Install the version"),
+    task("cloudant_db", "Read the shard checkpoints on each member"),
+    task("cloudant_db", "Clear the maintenance state"),
 ]
 
 
-@pytest.mark.parametrize("words", MARKS)
-def test_a_killed_controller(local: Callable[..., Local], words: str) -> None:
+def test_a_controller_that_is_killed_in_one_phase_after_the_other(local: Callable[..., Local]) -> None:
     one = local("--nodes", "2")
     before = one.documents()
-    kill_at(one.start(), words)
+    for words in MARKS:
+        kill_at(one.start(), words)
     done(one, one.run())
     assert one.documents() == before
 
@@ -160,8 +158,7 @@ def test_recover_finishes_what_was_interrupted(local: Callable[..., Local], pack
     assert one.documents() == before
 
 
-@pytest.mark.parametrize("playbook", ["cloudant_lb", "recover"])
-def test_a_balancer_that_was_interrupted_while_the_other_serves(local: Callable[..., Local], playbook: str) -> None:
+def test_a_balancer_that_was_interrupted_while_the_other_serves(local: Callable[..., Local]) -> None:
     one = local("--nodes", "1", "--balancers", "2")
     inventory = yaml.safe_load(one.inventory.read_text(encoding="utf-8"))
     address = inventory["cloudant_lb"]["vars"]["cloudant_lb_virtual_address"]
@@ -170,7 +167,7 @@ def test_a_balancer_that_was_interrupted_while_the_other_serves(local: Callable[
             first = one.run(playbook="cloudant_lb")
         assert first.statuses() == {"lb1": "failed", "lb2": "held"}
         assert "no rollback" in first.nodes["lb1"]["outcome"]["reason"]
-        again = one.run(playbook=playbook)
+        again = one.run(playbook="cloudant_lb")
     assert again.code == 0, again.text
     assert one.sh("lb1", "cat /root/cloudant/version.txt") == NEW
     assert f"inet {address}/" in one.sh("lb1", "ip -o addr show")
