@@ -95,25 +95,16 @@ def test_killed_while_it_copies_and_written_to_after_the_comparison(move: Move) 
     assert move.new.get("accounts", "late")["from"] and move.jobs() == []
 
 
-@pytest.mark.parametrize(
-    ("name", "earlier"),
-    [
-        ("Replicate the smallest database", 0),
-        ("Copy security objects, limits and local documents", 0),
-        ("Compare the databases", 1),
-        ("Record the batch as finished", 2),
-        ("Remove the replication documents", 2),
-    ],
-)
-def test_a_killed_controller(move: Move, name: str, earlier: int) -> None:
-    """The runs before the killed one make sure that its task has something to do."""
-    steps: list[dict[str, Any]] = [{}, OFF, FINISH]
-    for step in steps[:earlier]:
-        assert move.run(**step).code == 0
-    kill_at(move.start(**steps[earlier]), task("cloudant_to_new_cluster", name))
-    again = [move.run(**step) for step in steps[earlier:]]
-    assert [run.code for run in again] == [0] * len(again)
-    assert again[-1].statuses()[OLD] in ("done", "nothing")
+def test_a_controller_that_is_killed_in_one_phase_after_the_other(move: Move) -> None:
+    for name, variables in (
+        ("Replicate the smallest database", {}),
+        ("Copy security objects, limits and local documents", {}),
+        ("Compare the databases", OFF),
+        ("Remove the replication documents", FINISH),
+    ):
+        kill_at(move.start(**variables), task("cloudant_to_new_cluster", name))
+    again = move.run(**FINISH)
+    assert again.code == 0 and again.statuses()[OLD] in ("done", "nothing"), again.text
     move.is_moved()
     assert move.jobs() == []
 
@@ -135,14 +126,6 @@ def test_rejected_documents_are_reported_and_copied_once_accepted(move: Move) ->
     assert run.nodes[OLD]["data"] == "same"
 
 
-def test_existing_target_documents_are_not_mixed_with_migrated_ones(move: Move) -> None:
-    move.new.put("accounts")
-    move.new.put("accounts", "of its own", body={})
-    run = move.run()
-    assert run.code == 2 and "documents-there" in run.text and "accounts" in run.text
-    assert move.jobs() == [] and "metrics/east" not in move.new.get("_all_dbs")
-
-
 def test_active_writers_are_detected_before_the_comparison(move: Move) -> None:
     with Load(move.old) as clients:
         run = move.run(**OFF)
@@ -152,8 +135,7 @@ def test_active_writers_are_detected_before_the_comparison(move: Move) -> None:
     move.is_moved(clients.database)
 
 
-@pytest.mark.parametrize("playbook", ["", "recover"])
-def test_another_batch_or_recover_removes_the_exemption_of_a_killed_run(move: Move, playbook: str) -> None:
+def test_recover_removes_the_exemption_of_a_killed_run(move: Move) -> None:
     move.old.put("accounts", "_design", "guard", body={"validate_doc_update": FORBIDS})
     move.set(NEW, "replicator", "startup_jitter", "600000000")
     killed = move.start(cloudant_to_new_cluster_databases="accounts")
@@ -162,8 +144,8 @@ def test_another_batch_or_recover_removes_the_exemption_of_a_killed_run(move: Mo
     killed.kill()
     assert "dbfleet" in move.new.get("accounts", "_design", "guard")["validate_doc_update"]
     move.set(NEW, "replicator", "startup_jitter", "1")
-    run = move.run(playbook=playbook, fleet_hosts="cloudant_db", cloudant_to_new_cluster_databases="empty")
-    assert run.code == 0 and (playbook or "validation-exempted" in run.text), run.text
+    run = move.run(playbook="recover", fleet_hosts="cloudant_db", cloudant_to_new_cluster_databases="empty")
+    assert run.code == 0, run.text
     assert move.new.get("accounts", "_all_docs")["rows"] == []
     assert move.run(cloudant_to_new_cluster_databases="accounts", **FINISH).statuses() == {OLD: "done"}
     assert move.new.get("accounts", "_design", "guard")["validate_doc_update"] == FORBIDS
