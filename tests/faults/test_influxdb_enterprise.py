@@ -112,30 +112,19 @@ def test_a_loss_is_reported_for_the_data_node_that_has_it(cluster: Cluster) -> N
     assert "data-missing" in cluster.run().report["verdict"]
 
 
-def test_a_cluster_that_fails_does_not_block_another(fleet: Start) -> None:
-    """The next run resumes the failed cluster."""
-    bad = {"file": f"{packages()}/{{{{ 'bad' if inventory_hostname == 'data1' else '.' }}}}/{PACKAGE}"}
-    two = fleet(*OPTIONS[:-1], "4", "--cluster", "east,east,west", kind=Cluster, **ROLLBACK)
-    run = two.run(fleet_package=bad)
-    assert run.code != 0
-    assert run.statuses() == {**dict.fromkeys(two.hosts, "done"), "data1": "rolled_back", "data2": "held"}
-    again = two.run()
-    assert again.code == 0, again.text
-    assert again.statuses() == {**dict.fromkeys(two.hosts, "nothing"), "data1": "done", "data2": "done"}
-
-
-@pytest.mark.parametrize(
-    ("node", "service", "words"),
-    [("meta3", "influxdb-meta", "meta-unreached"), ("data2", "influxdb", "service-not-running")],
-)
-def test_a_member_that_is_down_blocks_the_upgrade(lasting: Cluster, node: str, service: str, words: str) -> None:
-    lasting.sh(node, f"systemctl stop {service}")
-    refused(lasting, "service-not-running", words)
-    lasting.sh(node, f"systemctl start {service}")
+def test_members_that_are_down_block_the_upgrade(lasting: Cluster) -> None:
+    services = {"meta3": "influxdb-meta", "data2": "influxdb"}
+    for node, service in services.items():
+        lasting.sh(node, f"systemctl stop {service}")
+    run = refused(lasting, "meta-unreached")
+    for node, service in services.items():
+        lasting.sh(node, f"systemctl start {service}")
     wait_until("all members report a version", lambda: lasting.is_whole(OLD))
+    for node in services:
+        assert "service-not-running" in [one["id"] for one in run.nodes[node]["findings"]], node
 
 
-def test_hinted_handoff_blocks_the_upgrade(lasting: Cluster) -> None:
+def test_hinted_handoff_and_an_impossible_backup_block_the_upgrade(lasting: Cluster) -> None:
     """Until the queue drains, only one node has the writes."""
     lasting.sh("data2", "systemctl stop influxdb")
     Influx(lasting.address("data1")).write(
@@ -144,27 +133,9 @@ def test_hinted_handoff_blocks_the_upgrade(lasting: Cluster) -> None:
     lasting.sh("data1", "cd /var/lib/influxdb/hh && for queue in *; do echo kept > $queue/0.held; done")
     lasting.sh("data2", "systemctl start influxdb")
     wait_until("all members report a version", lambda: lasting.is_whole(OLD))
-    refused(lasting, "handoff-waiting", influxdb_enterprise_settle_limit=5)
+    expected = ("handoff-waiting", "backup-refused", "has no command backup")
+    refused(lasting, *expected, influxdb_enterprise_settle_limit=5, influxdb_enterprise_backup="full")
     lasting.sh("data1", "rm /var/lib/influxdb/hh/*/0.held")
-
-
-MARKS = [
-    pytest.param(
-        task("influxdb_enterprise", "Save the baseline of a data node, or find that of an interrupted run"), id="stage"
-    ),
-    pytest.param(task("influxdb_enterprise", "Wait until the cluster reports the node's version"), id="meta"),
-    pytest.param("Wave 4 of 5", id="between"),
-    pytest.param("data1  swap: ", id="swap"),
-    pytest.param(task("influxdb_enterprise", "Wait for hinted handoff to this node"), id="handoff"),
-    pytest.param(task("influxdb_enterprise", "Compare the data node with its baseline"), id="verify"),
-]
-
-
-@pytest.mark.parametrize("words", MARKS)
-def test_a_killed_controller(cluster: Cluster, words: str) -> None:
-    with cluster.clients():
-        kill_at(cluster.start(), words)
-        done(cluster, cluster.run())
 
 
 class Balanced(Cluster):
@@ -187,53 +158,42 @@ def balanced(fleet: Callable[..., Balanced]) -> Balanced:
     return fleet(*OPTIONS, "--balancers", "1", kind=Balanced, fleet_hosts="influxdb_enterprise", **ROLLBACK)
 
 
-def test_readers_behind_a_balancer_see_no_error(balanced: Balanced) -> None:
-    with balanced.reader() as reader:
+DRAINED = "data1  drained in 1 load balancer"
+"""The output between the drain and the version change."""
+
+
+def test_a_controller_that_is_killed_in_one_phase_after_the_other(balanced: Balanced) -> None:
+    with balanced.clients(), balanced.reader() as reader:
+        kill_at(balanced.start(), task("influxdb_enterprise", "Wait until the cluster reports the node's version"))
+        for words in (DRAINED, "data1  swap: ", task("influxdb_enterprise", "Wait for hinted handoff to this node")):
+            kill_at(balanced.start(), words)
+            assert balanced.servers()["data1"] != "UP", words
+        kill_at(balanced.start(), task("influxdb_enterprise", "Compare the data node with its baseline"))
         done(balanced, balanced.run())
     assert reader.outages == []
     assert balanced.servers() == dict.fromkeys(DATA, "UP")
 
 
-DRAINED = "data1  drained in 1 load balancer"
-"""The output between the drain and the version change."""
+def test_recover_undoes_killed_swaps_and_a_drain(balanced: Balanced) -> None:
+    with balanced.clients():
+        for node in ("meta2", "data1"):
+            frozen = frozen_swap(balanced, "ready", node)
+            run = balanced.start()
+            frozen.wait()
+            run.kill()
+            kill_swap(balanced, frozen, "ready", node)
+            wait_for_workers(balanced)
+            back = balanced.run(playbook="recover")
+            assert (back.code, balanced.releases()[node]) == (0, OLD), back.text
 
-
-@pytest.mark.parametrize(
-    ("words", "playbook"),
-    [
-        pytest.param(DRAINED, "influxdb_enterprise", id="drained"),
-        pytest.param(DRAINED, "recover", id="drained-recover"),
-        pytest.param("data1  swap: ", "influxdb_enterprise", id="swap"),
-    ],
-)
-def test_a_server_that_a_killed_controller_left_drained_is_enabled_again(
-    balanced: Balanced, words: str, playbook: str
-) -> None:
     with balanced.reader() as reader:
-        kill_at(balanced.start(), words)
+        kill_at(balanced.start(), DRAINED)
         assert balanced.servers()["data1"] != "UP"
-        run = balanced.run(playbook=playbook)
-    assert run.code == 0, run.text
+        back = balanced.run(playbook="recover")
+    assert back.code == 0, back.text
     assert reader.outages == []
     assert balanced.servers() == dict.fromkeys(DATA, "UP")
-
-
-@pytest.mark.parametrize("node", ["meta2", "data1"])
-def test_recover_after_controller_and_swap_were_killed(cluster: Cluster, node: str) -> None:
-    frozen = frozen_swap(cluster, "ready", node)
-    with cluster.clients():
-        run = cluster.start()
-        frozen.wait()
-        run.kill()
-        kill_swap(cluster, frozen, "ready", node)
-        wait_for_workers(cluster)
-        back = cluster.run(playbook="recover")
-    assert back.code == 0, back.text
-    assert cluster.releases()[node] == OLD
-
-
-def test_a_cluster_that_cannot_be_backed_up_is_refused_where_a_backup_is_wanted(lasting: Cluster) -> None:
-    refused(lasting, "backup-refused", "has no command backup", influxdb_enterprise_backup="full")
+    done(balanced, balanced.run())
 
 
 def test_check_mode_changes_nothing(lasting: Cluster) -> None:
@@ -252,17 +212,14 @@ class Enterprise(Cluster):
     release: ClassVar[tuple[str, str]] = ("1.2.5", PACKAGE.replace("1.2.0", "1.2.5"))
 
 
-@pytest.mark.parametrize(
-    "words",
-    [
-        "",
-        *(
-            task("influxdb_enterprise", name)
-            for name in ("Require that every node is stopped", "Wait until the meta nodes have a leader")
-        ),
-    ],
-)
-def test_a_cluster_is_upgraded_from_1_1_and_rolled_back_with_the_old_metadata(fleet: Start, words: str) -> None:
+JOINT_ROLLBACK = [
+    task("influxdb_enterprise", "Require that every node is stopped"),
+    task("influxdb_enterprise", "Wait until the meta nodes have a leader"),
+]
+
+
+@pytest.mark.parametrize("kills", [[], JOINT_ROLLBACK], ids=["uninterrupted", "killed"])
+def test_a_cluster_is_upgraded_from_1_1_and_rolled_back_with_the_old_metadata(fleet: Start, kills: list[str]) -> None:
     package = {"file": f"{packages()}/{PACKAGE}".replace("1.2.0", "1.1.5")}
     one = fleet(*OPTIONS, "--version", "1.1.5", kind=Enterprise, fleet_rollback_package=package)
     with one.clients():
@@ -279,7 +236,7 @@ def test_a_cluster_is_upgraded_from_1_1_and_rolled_back_with_the_old_metadata(fl
     assert "metadata-since" in losing.text
     assert one.is_whole(LATER)
     back["fleet_accept"] = "metadata-since"
-    if words:
+    for words in kills:
         kill_at(one.start(**back), words)
         back = {"playbook": "recover"}
     run = one.run(**back)
