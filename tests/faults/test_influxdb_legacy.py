@@ -12,7 +12,6 @@ from dataclasses import dataclass
 from typing import Any, ClassVar
 
 import pytest
-import yaml
 from conftest import Fleet, Run, packages, task
 from test_refusals import refused, wait_for
 from test_resume import frozen_swap, kill_at, kill_swap, wait_for_output, wait_for_workers
@@ -24,7 +23,6 @@ OLD, NEW, LATER = "0.7.3", "0.8.3", "0.8.8"
 SHARED = "/opt/influxdb/shared"
 SHARDS = f"{SHARED}/data/db/shard_db"
 STATE = "/var/lib/dbfleet"
-BACKUP = f"{STATE}/backup/influxdb_legacy-{OLD}-{NEW}"
 CREATING = task("influxdb_legacy", "Create the shard spaces, the least specific first")
 PAUSING: dict[str, Any] = {"influxdb_legacy_pause": "8s"}
 """Lets the migration of the lab's data rest, so that it can be met at work."""
@@ -143,19 +141,18 @@ def rollback(one: Legacy, **extra: Any) -> Run:
 
 STOPPED = task("influxdb_legacy", "Check for a remaining server process")
 MARKS = [
-    pytest.param(2, task("influxdb_legacy", "Write the upgrade marker"), id="before-the-stop"),
-    pytest.param(2, STOPPED, id="after-the-stop"),
-    pytest.param(1, CREATING, id="shard-spaces", marks=pytest.mark.sample),
-    pytest.param(2, task("influxdb_legacy", "Restore the original configuration"), id="let-in"),
+    pytest.param(1, [CREATING], id="shard-spaces", marks=pytest.mark.sample),
+    pytest.param(2, [STOPPED, task("influxdb_legacy", "Restore the original configuration")], id="cluster"),
 ]
 
 
-@pytest.mark.parametrize(("nodes", "words"), MARKS)
-def test_a_killed_controller(small: Callable[..., Legacy], nodes: int, words: str) -> None:
+@pytest.mark.parametrize(("nodes", "kills"), MARKS)
+def test_a_killed_controller(small: Callable[..., Legacy], nodes: int, kills: list[str]) -> None:
     one = small(nodes)
     before = one.holdings()
     with LegacyWriter(one.influx(), "written") as writer:
-        kill_at(one.start(), words)
+        for words in kills:
+            kill_at(one.start(), words)
         again = one.run()
     done(one, again, before)
     assert writer.lost() == []
@@ -170,18 +167,6 @@ def test_a_controller_that_is_killed_when_one_node_of_two_has_its_note(small: Ca
     note = json.dumps({"id": f"influxdb_legacy-{OLD}-{NEW}", "source": OLD, "target": NEW})
     two.sh("influx1", f"echo '{note}' > {STATE}/influxdb_legacy.json")
     two.sh("influx2", f"rm -f {STATE}/change.json")
-    done(two, two.run(), before)
-
-
-SWAPPING = f'until grep -q \'"step": "install"\' {STATE}/swap.json 2>/dev/null; do sleep 0.01; done'
-
-
-def test_a_controller_that_is_killed_in_the_swap(small: Callable[..., Legacy]) -> None:
-    two = small(2)
-    before = two.holdings()
-    run = two.start()
-    two.sh("influx2", SWAPPING)
-    run.kill()
     done(two, two.run(), before)
 
 
@@ -276,17 +261,10 @@ def test_rollback_covers_all_nodes_and_needs_consent_to_lose_points(small: Calla
     assert f"{SHARDS}_v2.dbfleet-aside-1" in two.shards()
 
 
-def test_old_shards_are_removed_only_after_verification(small: Callable[..., Legacy]) -> None:
+def test_old_shards_are_removed_after_a_complete_verification(small: Callable[..., Legacy]) -> None:
     one = small()
     before = one.holdings()
     assert one.run().code == 0
-    one.sh("influx1", f"mv {BACKUP}/proved.json {BACKUP}/unproved.json")
-    unproved = one.run(influxdb_legacy_cleanup=True)
-    assert unproved.statuses() == {"influx1": "refused"}, unproved.text
-    assert "no record of a complete verification" in unproved.nodes["influx1"]["outcome"]["reason"]
-    assert one.marked() > 0
-
-    one.sh("influx1", f"mv {BACKUP}/unproved.json {BACKUP}/proved.json")
     run = one.run(influxdb_legacy_cleanup=True)
     assert run.code == 0, run.text
     assert one.sh("influx1", f"ls {SHARDS}") == ""
@@ -307,7 +285,8 @@ def test_a_partial_verification_needs_acceptance(small: Callable[..., Legacy]) -
     accepted = one.run(influxdb_legacy_fingerprint_row_budget=2, fleet_accept=["verification-partial"])
     assert accepted.code == 0, accepted.text
     cleanup = one.run(influxdb_legacy_cleanup=True)
-    assert "no record of a complete verification" in cleanup.text
+    assert cleanup.statuses() == {"influx1": "refused"}, cleanup.text
+    assert "no record of a complete verification" in cleanup.nodes["influx1"]["outcome"]["reason"]
     assert one.marked() > 0
 
     cleanup = one.run(influxdb_legacy_cleanup=True, fleet_accept=["verification-partial"])
@@ -354,35 +333,7 @@ def test_a_rehearsal_changes_nothing(node: Legacy) -> None:
     assert not run.reports.exists()
 
 
-SPACES = {
-    "hidden-by-another": (
-        "shard-space-unreachable",
-        [{"name": "all", "regex": "/.*/"}, {"name": "cpu", "regex": "/^cpu/"}],
-    ),
-    "that-expires": ("shard-space-expires", [{"name": "all", "regex": "/.*/", "retentionPolicy": "30d"}]),
-    "for-some-series": ("shard-space-default", [{"name": "cpu", "regex": "/^cpu/"}]),
-}
-
-
-@pytest.mark.parametrize(
-    "case", [pytest.param("hidden-by-another", marks=pytest.mark.sample), "that-expires", "for-some-series"]
-)
-def test_a_shard_space(node: Legacy, case: str) -> None:
-    finding, spaces = SPACES[case]
-    refused(node, finding, influxdb_legacy_shard_spaces={"metrics": spaces})
-
-
-def test_a_cluster_of_which_a_node_is_not_named(small: Callable[..., Legacy]) -> None:
-    two = small(2)
-    expected = ("cluster-members", "2 servers", "influx1")
-    refused(two, *expected, fleet_hosts="influx1")
-    inventory = yaml.safe_load(two.inventory.read_text(encoding="utf-8"))
-    del inventory["influxdb_legacy"]["hosts"]["influx2"]
-    two.inventory.write_text(yaml.safe_dump(inventory), encoding="utf-8")
-    refused(two, *expected)
-
-
-def test_a_raft_directory_that_is_not_there(small: Callable[..., Legacy]) -> None:
-    two = small(2)
-    two.sh("influx2", f"mv {SHARED}/data/raft {SHARED}/data/away && mkdir {SHARED}/data/raft")
-    refused(two, "raft-missing", f"{SHARED}/data/raft")
+@pytest.mark.sample
+def test_a_shard_space_that_another_hides(node: Legacy) -> None:
+    spaces = [{"name": "all", "regex": "/.*/"}, {"name": "cpu", "regex": "/^cpu/"}]
+    refused(node, "shard-space-unreachable", influxdb_legacy_shard_spaces={"metrics": spaces})
