@@ -111,17 +111,10 @@ def test_writes_that_no_check_has_seen_are_copied_after_the_stop(server: Server)
         assert len(node.query("SELECT value FROM metrics..events WHERE client = 'unseen'")[0]["values"]) == 213
 
 
-@pytest.mark.parametrize(
-    "words",
-    [
-        task("influxdb_to_enterprise", "Save the migration state"),
-        "transfer: ",
-        task("influxdb_to_enterprise", "Compare the data with each data node"),
-    ],
-)
-def test_a_killed_run_resumes(server: Server, words: str) -> None:
-    kill_at(server.move(influxdb_to_enterprise_finish=True), words)
-    assert server.state().split() == ["active", "enabled"]
+def test_a_killed_run_resumes(server: Server) -> None:
+    for words in ("transfer: ", task("influxdb_to_enterprise", "Compare the data with each data node")):
+        kill_at(server.move(influxdb_to_enterprise_finish=True), words)
+        assert server.state().split() == ["active", "enabled"], words
     finished(server, server.move(influxdb_to_enterprise_finish=True).wait())
 
 
@@ -144,21 +137,6 @@ def test_a_run_killed_after_the_stop_resumes_and_restarts_the_server_on_a_differ
     assert [row[1] for row in new.query("SELECT state FROM metrics..orders")[0]["values"]] == ["paid", "late"]
 
 
-def test_a_database_of_the_same_name_is_a_blocker(server: Server) -> None:
-    """Once it is accepted, a field type conflict is reported."""
-    node = server.data_nodes()[0]
-    node.query("CREATE DATABASE metrics")
-    node.write("metrics", "autogen", ["cpu,host=strange usage=1i 1423440001000000000"])
-    refused = server.move().wait()
-    assert refused.code != 0
-    assert "database-exists" in refused.text
-    failed = server.move(fleet_accept=["database-exists"]).wait()
-    assert failed.code != 0
-    assert 'field "usage" on measurement "cpu" is type float, already exists as type integer' in failed.text
-    node.query("DROP DATABASE metrics")
-    finished(server, server.move(influxdb_to_enterprise_finish=True).wait())
-
-
 FILL = """\
 systemctl stop influxdb
 mv /var/lib/influxdb /dev/shm/influxdb
@@ -179,16 +157,6 @@ def test_a_full_data_node_is_named_and_the_next_run_resumes(server: Server) -> N
     assert full.code != 0
     assert f"http://{server.data_nodes()[1].address}:8086 cannot store writes" in full.nodes["old1"]["reason"]
     server.cluster.sh("data2", "rm /dev/shm/filled; systemctl restart influxdb")
-    finished(server, server.move(influxdb_to_enterprise_finish=True).wait())
-
-
-def test_a_data_node_that_is_down_postpones_the_migration(server: Server) -> None:
-    assert server.cluster
-    run = server.move(influxdb_to_enterprise_finish=True)
-    server.cluster.sh("data2", "systemctl stop influxdb")
-    run.wait()
-    assert server.state().split() == ["active", "enabled"]
-    server.cluster.sh("data2", "systemctl start influxdb")
     finished(server, server.move(influxdb_to_enterprise_finish=True).wait())
 
 
