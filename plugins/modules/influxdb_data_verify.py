@@ -48,6 +48,13 @@ comparison:
   returned: success
   type: dict
   contains:
+    level:
+      description: The O(level) that was used.
+      type: str
+    method:
+      description: How the data was compared.
+      type: str
+      sample: snapshot
     sentence:
       description: What was compared and how much, or the number of differences.
       type: str

@@ -133,7 +133,7 @@ meta_bytes:
   returned: success
   type: int
 owners:
-  description: Ownership of the directories V(meta), V(data) and V(wal).
+  description: Ownership of each directory, under the keys V(meta), V(data) and V(wal).
   returned: success
   type: dict
   contains:

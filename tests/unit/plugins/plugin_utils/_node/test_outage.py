@@ -23,6 +23,10 @@ def swap(downtime, outcome="swapped", **more):
     return {"downtime": downtime, "outcome": outcome, "failed": outcome == "failed", "steps": steps, **more}
 
 
+def run_swap(fleet):
+    packages.run_swap(fleet, id="c", state="restored", service="db", ready={"url": "http://127.0.0.1"})
+
+
 def stop(fleet):
     outage.begin(fleet, ends_with_swap=True)
 
@@ -54,7 +58,7 @@ def test_downtime_of_events_that_are_ten_seconds_apart(monkeypatch, events, show
     monkeypatch.setattr(time, "time", lambda: now)
     for event in events:
         with suppress(FleetError):
-            (event if callable(event) else packages.run_swap)(fleet)
+            (event if callable(event) else run_swap)(fleet)
         now += 10
     total = outage.total(fleet)
     assert formatting.downtime({**total, "outcome": total}) == shown

@@ -2,15 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A host for unit tests of steps: its modules return scripted results."""
+"""A host for unit tests of steps: its modules return scripted results. Calls and results must fit the real modules."""
 
-from pathlib import Path
+from functools import cache
 
+import pytest
 import yaml
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._steps.host import Host
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps import contract
 
-ROLES = Path(__file__).parents[5] / "roles"
+ROLES = contract.ROOT / "roles"
 RUN = {"id": "r1", "direction": "upgrade", "path": "auto", "started": 0.0, "check": False}
 
 
@@ -21,10 +23,15 @@ class Modules:
         self.results, self.calls = results, []
 
     def run(self, module, arguments, dry_run, delegate):
-        name = module.rpartition(".")[2]
+        collection, _dot, name = module.rpartition(".")
         self.calls.append((name, {**arguments, "dry_run": dry_run, "delegate": delegate}))
         result = self.results[name]
-        return dict(result.pop(0) if isinstance(result, list) else result(arguments) if callable(result) else result)
+        result = dict(result.pop(0) if isinstance(result, list) else result(arguments) if callable(result) else result)
+        if collection == "dbfleet.upgrade":
+            errors = contract.argument_errors(name, arguments) + contract.result_errors(name, result)
+            if errors:  # no step catches what pytest.fail raises
+                pytest.fail(f"{name}: {'; '.join(errors)}")
+        return result
 
     def shell(self, command):
         return self.run("shell", {"command": command}, False, None)
@@ -41,17 +48,21 @@ class Modules:
         return [arguments for called, arguments in self.calls if called == name]
 
 
-def scripted(scope, results=None, *, direction="upgrade", run=None, others=None, check_mode=False, **variables):
-    """Return a scope on the host "a", and its modules. Every role's defaults apply, except those that are templates.
-
-    run holds further facts of localhost, and others the variables of other hosts.
-    """
-    defaults = {
+@cache
+def _defaults():
+    return {
         name: value
         for file in ROLES.glob("*/defaults/main.yml")
         for name, value in (yaml.safe_load(file.read_bytes()) or {}).items()
         if "{{" not in str(value)
     }
+
+
+def scripted(scope, results=None, *, direction="upgrade", run=None, others=None, check_mode=False, **variables):
+    """Return a scope on the host "a", and its modules. Every role's defaults apply, except those that are templates.
+
+    run holds further facts of localhost, and others the variables of other hosts.
+    """
     hosts = {
         "a": variables,
         "localhost": {"fleet_run": {**RUN, "direction": direction}, **(run or {})},
@@ -59,5 +70,5 @@ def scripted(scope, results=None, *, direction="upgrade", run=None, others=None,
     }
     hostvars = {name: {**known, "inventory_hostname": name} for name, known in hosts.items()}
     modules = Modules(results or {})
-    known = {**defaults, "fleet_cluster": "a", "fleet_cache_dir": "/cache", **hostvars["a"], "hostvars": hostvars}
+    known = {**_defaults(), "fleet_cluster": "a", "fleet_cache_dir": "/cache", **hostvars["a"], "hostvars": hostvars}
     return scope(Host(known, lambda value: value, modules, check_mode)), modules

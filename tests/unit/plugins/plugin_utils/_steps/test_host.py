@@ -47,16 +47,16 @@ def test_reset_hides_an_earlier_run_and_initial_values_are_not_shared():
 def test_call_raises_the_result_of_a_failed_module_and_attempt_returns_it():
     failure = {"failed": True, "msg": "Locked", "reason": "lock-held"}
     fleet, _modules = scripted(Fleet, {"node_lock": failure})
-    assert fleet.host.attempt("node_lock") == failure
+    assert fleet.host.attempt("node_lock", run_id="r1") == failure
     with pytest.raises(ModuleError, match=r"^Locked\.$") as error:
-        fleet.host.call("node_lock")
+        fleet.host.call("node_lock", run_id="r1")
     assert error.value.facts == failure
 
 
 def test_none_is_omitted_and_views_do_not_change_the_host():
     fleet, modules = scripted(Fleet, {"m": {}})
-    fleet.host.via("bastion").dry_run.call("m", a=None, b=0)
-    fleet.host.call("m")
+    fleet.host.via("bastion").dry_run.call("other.collection.m", a=None, b=0)
+    fleet.host.call("other.collection.m")
     assert modules.arguments("m") == [
         {"b": 0, "dry_run": True, "delegate": "bastion"},
         {"dry_run": False, "delegate": None},
@@ -84,7 +84,7 @@ def test_a_flag_that_is_not_a_boolean_is_an_error():
 
 def test_a_module_cannot_set_arbitrary_facts():
     fleet, _modules = scripted(Fleet, {"m": {"ansible_facts": {"ansible_connection": "local", "fleet_timeline": []}}})
-    assert fleet.host.call("m") == {"ansible_facts": {"ansible_connection": "local"}}
+    assert fleet.host.call("other.collection.m") == {"ansible_facts": {"ansible_connection": "local"}}
     assert fleet.host.facts == {"fleet_timeline": []}
 
 

@@ -290,7 +290,7 @@ def test_staging_tries_the_swap_unless_it_was_interrupted(resume, dry_runs):
 
 @pytest.mark.parametrize(("resume", "attempt", "records"), [({}, "r1", [["couchdb@a"]]), (RESUME, None, [])])
 def test_a_resumed_backup_preserves_the_files_and_the_cluster_record(resume, attempt, records):
-    results = {"cloudant_cluster_info": HEALTHY, "node_copies": {"bytes": 1, "files": ["local.ini"]}}
+    results = {"cloudant_cluster_info": HEALTHY, "node_copies": {"bytes": 1, "files": [{"path": "local.ini"}]}}
     db, modules = node(results, cloudant_db_node={**NODE, "resume": resume, "service": {"unit_files": []}})
     upgrade.back_up_files(db)
     upgrade.record_cluster(db)

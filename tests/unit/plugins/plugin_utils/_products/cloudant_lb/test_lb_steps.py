@@ -252,7 +252,8 @@ def test_an_address_that_does_not_fail_back_is_only_noted():
     ("state", "mark", "starts"), [("nothing", MARK, ["started"]), ("nothing", {}, []), ("upgrade", MARK, [])]
 )
 def test_verification_starts_haproxy_only_if_an_interrupted_run_left_it_out(state, mark, starts):
-    results = {"service": {}, "node_info": {"node": NODE}, "shell": {"stdout": "HAProxy version 2.8.5"}}
+    node = {"service": NODE["service"]}
+    results = {"service": {}, "node_info": {"node": node}, "shell": {"stdout": "HAProxy version 2.8.5"}}
     lb, modules = balancer(results, cloudant_lb_mark=mark, fleet_plan_node={**PLAN, "to": "2.8.5", "state": state})
     change.verify_version(lb)
     assert [one["state"] for one in modules.arguments("service")] == starts

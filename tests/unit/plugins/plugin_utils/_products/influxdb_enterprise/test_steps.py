@@ -88,7 +88,7 @@ def test_the_wait_for_a_version_ends_with_its_reason(monkeypatch):
 
 def test_a_shared_secret_replaces_the_password_only_for_the_meta_nodes():
     secrets = {"influxdb_enterprise_shared_secret": "s", "influxdb_enterprise_admin_password": "p"}
-    db, modules = node({"influxdb_cluster_info": HEALTHY}, **secrets)
+    db, modules = node({"influxdb_cluster_info": HEALTHY}, influxdb_enterprise_admin_user="admin", **secrets)
     cluster.query_cluster(db)
     [query] = modules.arguments("influxdb_cluster_info")
     assert (query.get("password"), query["shared_secret"], query["data_password"]) == (None, "s", "p")

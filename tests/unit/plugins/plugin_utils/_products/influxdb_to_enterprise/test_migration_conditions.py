@@ -139,7 +139,8 @@ def test_a_join_searches_for_the_rollback_package_unless_one_is_given(monkeypatc
     results = {"node_package": FAILED, "influxdb_join_info": {"checks": {}}, "influxdb_writers_info": IDLE}
     results.update(node_install_info={}, influxdb_info={}, influxdb_cluster_member={})
     node = {**SERVER, "package": PACKAGE, "version": "1.8.10", "directories": [], "server": {"metadata": EMPTY}}
-    facts = {"data_node": {**CONTEXT, "directories": DIRECTORIES, "files": [], "diff": "", "findings": []}}
+    directories = {**DIRECTORIES, "handoff_dir": "/hh"}
+    facts = {"data_node": {**CONTEXT, "directories": directories, "files": [], "diff": "", "findings": []}}
     variables = {"fleet_packages": {"new": PACKAGE, "old": old}, "__influxdb_to_enterprise_peers": {"results": []}}
     db, modules = scope(results, facts, influxdb_node=node, **variables)
     preflight.check_join(db)

@@ -54,6 +54,7 @@ WRITING = {**IDLE, "writers": [{"address": "10.0.0.7", "user": ""}]}
 def scope(results, facts=None, secret="", **variables):
     own = {f"influxdb_to_enterprise_{name}": value for name, value in {**FACTS, **(facts or {})}.items()}
     first = {"influxdb_enterprise_admin_password": "the password", "influxdb_enterprise_shared_secret": secret}
+    first["influxdb_enterprise_admin_user"] = "admin"
     return scripted(ToEnterprise, results, others={"m": first}, **{"influxdb_node": SERVER, **own, **variables})
 
 
