@@ -79,8 +79,8 @@ lab: ## build the packages and images for the container tests
 molecule: lab ## every Molecule scenario (SCENARIO="influxdb")
 	@$(PYTHON) tests/tools/molecule.py
 
-smoke: lab ## part of the sample: one failure and rollback per path, and a short history per product
-	@tests/faults/run -m smoke
+smoke: lab ## the basic faults, and a slice of the others that changes with the commit (SLICE=COMMIT)
+	@tests/faults/run -m sample --slice "$(or $(SLICE),$(shell git -c 'safe.directory=*' rev-parse HEAD))"
 
 sample-extra: lab ## the rest of the sample
 	@tests/faults/run --numprocesses 2 -m "sample and not smoke"
@@ -88,9 +88,9 @@ sample-extra: lab ## the rest of the sample
 sample: lab ## one fault of each kind on real nodes
 	@tests/faults/run --numprocesses 2 -m sample
 
-faults: lab ## every fault: upgrades that are killed, disconnected and broken on purpose (hours)
+faults: lab ## every fault: upgrades that are killed, disconnected and broken on purpose (hours; resumes; SHARD=i/n)
 	@$(LAB) check
-	@tests/faults/run --numprocesses 2 --verbose
+	@tests/faults/run --numprocesses 2 --verbose --resume --shard "$(or $(SHARD),1/1)"
 
 # Every lab command started from here uses these packages instead of its own.
 real: export DBFLEET_LAB_PACKAGES = $(abspath $(PACKAGES))
