@@ -2,7 +2,8 @@
 # Upgrades a node from 0.11.1 to 1.4.3, with authentication on and a data directory recorded from a real server.
 ansible:
   env:
-    LAB_UP: --nodes 1 --version 0.11.1 --data recorded --auth
+    # Python 2.7 and System V init, as on the hosts of that version.
+    LAB_UP: --image oldhost --version 0.11.1 --data recorded --auth
 provisioner:
   inventory:
     group_vars:
@@ -13,7 +14,6 @@ provisioner:
         fleet_report_dir: "{{ molecule_ephemeral_directory }}/report"
 scenario:
   test_sequence:
-    - destroy
     - create
     - converge
     - idempotence
