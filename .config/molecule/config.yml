@@ -13,8 +13,6 @@ ansible:
   cfg:
     defaults:
       pipelining: true
-      # Polling every millisecond, the default, takes CPU from the nodes.
-      internal_poll_interval: 0.004
     ssh_connection:
       # Only for testinfra, which does not read ansible_ssh_args from the inventory. It must not keep connections for long:
       # a later fleet may get the same addresses.

@@ -25,21 +25,29 @@ sys.path[:0] = [str(TESTS / "tools"), str(TESTS / "lab")]
 import common  # noqa: E402  (the path above is needed first)
 import user  # noqa: E402  (the path above is needed first)
 
+from dbfleet_lab.cache import Cache  # noqa: E402
 from dbfleet_lab.clients.influxdb_load import BUSY_TIMEOUT, Prober, Writer  # noqa: E402
+from dbfleet_lab.containers.node import container_name  # noqa: E402
+from dbfleet_lab.containers.podman import Podman  # noqa: E402
 from dbfleet_lab.shell import PATIENCE  # noqa: E402
 
 LAB = TESTS / "lab" / "lab"
+PODMAN = Podman(Cache.of_user())
 CORE = os.environ.get("CORE", "2.16")
 """The controller's ansible-core. Defaults to the oldest, because Molecule uses a later one."""
 WORKER = os.environ.get("PYTEST_XDIST_WORKER", "alone")
 """The xdist worker's id, which keeps fleet and directory names unique."""
 
 
-def lab(*arguments: str) -> str:
-    """Run a lab command and return its output."""
-    result = subprocess.run([LAB, *arguments], capture_output=True, text=True, check=False)
-    assert result.returncode == 0, f"lab {' '.join(arguments)}: {result.stdout}{result.stderr}"
+def succeed(command: list[str]) -> str:
+    """Run a command and return its output."""
+    result = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert result.returncode == 0, f"{' '.join(command)}: {result.stdout}{result.stderr}"
     return result.stdout.strip()
+
+
+def lab(*arguments: str) -> str:
+    return succeed([str(LAB), *arguments])
 
 
 def task(role: str, name: str) -> str:
@@ -158,7 +166,7 @@ class Fleet:
 
     def sh(self, node: str, script: str) -> str:
         """Run a shell script on a node and return its output."""
-        return lab("exec", self.name, node, "--", "sh", "-c", script)
+        return succeed(PODMAN.argv("exec", container_name(self.name, node), "sh", "-c", script))
 
     def version(self, node: str) -> str:
         """Return the version that the node serves, as a client sees it."""

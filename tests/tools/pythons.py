@@ -13,11 +13,12 @@ from common import ToolError
 
 
 def candidates(version: str) -> Iterator[Path]:
-    """Yield the files that may be this Python: on PATH, under pyenv, in the system's directories."""
-    directories = [Path(directory) for directory in os.environ.get("PATH", os.defpath).split(os.pathsep) if directory]
+    """Yield the files that may be this Python. The distribution's comes first: its optimized build is faster than pyenv's."""
+    directories = [Path("/usr/bin")]
+    directories += [Path(directory) for directory in os.environ.get("PATH", os.defpath).split(os.pathsep) if directory]
     pyenv = Path(os.environ.get("PYENV_ROOT") or Path.home() / ".pyenv")
     directories += sorted(pyenv.glob(f"versions/{version}.*/bin"), reverse=True)
-    directories += [Path("/usr/local/bin"), Path("/usr/bin")]
+    directories += [Path("/usr/local/bin")]
     for directory in directories:
         program = directory / f"python{version}"
         if program.exists():

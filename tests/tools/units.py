@@ -79,7 +79,7 @@ def run_tests(version: str, collection: Path, node_path: Path, left_out: list[st
         if not tests:
             return "no tests of node code are selected"
     python = venvs.environment("units", version) / "bin" / "python"
-    environment = {"PYTHONPATH": os.pathsep.join(map(str, roots)), "PYTHONDONTWRITEBYTECODE": "1", **scratch()}
+    environment = {"PYTHONPATH": os.pathsep.join(map(str, roots)), "PYTHONDONTWRITEBYTECODE": "", **scratch()}
     command: list[str | Path] = [python, "-m", "pytest", "-q", "--durations=10", "-p", "no:cacheprovider", *tests]
     if tests == ALL_TESTS:
         command += [f"--ignore-glob={pattern}" for pattern in left_out]

@@ -24,8 +24,6 @@ import pythons
 from common import ToolError
 
 STAMP = "complete"
-CPU_BOUND = ("molecule",)
-"""These prefer the distribution's interpreter, whose optimized build is faster than pyenv's default one."""
 
 
 def requirement_file(name: str) -> Path:
@@ -51,8 +49,6 @@ def acceptable_pythons(name: str) -> list[str]:
 def environment(name: str, version: str | None = None, owner: str = "") -> Path:
     """Return the directory of an environment, and create it if needed. Each owner gets a separate one."""
     version, python = pythons.find_first([version] if version else acceptable_pythons(name))
-    if name in CPU_BOUND:
-        python = pythons.real_interpreter(Path(f"/usr/bin/python{version}"), version) or python
     digest = hashlib.sha256((owner + str(python) + read_requirements(requirement_file(name))).encode()).hexdigest()[:12]
     directory = common.CACHE / "venv" / f"{name}-py{version}-{digest}"
     directory.parent.mkdir(parents=True, exist_ok=True)

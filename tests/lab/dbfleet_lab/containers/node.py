@@ -22,6 +22,10 @@ BARE = "none"
 SMALL, PRODUCTION, RECORDED, NODATA = "small", "production", "recorded", "none"
 
 
+def container_name(fleet: str, node: str) -> str:
+    return f"dbfleet-{fleet}-{node}"
+
+
 @dataclass(frozen=True)
 class Node:
     """A node's properties, all stored in the container's labels."""
@@ -65,7 +69,7 @@ class Node:
 
     @property
     def container(self) -> str:
-        return f"dbfleet-{self.fleet}-{self.name}"
+        return container_name(self.fleet, self.name)
 
     @property
     def hostname(self) -> str:

@@ -30,7 +30,8 @@ Ini = Mapping[str, Mapping[str, object]]
 USER, PASSWORD = "admin", "loopback-admin-password"
 SYSTEM_DATABASES = ("_users", "_replicator")
 # One scheduler and no busy-waiting, so that an idle node uses almost no CPU.
-LOW_CPU = "+S 1:1 +SDcpu 1:1 +SDio 2 +sbwt none +sbwtdcpu none +sbwtdio none"
+NO_SPINNING = "+sbwt none +sbwtdcpu none +sbwtdio none"
+LOW_CPU = f"+S 1:1 +SDcpu 1:1 +SDio 2 {NO_SPINNING}"
 VM_ARGS = """\
 -name {name}
 -setcookie {cookie}

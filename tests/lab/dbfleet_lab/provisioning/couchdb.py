@@ -14,8 +14,8 @@ from functools import partial
 from dbfleet_lab.clients.couchdb_api import PORT
 from dbfleet_lab.containers.node import Node
 from dbfleet_lab.datasets import couch_fixture
-from dbfleet_lab.loopback.couchdb import password_hash
-from dbfleet_lab.packaging import couch_packages, packages
+from dbfleet_lab.loopback.couchdb import NO_SPINNING, password_hash
+from dbfleet_lab.packaging import couch_packages, packages, vendor_packages
 from dbfleet_lab.provisioning.clustered import Clustered, client
 from dbfleet_lab.provisioning.haproxy import Balancing, HAProxy
 from dbfleet_lab.provisioning.interface import Fleet, in_parallel
@@ -120,6 +120,8 @@ class CouchDB(Clustered):
         """Return the packaged vm.args with the node's name and cookie, listening on the lab's network."""
         named = re.sub("^-name .*$", f"-name {self.erlang_name(node)}", packaged, flags=re.MULTILINE)
         named = named.replace("inet_dist_use_interface {127,0,0,1}", "inet_dist_use_interface {0,0,0,0}")
+        if vendor_packages.versions(self.name):  # the lab's own launcher has these flags
+            named += f"\n{NO_SPINNING}\n"
         return re.sub("^(# )?-setcookie.*$", f"-setcookie {identity.cookie}", named, flags=re.MULTILINE)
 
 
