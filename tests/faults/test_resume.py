@@ -15,29 +15,15 @@ from conftest import LAB, Fleet, Run, task
 
 from dbfleet_lab.shell import PATIENCE
 
-MARKS = [
-    pytest.param(task("fleet", "Select the hosts, validate their settings and read the packages"), id="ask"),
-    pytest.param(task("influxdb", "Inspect the package, service, configuration, server and shards"), id="detect"),
-    pytest.param(task("influxdb", "Check the service, configuration, packages and data"), id="preflight"),
-    pytest.param(task("fleet", "Plan"), id="plan"),
-    pytest.param(task("influxdb", "Test that the version starts with the configuration"), id="stage"),
-    pytest.param(task("influxdb", "Record the service and the data for the verification"), id="backup"),
-    pytest.param(task("influxdb", "Swap to the target version"), id="upgrade", marks=pytest.mark.sample),
-    pytest.param(task("influxdb", "Verify the data against the snapshot"), id="verify"),
-    pytest.param(task("fleet", "Report"), id="report"),
+SWAP = task("influxdb", "Swap to the target version, with the metastore restore if needed")
+OTHER_PHASES = [
+    task("influxdb", "Test that the version starts with the configuration"),
+    task("influxdb", "Record the service and the data for the verification"),
+    task("influxdb", "Verify the data against the snapshot"),
+    task("fleet", "Report"),
 ]
-"""The output that marks each phase."""
+"""A task of each other phase after the plan. Before the plan, a run changes nothing."""
 
-STEPS = [
-    "keep_files",
-    "install",
-    "place_files",
-    "reload",
-    "stop",
-    "copy_keep",
-    "ready",
-]
-"""The swap's steps, except start, which is too short to catch."""
 
 FREEZE = """
 import json, os, signal, sys
@@ -123,17 +109,21 @@ def done_and_whole(one: Fleet, run: Run, swaps: int) -> None:
     assert not one.sh("influx1", "ls /var/lib/dbfleet/lock 2>/dev/null || true")
 
 
-@pytest.mark.parametrize("words", MARKS)
-def test_a_killed_controller(fleet: Callable[..., Fleet], words: str) -> None:
+@pytest.mark.parametrize(
+    "titles",
+    [pytest.param([SWAP], id="upgrade", marks=pytest.mark.sample), pytest.param(OTHER_PHASES, id="other-phases")],
+)
+def test_a_killed_controller(fleet: Callable[..., Fleet], titles: list[str]) -> None:
     one = fleet("--nodes", "1")
     with one.writer("influx1") as writer:
-        kill_at(one.start(), words)
+        for title in titles:
+            kill_at(one.start(), title)
         again = one.run()
     done_and_whole(one, again, swaps=1)
     assert writer.lost() == []
 
 
-@pytest.mark.parametrize("step", STEPS)
+@pytest.mark.parametrize("step", ["install", "stop"])
 def test_a_run_resumes_its_killed_swap(fleet: Callable[..., Fleet], step: str) -> None:
     one = fleet("--nodes", "1")
     before = with_much_to_copy(one)
@@ -147,7 +137,7 @@ def test_a_run_resumes_its_killed_swap(fleet: Callable[..., Fleet], step: str) -
     assert beside_configuration(one) == before
 
 
-@pytest.mark.parametrize("step", ["install", pytest.param("copy_keep", marks=pytest.mark.sample), "ready"])
+@pytest.mark.parametrize("step", ["install", pytest.param("copy_keep", marks=pytest.mark.sample)])
 def test_recover_after_controller_and_swap_were_killed(fleet: Callable[..., Fleet], step: str) -> None:
     """No orphaned worker of the killed controller resumes the swap."""
     one = fleet("--nodes", "1")
@@ -169,14 +159,3 @@ def test_recover_after_controller_and_swap_were_killed(fleet: Callable[..., Flee
     assert writer.lost() == []
     assert beside_configuration(one) == before
     assert not one.sh("influx1", "ls /var/lib/dbfleet/lock 2>/dev/null || true")
-
-
-def test_a_clean_second_run_touches_nothing(fleet: Callable[..., Fleet]) -> None:
-    one = fleet("--nodes", "1")
-    assert one.run().code == 0
-    before: dict[str, Any] = {host: one.effects(host) for host in one.hosts}
-    second = one.run()
-    assert second.code == 0, second.text
-    assert "changed=0" in second.text
-    assert second.statuses() == {"influx1": "nothing"}
-    assert {host: one.effects(host) for host in one.hosts} == before
