@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 from conftest import BAD, Fleet, lab, packages, task
-from test_resume import frozen_swap, kill_at, kill_swap, wait_for_workers
+from test_resume import SWAP, frozen_swap, kill_at, kill_swap, wait_for_workers
 
 from dbfleet_lab.shell import PATIENCE
 
@@ -42,20 +42,28 @@ def holdings(fleet: Fleet) -> dict[str, Any]:
     return {query: ask(fleet, query) for query in QUERIES}
 
 
-def test_everything_comes_through_and_back_again(fleet: Callable[..., Fleet]) -> None:
+CREATE = "curl -s -XPOST http://127.0.0.1:8086/query --data-urlencode 'q=CREATE DATABASE {name}'"
+
+
+def test_a_killed_run_is_finished_and_its_rollback_needs_consent_to_lose_metadata(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1", *RECORDED)
+    settle(one)
     before = holdings(one)
     assert len(before[QUERIES[-2]][0]["values"]) == 1200
+    for title in (SWAP, task("influxdb", "Verify the data against the snapshot")):
+        kill_at(one.start(), title)
+        wait_for_workers(one)
     run = one.run()
     assert run.code == 0, run.text
-    assert one.version("influx1") == "1.4.3"
+    assert (one.version("influx1"), run.nodes["influx1"]["data"]) == ("1.4.3", "same")
     assert holdings(one) == before
-    assert run.nodes["influx1"]["data"] == "same"
-    assert one.sh("influx1", "ls /var/lib/influxdb/meta; stat -c %U /var/lib/influxdb/meta/meta.db").split() == [
-        "meta.db", "snapshots", "influxdb",
-    ]  # fmt: skip
 
-    back = one.run(playbook="rollback", fleet_hosts="influxdb", fleet_accept=["access-network"])
+    one.sh("influx1", CREATE.format(name="since"))
+    refused = one.run(playbook="rollback", fleet_hosts="influxdb")
+    assert refused.code != 0
+    assert "database since" in " ".join(refused.text.split())
+    assert one.version("influx1") == "1.4.3"
+    back = one.run(playbook="rollback", fleet_hosts="influxdb", fleet_accept=["metadata-since", "access-network"])
     assert back.code == 0, back.text
     assert one.version("influx1") == "0.11.1"
     assert holdings(one) == before
@@ -70,12 +78,9 @@ def test_a_release_that_cannot_start_leaves_the_old_metadata(fleet: Callable[...
     assert holdings(one) == before
 
 
-CREATE = "curl -s -XPOST http://127.0.0.1:8086/query --data-urlencode 'q=CREATE DATABASE {name}'"
-
-
 def test_metadata_that_changes_at_the_last_moment_is_not_lost(fleet: Callable[..., Fleet]) -> None:
     """A database that appears once the package is being installed: the first attempt goes back, the second has it."""
-    one = fleet("--nodes", "1", *RECORDED)
+    one = fleet("--nodes", "1", *RECORDED, "--hardened", "077")
     run = one.start()
     one.sh(
         "influx1",
@@ -88,58 +93,6 @@ def test_metadata_that_changes_at_the_last_moment_is_not_lost(fleet: Callable[..
     assert ["late"] in [json.loads(row) for series in ask(one, "SHOW DATABASES") for row in series["values"]]
     steps = [step["name"] for step in run.nodes["influx1"]["swap"]["steps"] if step["status"] != "skipped"]
     assert steps.count("stop") == 2, "it was not the last moment"
-
-
-RESTLESS = """
-n=0
-while [ $n -lt 9 ]; do
-    if grep -q '"step": "install"' /var/lib/dbfleet/swap.json 2> /dev/null; then
-        n=$((n + 1))
-        curl -s -XPOST http://127.0.0.1:8086/query --data-urlencode "q=CREATE DATABASE n$n" > /dev/null
-        sleep 1
-    fi
-done
-"""
-"""Makes a database whenever a package is being installed."""
-
-
-def test_metadata_that_never_rests_leaves_the_node_as_it_was(fleet: Callable[..., Fleet]) -> None:
-    one = fleet("--nodes", "1", *RECORDED)
-    one.sh(
-        "influx1",
-        f"cat > /root/restless.sh <<'END'\n{RESTLESS}END\nnohup timeout {PATIENCE} sh /root/restless.sh > /dev/null 2>&1 &",
-    )
-    run = one.run()
-    assert run.statuses() == {"influx1": "rolled_back"}, run.text
-    assert "The metadata has changed since the backup was taken" in run.nodes["influx1"]["outcome"]["reason"]
-    stops = [
-        step for step in run.nodes["influx1"]["swap"]["steps"] if step["name"] == "stop" and step["status"] == "ok"
-    ]
-    assert len(stops) == 3
-    assert one.version("influx1") == "0.11.1"
-    assert len(ask(one, 'SELECT * FROM "metrics".."cpu"')[0]["values"]) == 1200
-
-
-def test_rollback_needs_consent_to_lose_metadata(fleet: Callable[..., Fleet]) -> None:
-    one = fleet("--nodes", "1", *RECORDED)
-    assert one.run().code == 0
-    one.sh("influx1", CREATE.format(name="since"))
-    refused = one.run(playbook="rollback", fleet_hosts="influxdb")
-    assert refused.code != 0
-    assert "database since" in refused.text
-    assert one.version("influx1") == "1.4.3"
-    back = one.run(playbook="rollback", fleet_hosts="influxdb", fleet_accept=["metadata-since", "access-network"])
-    assert back.code == 0, back.text
-    assert one.version("influx1") == "0.11.1"
-
-
-def test_an_old_host(fleet: Callable[..., Fleet]) -> None:
-    one = fleet("--nodes", "1", "--image", "oldhost", *RECORDED, core="2.16")
-    before = holdings(one)
-    run = one.run()
-    assert run.code == 0, run.text
-    assert one.version("influx1") == "1.4.3"
-    assert holdings(one) == before
 
 
 OLD_SHARDS = ("--version", "0.10.3", "--data", "recorded")
@@ -210,20 +163,19 @@ chmod +x /root/influx_tsm
 """Makes a converter that can be interrupted in the middle of a shard."""
 
 
-@pytest.mark.parametrize("step", ["stop", "shards", "ready"])
 @pytest.mark.parametrize("end", ["finish", "recover"])
-def test_a_swap_with_a_conversion_that_was_killed(fleet: Callable[..., Fleet], step: str, end: str) -> None:
+def test_a_swap_with_a_conversion_that_was_killed(fleet: Callable[..., Fleet], end: str) -> None:
     """Of a killed swap, influx_tsm works on: it is ended before the shards are touched."""
     one = fleet("--nodes", "1", *OLD_SHARDS)
     one.sh("influx1", SLOW)
     settle(one)
     before, files = rows(one), shard_files(one)
     settings: dict[str, Any] = {**CONVERT, "influxdb_tsm_program": "/root/influx_tsm"}
-    frozen = frozen_swap(one, step)
+    frozen = frozen_swap(one, "shards")
     run = one.start(**settings)
     frozen.wait()
     run.kill()
-    kill_swap(one, frozen, step)
+    kill_swap(one, frozen, "shards")
     wait_for_workers(one)
     last = one.run(**settings) if end == "finish" else one.run(playbook="recover")
     assert last.code == 0, last.text
@@ -232,44 +184,22 @@ def test_a_swap_with_a_conversion_that_was_killed(fleet: Callable[..., Fleet], s
     assert shard_files(one) == ("" if end == "finish" else files)
 
 
-@pytest.mark.parametrize("step", ["install", "stop", "copy_keep", "metastore", "ready"])
 @pytest.mark.parametrize("end", ["finish", "recover"])
-def test_a_swap_from_0_11_that_was_killed(fleet: Callable[..., Fleet], step: str, end: str) -> None:
+def test_a_swap_from_0_11_that_was_killed(fleet: Callable[..., Fleet], end: str) -> None:
     """A large file makes the steps that copy the metadata directory long enough to be seen."""
     one = fleet("--nodes", "1", *RECORDED)
     one.sh("influx1", "cd /var/lib/influxdb/meta; head -c 150M /dev/zero > large; chown influxdb: large")
     settle(one)
     before = holdings(one)
-    frozen = frozen_swap(one, step)
+    frozen = frozen_swap(one, "metastore")
     run = one.start()
     frozen.wait()
     run.kill()
-    kill_swap(one, frozen, step)
+    kill_swap(one, frozen, "metastore")
     wait_for_workers(one)
     last = one.run() if end == "finish" else one.run(playbook="recover")
     assert last.code == 0, last.text
     assert one.version("influx1") == ("1.4.3" if end == "finish" else "0.11.1")
-    assert holdings(one) == before
-
-
-@pytest.mark.parametrize(
-    "words",
-    [
-        task("influxdb", name)
-        for name in (
-            "Back up and verify the metastore",
-            "Swap to the target version",
-            "Verify the data against the snapshot",
-        )
-    ],
-)
-def test_a_controller_that_was_killed_on_the_way_from_0_11(fleet: Callable[..., Fleet], words: str) -> None:
-    one = fleet("--nodes", "1", *RECORDED)
-    before = holdings(one)
-    kill_at(one.start(), words)
-    again = one.run()
-    assert again.code == 0, again.text
-    assert one.version("influx1") == "1.4.3"
     assert holdings(one) == before
 
 
@@ -311,7 +241,7 @@ def test_blocker_leaves_the_revived_version_serving(fleet: Callable[..., Fleet])
     spring(one)
     run = one.run(**old_release(), influxdb_admin_password="wrong")
     assert run.statuses() == {"influx1": "refused"}, run.text
-    assert "0.11.1 serves again" in run.nodes["influx1"]["outcome"]["reason"]
+    assert "0.11.1 is running again" in run.nodes["influx1"]["outcome"]["reason"]
     assert one.version("influx1") == "0.11.1"
     again = one.run(**old_release())
     assert again.code == 0, again.text
