@@ -8,7 +8,6 @@ from collections.abc import Callable
 
 import pytest
 from conftest import Fleet, lab, packages
-from test_rpm import BOTH
 
 CONFIG = "/etc/influxdb/influxdb.conf"
 BAD = {
@@ -33,26 +32,26 @@ def update(pair: Fleet) -> None:
 
 
 @pytest.mark.parametrize(
-    ("how", "images"),
-    [("automatic", "oldhost=1,centos6=1"), ("rollback", "debian12=1,rhel8=1"), ("recover", "debian12=1,rhel8=1")],
+    ("mode", "images", "core"), [("auto", "oldhost=1,centos6=1", "2.16"), ("manual", "debian12=1,rhel8=1", "2.19")]
 )
-def test_edits_survive_the_next_update(fleet: Callable[..., Fleet], how: str, images: str) -> None:
-    pair = fleet("--mix", images, core="2.16", fleet_accept=["restart-differs"])
+def test_writes_and_edits_survive_a_version_that_cannot_start(
+    fleet: Callable[..., Fleet], mode: str, images: str, core: str
+) -> None:
+    pair = fleet("--mix", images, core=core, fleet_accept=["restart-differs"])
     for node in pair.hosts:
         pair.sh(node, f"echo '# edited' | tee -a {CONFIG} /etc/logrotate.d/influxdb")
     before = states(pair)
-    run = pair.run(
-        fleet_package=BOTH if how == "rollback" else BAD,
-        influxdb_trial="auto" if how == "rollback" else "never",
-        fleet_rollback="manual" if how == "recover" else "auto",
-    )
+    with pair.writer("influx2") as writer:
+        run = pair.run(fleet_package=BAD, influxdb_trial="never", fleet_rollback=mode)
+    assert set(run.statuses().values()) == {"rolled_back" if mode == "auto" else "failed"}, run.text
     assert "rebuilt" in run.text
-    if how != "automatic":
-        run = pair.run(playbook=how, fleet_hosts="influxdb")
+    if mode == "manual":
+        run = pair.run(playbook="rollback", fleet_hosts="influxdb")
         assert run.code == 0, run.text
     assert "config-unprotected" not in run.text
-    assert how != "automatic" or set(run.statuses().values()) == {"rolled_back"}, run.text
     assert {pair.version(node) for node in pair.hosts} == {"1.3.9"}
+    assert pair.sh("influx2", "rpm -q influxdb") == "influxdb-1.3.9-1.x86_64"
+    assert writer.lost() == []
     assert states(pair) == before
     update(pair)
     assert states(pair) == before
