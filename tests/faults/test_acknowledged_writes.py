@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Clients write as fast as they can up to the stop, and every acknowledged write must survive.
 
-test_real_legacy.py and test_secured_cluster.py do the same for InfluxDB 0.7, 0.8 and a real cluster.
+test_rollback.py, test_real_legacy.py and test_secured_cluster.py do the same for InfluxDB 1.x, 0.7, 0.8 and a real cluster.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ import test_influxdb_join as join
 import test_influxdb_to_enterprise as migration
 import test_new_cluster as new_cluster
 from conftest import Fleet, Run, task
-from test_resume import wait_for_output
+from test_resume import SWAP, wait_for_output
 
 from dbfleet_lab.clients.couch_load import Load
 from dbfleet_lab.clients.influxdb_load import Writer
@@ -45,14 +45,11 @@ def survived(run: Run, writers: list[Writer], *hosts: str) -> None:
     )
 
 
-@pytest.mark.parametrize("version", ["0.11.1", "1.3.9"])
-def test_influxdb(fleet: Start, version: str) -> None:
-    one = fleet("--nodes", "1", "--version", version)
-    swaps = task("influxdb", "Swap to the target version"), task("influxdb", "Restore the old version")
-    for options in ({}, {"playbook": "rollback", "fleet_hosts": "all"})[: 1 if version == "0.11.1" else 2]:
-        with flood(one, "influx1", *swaps) as writers:
-            run = one.run(**options)
-        survived(run, writers, one.address("influx1"))
+def test_influxdb_0_11(fleet: Start) -> None:
+    one = fleet("--nodes", "1", "--version", "0.11.1")
+    with flood(one, "influx1", SWAP) as writers:
+        run = one.run()
+    survived(run, writers, one.address("influx1"))
 
 
 def test_influxdb_cluster(fleet: Start) -> None:
