@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every path on hardened hosts, and what a run leaves on them."""
+"""Every path on hardened hosts, and what a run leaves on them. Most use rpm, because the other tests use dpkg."""
 
 from __future__ import annotations
 
@@ -10,14 +10,18 @@ from typing import Any
 
 import pytest
 import test_cloudant_db as couchdb
+import test_cloudant_lb as haproxy
 import test_cloudant_local as cloudant
 import test_influxdb_enterprise as enterprise
 import test_influxdb_join as join
 import test_influxdb_legacy as legacy
 import test_influxdb_to_enterprise as transfer
-import test_metastore as metastore
 import test_rpm as rpm
 from conftest import Fleet, packages
+
+from dbfleet_lab.clients.influxdb_load import Prober
+from dbfleet_lab.datasets import couch_fixture
+from dbfleet_lab.shell import wait_until
 
 server = transfer.server
 Start = Callable[..., Any]
@@ -44,13 +48,20 @@ def hardened_fleet(fleet: Start) -> Start:
     return lambda *options, **more: fleet(*options, "--hardened", "027" if "rhel8" in options else "077", **more)
 
 
-def there_and_back(one: Fleet, nodes: list[str], playbook: str, **back: Any) -> None:
-    """Upgrade, roll back and clean up. Only what the plan announced may differ afterwards."""
+def there_and_back(
+    one: Fleet, nodes: list[str], playbook: str, check: Callable[[bool], None] = lambda _is_new: None
+) -> None:
+    """Upgrade, roll back and clean up. Only what the plan announced may differ afterwards.
+
+    check is called after each change, with whether the new version should serve.
+    """
     before = {node: set(one.sh(node, LISTING).splitlines()) for node in nodes}
     upgrade = one.run(playbook=playbook)
     assert (upgrade.code, set(upgrade.statuses().values())) == (0, {"done"}), upgrade.text
-    rollback = one.run(playbook="rollback", fleet_hosts=playbook, **back)
+    check(True)
+    rollback = one.run(playbook="rollback", fleet_hosts=playbook)
     assert (rollback.code, set(rollback.statuses().values())) == (0, {"done"}), rollback.text
+    check(False)
     cleanup = one.run(playbook="cleanup", fleet_hosts=playbook)
     assert cleanup.code == 0, cleanup.text
     plan = (upgrade.reports / "plan.json").read_text(encoding="utf-8")
@@ -71,77 +82,114 @@ def test_influxdb(fleet: Start) -> None:
 
 
 def test_couchdb(fleet: Start) -> None:
+    """The rpm package restarts a running server after the old version is removed."""
     new = {
         "deb": couchdb.package(couchdb.NEW),
         "rpm": {"file": str(packages("couchdb-rpm") / "couchdb-3.3.1-1.el8.x86_64.rpm")},
     }
     pair = fleet("--product", "couchdb", *BOTH, "--cluster", "a,b", kind=couchdb.Cluster, fleet_package=new)
-    there_and_back(pair, list(pair.hosts), "cloudant_db")
+    settings = "cd /opt/couchdb/etc; ls *; sha256sum vm.args"
+    before, documents = pair.sh("db2", settings), couchdb.documents(pair.couch("db2"))
+
+    def check(is_new: bool) -> None:
+        assert (pair.versions(), pair.up()) == ([couchdb.NEW if is_new else couchdb.OLD] * 2, ["ok"] * 2)
+        assert couchdb.documents(pair.couch("db2")) == documents
+        assert (pair.sh("db2", settings), pair.left_behind()) == (before, "")
+
+    there_and_back(pair, list(pair.hosts), "cloudant_db", check)
 
 
-@pytest.mark.parametrize("image", ["debian12", "rhel8"])
-def test_haproxy(fleet: Start, image: str) -> None:
-    file = (
-        packages("haproxy-rpm") / "haproxy-2.6.13-1.el8.x86_64.rpm"
-        if image == "rhel8"
-        else packages() / "haproxy_2.6.13_amd64.deb"
-    )
-    options = ("--product", "couchdb", "--image", image, "--balancers", "2", "--data", "none")
-    pair = fleet(*options, fleet_target_version="2.6.13", fleet_package={"file": str(file)})
-    there_and_back(pair, ["lb1", "lb2"], "cloudant_lb")
+def test_haproxy(fleet: Start) -> None:
+    """Red Hat's package restarts a running HAProxy, and its unit also reads conf.d."""
+    new = {"file": str(packages("haproxy-rpm") / "haproxy-2.6.13-1.el8.x86_64.rpm")}
+    options = ("--product", "couchdb", "--image", "rhel8", "--balancers", "2", "--data", "none")
+    pair, nodes = fleet(*options, fleet_target_version="2.6.13", fleet_package=new), ["lb1", "lb2"]
+    settings = "cd /etc/haproxy; ls; sha256sum haproxy.cfg conf.d/*; systemctl is-enabled haproxy keepalived"
+    before = [pair.sh(node, settings) for node in nodes]
+
+    def check(is_new: bool) -> None:
+        assert [haproxy.version(pair, node) for node in nodes] == ["2.6.13" if is_new else "2.6.12"] * 2
+        assert [pair.sh(node, settings) for node in nodes] == before
+
+    with Prober(haproxy.address(pair), 5984, "/_up", 200, interval=0.1) as prober:
+        there_and_back(pair, nodes, "cloudant_lb", check)
+    assert haproxy.holds(pair, "lb1")
+    assert prober.downtime < 5, prober.outages
 
 
 def test_a_cluster_of_influxdb(fleet: Start) -> None:
-    one = fleet(*enterprise.OPTIONS, kind=enterprise.Cluster)
-    there_and_back(one, list(one.hosts), "influxdb_enterprise")
+    """The rpm packages and the servers spell the version differently."""
+    shelves = {name: str(packages(f"{name}-rpm")) for name in ("influxdb-meta", "influxdb-data")}
+    file = "{{ shelves[influxdb_enterprise_package] }}/{{ influxdb_enterprise_package }}-1.8.11_c1.2.0.x86_64.rpm"
+    one = fleet(
+        *enterprise.OPTIONS, "--image", "rhel8", kind=enterprise.Cluster, shelves=shelves, fleet_package={"file": file}
+    )
+    settings = "cd /etc/influxdb; sha256sum *; systemctl is-enabled influxdb influxdb-meta 2>/dev/null || true"
+    before = [one.sh(node, settings) for node in one.hosts]
+
+    def check(is_new: bool) -> None:
+        wait_until("all members run the version", lambda: one.is_whole(enterprise.NEW if is_new else enterprise.OLD))
+        assert [one.sh(node, settings) for node in one.hosts] == before
+
+    with one.clients():
+        there_and_back(one, list(one.hosts), "influxdb_enterprise", check)
+    run = one.run(playbook="influxdb_rebalance")
+    assert run.code == 0 and "no differences" in run.text, run.text
 
 
 def test_influxdb_0_7(fleet: Start) -> None:
-    new = {
-        "deb": {"file": str(packages() / "influxdb_0.8.3_amd64.deb")},
-        "rpm": {"file": str(packages("influxdb_legacy-rpm") / "influxdb-0.8.3-1.x86_64.rpm")},
-    }
-    pair = fleet("--product", "influxdb_legacy", *BOTH, "--data", "none", kind=legacy.Legacy, fleet_package=new)
-    for node in pair.hosts:
-        legacy.fill(pair.influx(node))
-    before = pair.holdings()
-    legacy.done(pair, pair.run(), before)
-    run = legacy.rollback(pair)
+    new = {"file": str(packages("influxdb_legacy-rpm") / "influxdb-0.8.3-1.x86_64.rpm")}
+    one = fleet(
+        "--product", "influxdb_legacy", "--image", "rhel8", "--data", "none", kind=legacy.Legacy, fleet_package=new
+    )
+    legacy.fill(one.influx())
+    before = one.holdings()
+    legacy.done(one, one.run(), before)
+    run = legacy.rollback(one)
     assert run.code == 0, run.text
-    legacy.back(pair, before)
-
-
-def test_metastore_conversion(fleet: Start) -> None:
-    pair = fleet(*BOTH, *metastore.RECORDED, fleet_package=rpm.BOTH)
-    before = metastore.holdings(pair)
-    run = pair.run()
-    assert (run.code, rpm.versions(pair)) == (0, {"1.4.3"}), run.text
-    assert metastore.holdings(pair) == before
+    legacy.back(one, before)
 
 
 def test_transfer(server: transfer.Server) -> None:
     transfer.finished(server, server.move(influxdb_to_enterprise_finish=True).wait())
 
 
-@pytest.mark.parametrize(("image", "kind"), [("debian12", "deb"), ("rhel8", "rpm")])
-def test_join(fleet: Start, image: str, kind: str) -> None:
-    old = join.simulated(fleet, image)
-    files = join.prepare(old, kind)
+def test_join(fleet: Start) -> None:
+    old = join.simulated(fleet, "rhel8")
+    files = join.prepare(old, "rpm")
     join.add_names(old)
     join.verified(old.move())
     join.verified(old.move(playbook="rollback"))
     assert (old.version("old1"), old.sh("old1", join.FILES)) == ("1.4.3", files)
 
 
+def test_migration_to_a_new_cluster(fleet: Start) -> None:
+    options = ("--product", "couchdb", "--image", "rhel8", "--nodes", "2", "--cluster", "old,new", "--data", "none")
+    pair = fleet(*options, kind=couchdb.Cluster)
+    with pair.inventory.open("a", encoding="utf-8") as inventory:
+        inventory.write("cloudant_new:\n  hosts:\n    db2: {}\n")
+    couch_fixture.load(pair.couch("db1"))
+    run = pair.run(
+        playbook="cloudant_to_new_cluster",
+        cloudant_new_admin_user=couch_fixture.ADMIN[0],
+        cloudant_new_admin_password=couch_fixture.ADMIN[1],
+        cloudant_to_new_cluster_writes_are_off=True,
+        cloudant_to_new_cluster_watch=2,
+    )
+    assert run.code == 0, run.text
+    assert couchdb.documents(pair.couch("db2")) == couchdb.documents(pair.couch("db1"))
+
+
 def test_cloudant_local(fleet: Start) -> None:
-    usual = {"fleet_accept": ["one-way", "weatherreport"], "cloudant_db_traffic_is_off": True}
-    one = fleet("--product", "cloudant", "--nodes", "1", "--balancers", "2", kind=cloudant.Local, **usual)
+    one = fleet(
+        *("--product", "cloudant", "--image", "rhel8", "--nodes", "2", "--balancers", "2"),
+        kind=cloudant.Local,
+        fleet_package={"file": str(packages("cloudant-rpm") / "cloudant-1.1.0-984-el8-x86_64.bin")},
+        fleet_accept=["one-way", "weatherreport"],
+        cloudant_db_traffic_is_off=True,
+    )
+    before = one.documents()
     cloudant.done(one, one.run())
     cloudant.done(one, one.run(playbook="cloudant_lb"))
-
-
-@pytest.mark.parametrize(
-    "path", [rpm.test_a_cluster_of_influxdb, rpm.test_cloudant_local, rpm.test_migration_to_a_new_cluster]
-)
-def test_with_rpm(fleet: Start, path: Callable[[Start], None]) -> None:
-    path(fleet)
+    assert one.documents() == before
+    assert one.sh("lb1", "rpm -q cloudant-lbnode") == "cloudant-lbnode-1.1.0-984.x86_64"

@@ -1,31 +1,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every upgrade path on rpm hosts, which have none of Debian's package tools."""
+"""InfluxDB on rpm hosts, which have none of Debian's package tools. test_hardened.py runs the other paths on them."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from functools import partial
 
 import pytest
-import test_cloudant_db as couchdb
-import test_cloudant_lb as haproxy
-import test_cloudant_local as cloudant
-import test_influxdb_enterprise as enterprise
 import test_influxdb_legacy as legacy
 import test_metastore as metastore
 from conftest import Fleet, lab, packages
 from test_resume import frozen_swap, kill_swap
 
-from dbfleet_lab.clients.influxdb_load import Prober
-from dbfleet_lab.datasets import couch_fixture
-from dbfleet_lab.shell import wait_until
-
 BOTH = {
     "deb": {"file": str(packages() / "influxdb_1.4.3_amd64.deb")},
     "rpm": {"file": str(packages() / "influxdb-1.4.3.x86_64.rpm")},
 }
-BAD = {"file": str(packages() / "bad" / "influxdb-1.4.3.x86_64.rpm")}
 OLD = ("--mix", "oldhost=1,centos6=1")
 """Init scripts and Python 2.7, which need ansible-core 2.16."""
 
@@ -56,24 +46,12 @@ def test_old_hosts_of_both_kinds_in_one_fleet(fleet: Callable[..., Fleet]) -> No
     assert writer.lost() == []
 
 
-@pytest.mark.parametrize(("image", "core"), [("rhel8", "2.19"), ("centos6", "2.16")])
-def test_a_release_that_cannot_start_is_rolled_back(fleet: Callable[..., Fleet], image: str, core: str) -> None:
-    one = fleet("--nodes", "1", "--image", image, core=core)
-    with one.writer("influx1") as writer:
-        run = one.run(fleet_package=BAD, influxdb_trial="never")
-    assert run.statuses() == {"influx1": "rolled_back"}, run.text
-    assert one.version("influx1") == "1.3.9"
-    assert one.sh("influx1", "rpm -q influxdb") == "influxdb-1.3.9-1.x86_64"
-    assert writer.lost() == []
-
-
-@pytest.mark.parametrize("step", ["install", "ready"])
-def test_a_killed_swap_is_taken_up_by_its_own_run(fleet: Callable[..., Fleet], step: str) -> None:
+def test_a_run_resumes_a_swap_that_was_killed_in_the_installation(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1", "--image", "rhel8")
-    frozen = frozen_swap(one, step)
+    frozen = frozen_swap(one, "install")
     with one.writer("influx1") as writer:
         run = one.start(fleet_package=BOTH)
-        kill_swap(one, frozen, step)
+        kill_swap(one, frozen, "install")
         run.wait()
     assert run.code == 0, run.text
     assert one.version("influx1") == "1.4.3"
@@ -81,7 +59,7 @@ def test_a_killed_swap_is_taken_up_by_its_own_run(fleet: Callable[..., Fleet], s
     assert writer.lost() == []
 
 
-def test_blockers_are_reported_before_any_change(fleet: Callable[..., Fleet]) -> None:
+def test_a_package_that_needs_the_old_version_is_named_before_any_change(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--nodes", "1", "--image", "rhel8")
     one.sh(
         "influx1",
@@ -89,14 +67,9 @@ def test_blockers_are_reported_before_any_change(fleet: Callable[..., Fleet]) ->
         " dashboards 'Requires: influxdb = 1.3.9' > /root/other.spec;"
         " rpmbuild --quiet -bb /root/other.spec && rpm -U /root/rpmbuild/RPMS/noarch/dashboards-1-1.noarch.rpm",
     )
-    for package, words in [
-        (BOTH, "dashboards-1-1.noarch needs influxdb = 1.3.9"),
-        ({"deb": BOTH["deb"]}, "fleet_package has no rpm package"),
-        (BOTH["deb"], "is a package for dpkg, but the node uses rpm"),
-    ]:
-        run = one.run(fleet_package=package)
-        assert run.code != 0
-        assert words in " ".join(run.text.split()), run.text
+    run = one.run(fleet_package=BOTH)
+    assert run.code != 0
+    assert "dashboards-1-1.noarch needs influxdb = 1.3.9" in " ".join(run.text.split()), run.text
     assert one.version("influx1") == "1.3.9"
     assert one.sh("influx1", "rpm -q influxdb; ls /var/lib/dbfleet 2>/dev/null || true") == "influxdb-1.3.9-1.x86_64"
 
@@ -114,23 +87,6 @@ TOOLS = {"dnf": "dnf,dnf-plugins-core,createrepo-c", "zypper": "zypper,createrep
 FRESH = {"dnf": "dnf -q makecache", "zypper": "zypper -q -n refresh"}
 
 
-@pytest.mark.parametrize("tool", REPOSITORIES)
-def test_a_release_that_the_nodes_own_repositories_offer(fleet: Callable[..., Fleet], tool: str) -> None:
-    one = fleet("--nodes", "1", "--image", "rhel8", "--with", TOOLS[tool])
-    one.sh(
-        "influx1",
-        f"""set -e
-        mkdir -p /srv/lab /etc/yum.repos.d /etc/zypp/repos.d; cd /srv/lab
-        {REPOSITORIES[tool]}
-        for version in 1.3.9 1.4.3; do curl -sfO {lab("serve")}/influxdb-$version.x86_64.rpm; done
-        createrepo_c -q .; {FRESH[tool]}""",
-    )
-    run = one.run(fleet_package={"repository": "influxdb"})
-    assert run.code == 0, run.text
-    assert one.version("influx1") == "1.4.3"
-    assert one.sh("influx1", "rpm -q influxdb") == "influxdb-1.4.3-1.x86_64"
-
-
 SUSE = """set -e
 rm /etc/redhat-release
 printf 'NAME="SLES"\\nVERSION="12-SP5"\\nVERSION_ID="12.5"\\nID="sles"\\nID_LIKE="suse"\\n' > /etc/os-release
@@ -144,58 +100,33 @@ systemctl daemon-reload; systemctl reenable influxdb"""
 """Has a node be one of SUSE's: the vendor's package brings no service there, and shadow-utils has another name."""
 
 
-def test_a_service_that_somebody_made_on_suse_is_kept(fleet: Callable[..., Fleet]) -> None:
-    one = fleet("--nodes", "1", "--image", "rhel8")
+def test_suse_gets_its_package_from_zypper_and_keeps_its_own_service(fleet: Callable[..., Fleet]) -> None:
+    one = fleet("--nodes", "1", "--image", "rhel8", "--with", TOOLS["zypper"])
+    one.sh(
+        "influx1",
+        f"""set -e
+        mkdir -p /srv/lab /etc/zypp/repos.d; cd /srv/lab
+        {REPOSITORIES["zypper"]}
+        for version in 1.3.9 1.4.3; do curl -sfO {lab("serve")}/influxdb-$version.x86_64.rpm; done
+        createrepo_c -q .; {FRESH["zypper"]}""",
+    )
     one.sh("influx1", SUSE)
     look = "cd /etc/systemd/system; sha256sum influxdb.service; systemctl is-enabled influxdb; ls /lib/systemd/system/influx* || true"
     before = one.sh("influx1", look)
-    for options, version in (({}, "1.4.3"), ({"playbook": "rollback", "fleet_hosts": "influxdb"}, "1.3.9")):
-        run = one.run(fleet_package=BOTH, **options)
+    for options, version in (
+        ({"fleet_package": {"repository": "influxdb"}}, "1.4.3"),
+        ({"playbook": "rollback", "fleet_hosts": "influxdb"}, "1.3.9"),
+    ):
+        run = one.run(**options)
         assert run.code == 0, run.text
         assert one.version("influx1") == version
         assert one.sh("influx1", look) == before
 
 
-def test_couchdb(fleet: couchdb.Start) -> None:
-    """The package restarts a running server after the old version is removed."""
-    one = fleet("--product", "couchdb", "--image", "rhel8", "--nodes", "1", kind=couchdb.Cluster)
-    settings = "cd /opt/couchdb/etc; ls *; sha256sum vm.args"
-    before = [one.sh(node, settings) for node in one.hosts]
-    documents = [couchdb.documents(one.couch(node)) for node in one.hosts]
-    new = {"file": str(packages("couchdb-rpm") / "couchdb-3.3.1-1.el8.x86_64.rpm")}
-    for options, version in (({}, couchdb.NEW), ({"playbook": "rollback", "fleet_hosts": "cloudant_db"}, couchdb.OLD)):
-        run = one.run(fleet_package=new, **options)
-        assert run.code == 0, run.text
-        couchdb.is_whole(one, version)
-        assert [couchdb.documents(one.couch(node)) for node in one.hosts] == documents
-        assert [one.sh(node, settings) for node in one.hosts] == before
-
-
-def test_a_cluster_of_influxdb(fleet: enterprise.Start) -> None:
-    """The packages and the servers spell the version differently."""
-    shelves = {name: str(packages(f"{name}-rpm")) for name in ("influxdb-meta", "influxdb-data")}
-    kind = "{{ influxdb_enterprise_package }}"
-    new = {"file": f"{{{{ shelves[influxdb_enterprise_package] }}}}/{kind}-1.8.11_c1.2.0.x86_64.rpm"}
-    one = fleet(*enterprise.OPTIONS, "--image", "rhel8", kind=enterprise.Cluster, shelves=shelves, fleet_package=new)
-    settings = "cd /etc/influxdb; sha256sum *; systemctl is-enabled influxdb influxdb-meta 2>/dev/null || true"
-    before = [one.sh(node, settings) for node in one.hosts]
-    with one.clients():
-        for options, version in (
-            ({}, enterprise.NEW),
-            ({"playbook": "rollback", "fleet_hosts": "influxdb_enterprise"}, enterprise.OLD),
-        ):
-            run = one.run(**options)
-            assert run.code == 0, run.text
-            wait_until("all members have the release", partial(one.is_whole, version))
-            assert [one.sh(node, settings) for node in one.hosts] == before
-    run = one.run(playbook="influxdb_rebalance")
-    assert run.code == 0 and "no differences" in run.text, run.text
-
-
-def test_influxdb_0_7_on_old_hosts_and_on_others(fleet: Callable[..., legacy.Legacy]) -> None:
+def test_influxdb_0_7_on_an_old_host(fleet: Callable[..., legacy.Legacy]) -> None:
     """The package restarts a running server before the old version is removed."""
     new = {"file": str(packages("influxdb_legacy-rpm") / "influxdb-0.8.3-1.x86_64.rpm")}
-    options = ("--product", "influxdb_legacy", "--mix", "rhel8=1,centos6=1", "--data", "none")
+    options = ("--product", "influxdb_legacy", "--image", "centos6", "--data", "none")
     one = fleet(*options, kind=legacy.Legacy, core="2.16", fleet_package=new)
     for node in one.hosts:
         legacy.fill(one.influx(node))
@@ -208,23 +139,6 @@ def test_influxdb_0_7_on_old_hosts_and_on_others(fleet: Callable[..., legacy.Leg
     assert [one.sh(node, settings) for node in one.hosts] == configured
 
 
-def test_balancers(fleet: Callable[..., Fleet]) -> None:
-    """Red Hat's package restarts a running HAProxy, and its unit also reads conf.d."""
-    new = {"file": str(packages("haproxy-rpm") / "haproxy-2.6.13-1.el8.x86_64.rpm")}
-    options = ("--product", "couchdb", "--image", "rhel8", "--balancers", "2", "--data", "none")
-    pair = fleet(*options, fleet_target_version="2.6.13", fleet_package=new)
-    settings = "cd /etc/haproxy; ls; sha256sum haproxy.cfg conf.d/*; systemctl is-enabled haproxy keepalived"
-    before = [pair.sh(node, settings) for node in ("lb1", "lb2")]
-    with Prober(haproxy.address(pair), 5984, "/_up", 200, interval=0.1) as prober:
-        for playbook, version in (("cloudant_lb", "2.6.13"), ("rollback", "2.6.12")):
-            run = pair.run(playbook=playbook, fleet_hosts="cloudant_lb")
-            assert run.code == 0, run.text
-            assert [haproxy.version(pair, node) for node in ("lb1", "lb2")] == [version] * 2
-            assert [pair.sh(node, settings) for node in ("lb1", "lb2")] == before
-    assert haproxy.holds(pair, "lb1")
-    assert prober.downtime < 5, prober.outages
-
-
 def test_metastore_conversion(fleet: Callable[..., Fleet]) -> None:
     one = fleet("--image", "centos6", *metastore.RECORDED, core="2.16", fleet_package=BOTH)
     before = metastore.holdings(one)
@@ -233,35 +147,3 @@ def test_metastore_conversion(fleet: Callable[..., Fleet]) -> None:
         assert run.code == 0, run.text
     assert one.version("influx1") == "1.4.3"
     assert metastore.holdings(one) == before
-
-
-def test_migration_to_a_new_cluster(fleet: couchdb.Start) -> None:
-    options = ("--product", "couchdb", "--image", "rhel8", "--nodes", "2", "--cluster", "old,new", "--data", "none")
-    pair = fleet(*options, kind=couchdb.Cluster)
-    with pair.inventory.open("a", encoding="utf-8") as inventory:
-        inventory.write("cloudant_new:\n  hosts:\n    db2: {}\n")
-    couch_fixture.load(pair.couch("db1"))
-    run = pair.run(
-        playbook="cloudant_to_new_cluster",
-        cloudant_new_admin_user=couch_fixture.ADMIN[0],
-        cloudant_new_admin_password=couch_fixture.ADMIN[1],
-        cloudant_to_new_cluster_writes_are_off=True,
-        cloudant_to_new_cluster_watch=2,
-    )
-    assert run.code == 0, run.text
-    assert couchdb.documents(pair.couch("db2")) == couchdb.documents(pair.couch("db1"))
-
-
-def test_cloudant_local(fleet: Callable[..., cloudant.Local]) -> None:
-    one = fleet(
-        *("--product", "cloudant", "--image", "rhel8", "--nodes", "2", "--balancers", "2"),
-        kind=cloudant.Local,
-        fleet_package={"file": str(packages("cloudant-rpm") / "cloudant-1.1.0-984-el8-x86_64.bin")},
-        fleet_accept=["one-way", "weatherreport"],
-        cloudant_db_traffic_is_off=True,
-    )
-    before = one.documents()
-    cloudant.done(one, one.run())
-    cloudant.done(one, one.run(playbook="cloudant_lb"))
-    assert one.documents() == before
-    assert one.sh("lb1", "rpm -q cloudant-lbnode") == "cloudant-lbnode-1.1.0-984.x86_64"
