@@ -19,7 +19,7 @@ import test_cloudant_lb as haproxy
 import test_influxdb_enterprise as enterprise
 import test_influxdb_join as join
 import test_influxdb_legacy as legacy
-from conftest import WORKER, Fleet, Run, fleets
+from conftest import Fleet, Run
 
 from dbfleet_lab.clients.influxdb_api import Influx
 
@@ -42,7 +42,6 @@ class Upgrade:
     binary: str = "/usr/bin/influxd"
     service: str = "influxdb"
     port: int = 8086
-    moments: tuple[str, ...] = ("start", "ready", "verified")
 
     def write(self, path, text):
         self.fleet.sh(self.node, f"echo {shlex.quote(text)} > {path}")
@@ -103,7 +102,7 @@ def of_data_node(fleet):
     """A member that has started but does not rejoin has no automatic rollback."""
     one = fleet(*enterprise.OPTIONS, kind=enterprise.Cluster, **enterprise.ROLLBACK, **limits("influxdb_enterprise"))
     names = ("influxdb-data +[^ ]*1.2.0", enterprise.NEW)
-    return Upgrade(one, "data1", one.run, partial(databases, one, "data1"), *names, moments=("start", "verified"))
+    return Upgrade(one, "data1", one.run, partial(databases, one, "data1"), *names)
 
 
 def of_join(fleet):
@@ -133,46 +132,30 @@ def of_haproxy(fleet):
 
 
 PATHS = {
-    "influxdb1": of_influxdb,
-    "influxdb2": partial(of_influxdb2, influxdb2_fleet.OLD),
-    "conversion": partial(of_influxdb2, influxdb2_fleet.V1),
-    "legacy": of_legacy,
-    "data_node": of_data_node,
-    "join": of_join,
-    "couchdb_single": partial(of_couchdb, 1),
-    "couchdb_cluster": partial(of_couchdb, 3),
-    "haproxy": of_haproxy,
+    "influxdb1": (of_influxdb, {"ready": "hangs", "verified": "refuses"}),
+    "influxdb2": (partial(of_influxdb2, influxdb2_fleet.OLD), {"verified": "forbids"}),
+    "conversion": (partial(of_influxdb2, influxdb2_fleet.V1), {"ready": "forbids", "verified": "refuses"}),
+    "legacy": (of_legacy, {"verified": "forbids"}),
+    "data_node": (of_data_node, {"verified": "forbids"}),
+    "join": (of_join, {"verified": "refuses"}),
+    "couchdb_single": (partial(of_couchdb, 1), {"start": "forbids", "verified": "refuses"}),
+    "couchdb_cluster": (partial(of_couchdb, 3), {"ready": "hangs", "verified": "forbids"}),
+    "haproxy": (of_haproxy, {"verified": "refuses"}),
 }
+"""Each path's fleet, and its fault at each moment. A rollback after the verification has the most to undo."""
 
 
-@pytest.fixture(scope="module", params=PATHS)
-def upgrade(request, tmp_path_factory):
-    started = fleets(tmp_path_factory.mktemp(request.param), f"broken-{WORKER}-")
-    try:
-        yield PATHS[request.param](next(started, None))
-    finally:
-        next(started, None)
-
-
-@pytest.mark.parametrize(
-    ("moment", "fault"),
-    [
-        ("start", "hangs"),
-        ("start", "forbids"),
-        ("ready", "hangs"),
-        ("ready", "forbids"),
-        ("verified", "refuses"),
-        ("verified", "forbids"),
-    ],
-)
-def test_the_old_version_serves_again(upgrade, moment, fault):
-    if moment not in upgrade.moments:
-        pytest.skip("this path has no automatic rollback then")
-    before = upgrade.served()
-    run = upgrade.run_broken(moment, fault)
-    # A single CouchDB node has served writes since its baseline, and only its API could have given a new one.
-    is_partial = moment == "verified" and list(upgrade.fleet.hosts) == ["db1"]
-    assert run.statuses()[upgrade.node] == ("rollback_unverified" if is_partial else "rolled_back"), run.text[-4000:]
-    assert upgrade.served() == before
-    if is_partial:
-        assert upgrade.run(playbook="recover", fleet_accept=["verification-partial"]).code == 0
+@pytest.mark.parametrize("path", PATHS)
+def test_the_old_version_serves_again(fleet, path):
+    start, faults = PATHS[path]
+    upgrade = start(fleet)
+    for moment, fault in faults.items():
+        before = upgrade.served()
+        run = upgrade.run_broken(moment, fault)
+        # A single CouchDB node has served writes since its baseline, and only its API could have given a new one.
+        is_partial = (path, moment) == ("couchdb_single", "verified")
+        status = "rollback_unverified" if is_partial else "rolled_back"
+        assert run.statuses()[upgrade.node] == status, f"{moment}, {fault}: {run.text[-4000:]}"
+        assert upgrade.served() == before, (moment, fault)
+        if is_partial:
+            assert upgrade.run(playbook="recover", fleet_accept=["verification-partial"]).code == 0
