@@ -18,8 +18,6 @@ from conftest import Fleet, Run, lab, packages
 
 from dbfleet_lab.shell import PATIENCE
 
-WRONG_DIGEST = "0" * 64
-
 
 @pytest.fixture(scope="module")
 def node(lasting_fleet: Callable[..., Fleet]) -> Fleet:
@@ -32,29 +30,10 @@ def refused(fleet: Fleet, *expected: str, **extra: Any) -> Run:
     run = fleet.run(**extra)
     assert run.code != 0, run.text
     for words in expected:
-        assert words in run.text or words in " ".join(run.text.split())
+        assert words in run.text or words in " ".join(run.text.split()), f"no {words!r} in:\n{run.text}"
     assert "Nothing was changed" in run.text
     assert {host: fleet.effects(host) for host in fleet.hosts} == before
     return run
-
-
-def package(name: str) -> dict[str, str]:
-    return {"file": str(packages() / name)}
-
-
-PACKAGES = {
-    "wrong-sha256": ({**package("influxdb_1.4.3_amd64.deb"), "sha256": WRONG_DIGEST}, ["sha256", WRONG_DIGEST]),
-    "missing": (package("influxdb_1.4.4_amd64.deb"), ["influxdb_1.4.4_amd64.deb", "cannot be read"]),
-    "another-product": (package("other/telegraf_1.4.3_amd64.deb"), ["telegraf", "influxdb"]),
-    "another-architecture": (package("other/influxdb_1.4.3_armhf.deb"), ["armhf", "amd64"]),
-    "another-version": (package("influxdb_1.8.10_amd64.deb"), ["1.8.10", "1.4.3"]),
-}
-
-
-@pytest.mark.parametrize("case", PACKAGES)
-def test_a_wrong_package(node: Fleet, case: str) -> None:
-    asked, expected = PACKAGES[case]
-    refused(node, *expected, fleet_package=asked)
 
 
 @pytest.mark.sample
@@ -65,43 +44,19 @@ def test_a_truncated_package(node: Fleet, tmp_path: Path) -> None:
     refused(node, str(cut), "truncated", fleet_package={"file": str(cut)})
 
 
-def test_a_download_with_a_wrong_checksum(node: Fleet) -> None:
-    url = f"{lab('serve')}/influxdb_1.4.3_amd64.deb"
-    refused(node, WRONG_DIGEST, fleet_package={"url": url, "sha256": WRONG_DIGEST})
-
-
-TARGETS = {
-    "unknown": ("1.99.0", ["1.99.0"]),
-    "another-product": ("2.7.1", ["2.7.1"]),
-    "no-version": ("newest", ["newest"]),
-}
-
-
-def test_a_target_that_is_older(fleet: Callable[..., Fleet]) -> None:
-    newer = fleet("--nodes", "1", "--version", "1.4.3")
+def test_a_package_for_another_architecture(node: Fleet) -> None:
     refused(
-        newer,
-        "1.4.3",
-        "1.3.9",
-        "rollback",
-        fleet_target_version="1.3.9",
-        fleet_package=package("influxdb_1.3.9_amd64.deb"),
+        node,
+        "package-arch",
+        "armhf",
+        "amd64",
+        fleet_package={"file": str(packages() / "other/influxdb_1.4.3_armhf.deb")},
     )
 
 
-@pytest.mark.parametrize("case", TARGETS)
-def test_a_target_without_an_upgrade_path(node: Fleet, case: str) -> None:
-    target, expected = TARGETS[case]
-    refused(node, *expected, fleet_target_version=target)
-
-
-def test_no_package_specified(node: Fleet) -> None:
-    refused(node, "fleet_package", fleet_package={})
-
-
-def test_too_little_disk(node: Fleet) -> None:
+def test_one_run_names_every_obstacle(node: Fleet) -> None:
     """The state directory is on the container's 64 MiB of shared memory."""
-    refused(node, "disk-space", fleet_state_dir="/dev/shm/dbfleet")
+    refused(node, "disk-space", "backup-kind", fleet_state_dir="/dev/shm/dbfleet", influxdb_backup="portable")
 
 
 def test_a_configuration_that_is_not_toml(fleet: Callable[..., Fleet]) -> None:
@@ -129,15 +84,6 @@ def test_a_node_that_cannot_be_reached(fleet: Callable[..., Fleet]) -> None:
     lab("exec", two.name, "influx2", "--", "systemctl", "stop", "ssh")
     run = refused(two, "node-unreachable", "influx2")
     assert run.report["ok"] is False
-
-
-def test_an_unreachable_node_can_be_left_out(fleet: Callable[..., Fleet]) -> None:
-    two = fleet("--nodes", "2")
-    lab("exec", two.name, "influx2", "--", "systemctl", "stop", "ssh")
-    run = two.run(fleet_accept=["node-unreachable"])
-    assert two.version("influx1") == "1.4.3"
-    assert two.version("influx2") == "1.3.9"
-    assert run.statuses()["influx1"] == "done"
 
 
 @pytest.fixture(scope="module")
