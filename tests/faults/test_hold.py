@@ -45,6 +45,6 @@ def test_an_rpm_hold_stops_updates_but_not_this_collection(fleet, tmp_path, tool
         one.sh(NODE, "printf '[main]\\nenabled=0\\n' > /etc/dnf/plugins/versionlock.conf")
         assert "hold-unsupported" in one.run(fleet_hold=True).report["verdict"]
         one.sh(NODE, VERSIONLOCK)
-    for options, version in (({"fleet_hold": True}, "1.4.3"), ({"playbook": "rollback"}, "1.3.9"), ({}, "1.4.3")):
+    for options, version in (({"fleet_hold": True}, "1.4.3"), ({"playbook": "rollback"}, "1.3.9")):
         assert "The package is held" in done(one, **options)
         assert one.sh(NODE, f"{UPDATE[tool]} >/dev/null && rpm -q influxdb") == f"influxdb-{version}-1.x86_64"

@@ -67,7 +67,7 @@ def test_dnf_signatures_locks_and_revisions(fleet: Start, tmp_path: Path) -> Non
     assert one.sh("influx1", "rpm -q influxdb") == "influxdb-1.3.9-1.x86_64"
 
 
-def test_apt_signatures_and_pins(fleet: Start, tmp_path: Path) -> None:
+def test_apt_signatures_pins_and_revisions(fleet: Start, tmp_path: Path) -> None:
     one = fleet("--with", "apt-utils,gnupg", fleet_package=OFFERED)
     put(one, "influx1", OLD, NEW)
     one.sh(
@@ -95,6 +95,8 @@ def test_apt_signatures_and_pins(fleet: Start, tmp_path: Path) -> None:
     )
     done(one)
     assert one.sh("influx1", "dpkg-query -W -f '${Version}' influxdb") == "1.4.3-1+deb12u1"
+    done(one, playbook="rollback", fleet_hosts="influxdb")
+    assert one.sh("influx1", "dpkg-query -W -f '${Version}' influxdb") == "1.4.3-1"
 
 
 @pytest.mark.sample
@@ -146,7 +148,6 @@ def test_a_link_of_the_services_user_is_not_followed(fleet: Start) -> None:
 
 
 REVISED: dict[str, tuple[tuple[str, ...], type[Fleet], str, str]] = {
-    "influxdb": ((), Fleet, "1.3.9", "influxdb_1.3.9_amd64.deb"),
     "influxdb_enterprise": (
         enterprise.OPTIONS,
         enterprise.Cluster,
