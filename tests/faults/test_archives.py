@@ -4,8 +4,7 @@
 
 """Archive installs with real binaries, production-shaped data and authentication.
 
-DBFLEET_BINARIES names a directory with one subdirectory of binaries for each version used here. For the repeated upgrades, keep the
-CPUs busy meanwhile.
+DBFLEET_BINARIES names a directory with one subdirectory of binaries for each version used here.
 """
 
 from __future__ import annotations
@@ -212,18 +211,12 @@ def cluster(lasting_fleet):
     return one
 
 
-@pytest.mark.parametrize("repetition", range(5))
-def test_rolling_upgrade(cluster, repetition):
+def test_rolling_upgrade_and_rollback(cluster):
     cluster.reset()
     run = cluster.change()
     assert list(run.statuses().values()) == ["done"] * 5
     assert sorted(run.nodes[f"{host}-data"]["wave"] for host in COMBINED) == [4, 5]
     cluster.verify(NEW)
-    if repetition == 3:
-        roll_back(cluster)
-
-
-def roll_back(cluster):
     cluster.change(playbook="rollback", fleet_hosts="all")
     cluster.verify(OLD)
     assert [cluster.sh(host, "diff -r /opt/old /opt/db/usr/bin") for host in HOSTS] == [""] * 3

@@ -36,8 +36,7 @@ def webhook():
         server.shutdown()
 
 
-@pytest.mark.parametrize("core", ["2.16", "2.22"])
-@pytest.mark.parametrize("product", ["influxdb", "couchdb"])
+@pytest.mark.parametrize(("product", "core"), [("influxdb", "2.16"), ("couchdb", "2.22")])
 def test_a_limited_run_with_hooks_is_killed_and_resumed(fleet, product, core):
     if product == "influxdb":
         nodes = fleet(

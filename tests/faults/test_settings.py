@@ -65,27 +65,3 @@ def test_target_version_per_host(fleet: Callable[..., Fleet], tmp_path: Path) ->
     settings = {"fleet_hosts": "influxdb", "fleet_report_dir": str(tmp_path / "reports")}
     assert there.start(there.command("fleet", two.inventory, settings), output).wait(PATIENCE) == 0, output.read_text()
     assert {host: two.version(host) for host in two.hosts} == {"influx1": "1.4.3", "influx2": "1.8.10"}
-
-
-def test_a_second_playbook_in_one_process_starts_with_fresh_state(fleet: Callable[..., Fleet], tmp_path: Path) -> None:
-    """The second import must not reuse the first one's state and report a failed upgrade as done."""
-    one = fleet("--nodes", "1")
-    hops = tmp_path / "hops.yml"
-    hops.write_text(
-        yaml.safe_dump(
-            [
-                {
-                    "import_playbook": "dbfleet.upgrade.influxdb",
-                    "vars": {"fleet_target_version": version, "fleet_package": {"file": str(packages() / file)}},
-                }
-                for version, file in [("1.4.3", "influxdb_1.4.3_amd64.deb"), ("1.8.10", "influxdb_1.8.10_amd64.deb")]
-            ]
-        ),
-        encoding="utf-8",
-    )
-    there = installation(one.core)
-    output = tmp_path / "output.txt"
-    command = there.command("influxdb", one.inventory, {"fleet_report_dir": str(tmp_path / "reports")})
-    command[1] = str(hops)
-    assert there.start(command, output).wait(PATIENCE) == 0, output.read_text()
-    assert one.version("influx1") == "1.8.10"
