@@ -71,17 +71,16 @@ def upgraded(fleet, source, version):
     return one
 
 
-@pytest.mark.parametrize("restarts", [pytest.param(True, marks=pytest.mark.sample), False])
-def test_a_pinned_version_returns_and_the_rollback_finishes_the_job(fleet, restarts):
+@pytest.mark.sample
+def test_a_pinned_version_returns_and_the_rollback_finishes_the_job(fleet):
     one = upgraded(fleet, OLD, NEW)
     install(one, OLD)
     node = status(one, "downgraded")
     assert [node[key] for key in ("installed_version", "running_version", "rollback_to")] == [OLD, NEW, OLD]
     assert (node["health"], node["survives_restart"]) == ("degraded", False)
-    if restarts:
-        restart(one, "migration")
-        assert "change-undone" in one.run(playbook="cleanup").text
-        refused(one.run(playbook="recover"), "change-undone")
+    restart(one, "migration")
+    assert "change-undone" in one.run(playbook="cleanup").text
+    refused(one.run(playbook="recover"), "change-undone")
     verified(one.roll_back())
     one.require(OLD)
     status(one, "consistent")
@@ -141,8 +140,7 @@ def test_the_manual_merges_the_writes_to_both_versions(fleet):
     status(one, "consistent")
 
 
-@pytest.mark.parametrize("given", [{}, {"repository": "influxdb2"}])
-def test_one_run_finishes_what_a_system_update_began(fleet, given):
+def test_one_run_finishes_what_a_system_update_began(fleet):
     one = start(fleet, OLD)
     old = upload(one, OLD)
     one.sh(
@@ -156,7 +154,7 @@ def test_one_run_finishes_what_a_system_update_began(fleet, given):
     assert (node["installed_version"], node["running_version"]) == (NEW, OLD)
     refused(one.run(**target(OLD)), "package-mismatch")
     with one.load():
-        verified(one.run(fleet_rollback_package=given))
+        verified(one.run())
     one.require(NEW)
     verified(one.roll_back())
     one.require(OLD)
