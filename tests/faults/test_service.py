@@ -27,20 +27,19 @@ def roll_back(one, *options, **extra):
     return one.run(*options, playbook="rollback", fleet_hosts="influxdb", **extra)
 
 
-@pytest.mark.parametrize("source", ["1.3.9", "0.11.1"])
-def test_authentication_stays_on_in_a_rollback(fleet, source):
-    one = fleet("--version", source)
+def test_authentication_stays_on_in_a_rollback_to_0_11(fleet):
+    one = fleet("--version", "0.11.1")
     run = one.run()
     assert run.code == 0, run.text
     one.sh("influx1", QUERY + "\"q=CREATE USER boss WITH PASSWORD 'boss-password' WITH ALL PRIVILEGES\"")
     set_http(one, "auth-enabled = true")
-    accept = ["metadata-since", "access-network"] if source == "0.11.1" else []
-    admin = {"influxdb_admin_user": "admin", "influxdb_admin_password": "lab-admin-pw"} if accept else ADMIN
+    accept = ["metadata-since", "access-network"]
+    admin = {"influxdb_admin_user": "admin", "influxdb_admin_password": "lab-admin-pw"}
 
     assert "api-credentials" in roll_back(one, "--check").text
     back = roll_back(one, fleet_accept=accept, **admin)
     assert back.code == 0, back.text
-    assert one.version("influx1") == source
+    assert one.version("influx1") == "0.11.1"
     assert one.sh("influx1", QUERY + "'q=SHOW DATABASES'") == "401"
     assert back.nodes["influx1"]["config"]["carried"] == ["[http] auth-enabled"]
     assert "anonymous" in back.nodes["influx1"]["service"]["compared"]

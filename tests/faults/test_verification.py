@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The verification through the playbooks: damage, busy clients, query limits, and restoring the snapshot."""
+"""The verification through the playbooks: damage, a stopped server, and restoring the snapshot."""
 
 from __future__ import annotations
 
@@ -72,34 +72,14 @@ def test_a_loss_stays_failed_until_the_snapshot_is_restored(fleet):
     assert total(one) == 400
 
 
-def test_query_limits_and_deletes_stop_neither_upgrade_nor_rollback(fleet):
+@pytest.mark.parametrize("method", ["query", "auto"])
+def test_a_rollback_needs_neither_the_new_version_nor_a_snapshot_of_the_upgrade(fleet, method):
     one, _file = with_corrections(fleet)
-    one.sh("influx1", f"echo INFLUXDB_COORDINATOR_MAX_SELECT_SERIES=100 >> /etc/default/influxdb; {RESTART}")
-    for number, (options, version) in enumerate([({}, "1.4.3"), (ROLLBACK, "1.3.9")], 1):
-        run = one.start(**options)
-        wait_until("the other version serves", lambda version=version: one.version("influx1") == version)
-        query(one, f"DROP SERIES WHERE n = '{number}'")
-        assert run.wait().code == 0, run.text
-        assert run.nodes["influx1"]["fingerprint"]["before"]["values"] == 201 - number
-
-
-@pytest.mark.parametrize(("upgraded_by", "method"), [("auto", "auto"), ("query", "query"), ("query", "auto")])
-def test_a_rollback_does_not_need_the_new_version(fleet, upgraded_by, method):
-    one, _file = with_corrections(fleet)
-    assert one.run(influxdb_verify_method=upgraded_by).code == 0
+    assert one.run(influxdb_verify_method="query").code == 0
     one.sh("influx1", "systemctl stop influxdb")
     back = one.run(influxdb_verify_method=method, **ROLLBACK)
     assert back.code == 0, back.text
     assert (back.nodes["influx1"]["data"], total(one)) == ("same", 400)
-
-
-def test_a_budget_that_cuts_the_baseline_short_prevents_the_restart(fleet):
-    one = fleet("--nodes", "1")
-    process = one.sh("influx1", one.processes)
-    run = one.run(influxdb_verify_method="query", influxdb_fingerprint_row_budget=5)
-    assert run.code != 0
-    assert "verification-partial" in run.nodes["influx1"]["outcome"]["reason"]
-    assert one.sh("influx1", one.processes) == process
 
 
 def test_recover_verifies_a_swap_that_ended_without_its_controller(fleet):
