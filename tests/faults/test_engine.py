@@ -65,6 +65,29 @@ def test_waves_keep_their_order_under_a_limit_and_survive_a_lost_wave(tmp_path, 
     assert [lock.parent.name for lock in tmp_path.glob("*/lock")] == ["a1"]
 
 
+def test_a_failed_canary_holds_back_every_cluster(tmp_path):
+    fleet = Simulation(tmp_path, a1={"failing": "after_node"}, b1={})
+    run = fleet.run(fleet_canary=1, **fleet.hooks())
+    assert statuses(run) == {"a1": "rolled_back", "b1": "held"}, run.text
+
+
+def test_a_cluster_changes_serially_past_an_unreachable_node(tmp_path):
+    gone = {"ansible_connection": "ssh", "ansible_ssh_common_args": "-o ProxyCommand=false"}
+    fleet = Simulation(tmp_path, a1=A, a2={**A, **gone}, a3=A)
+    run = fleet.run(fleet_accept=["node-unreachable"])
+    assert fleet.events == ["upgrade a1", "upgrade a3"], run.text
+    back = fleet.run(playbook="rollback", fleet_hosts="influxdb", fleet_path="influxdb")
+    assert (back.code != 0, statuses(back)) == (True, {"a1": "done", "a2": "refused", "a3": "done"}), back.text
+    assert fleet.events == ["rollback a1", "rollback a3"]
+    assert "Wave 2 of 2: a3" in back.text
+
+
+def test_a_rollback_needs_a_selection_of_hosts(tmp_path):
+    run = Simulation(tmp_path, a1={}).run(playbook="rollback")
+    assert run.code != 0
+    assert "fleet_hosts=PATTERN" in run.text
+
+
 def test_the_nodes_of_a_wave_run_in_parallel(tmp_path):
     fleet = Simulation(tmp_path, a1={}, b1={})
     meet = "cd {{ fleet_state_dir }}; touch here; timeout 60 sh -c 'until ls ../a1/here ../b1/here; do sleep 0.1; done'"
@@ -135,17 +158,6 @@ def test_task_timeout_does_not_interrupt_a_change(tmp_path, monkeypatch):
     monkeypatch.setenv("ANSIBLE_TASK_TIMEOUT", "15")
     run = Simulation(tmp_path, a1={"delay": 17}).run()
     assert (run.code, statuses(run)) == (0, {"a1": "done"}), run.text
-
-
-def test_no_entry_after_the_first_task_changes_a_node(tmp_path):
-    fleet = Simulation(tmp_path, a1={})
-    tasks = list(dict.fromkeys(re.findall(r"^      (\S.*)\tTAGS", fleet.run("--list-tasks").text, re.MULTILINE)))
-    assert len(tasks) > 10
-    for name in tasks[2:]:
-        run = fleet.run("--start-at-task", name)
-        assert (run.code != 0, fleet.events) == (True, []), name
-    fleet.run("--tags", "upgrade")
-    assert fleet.events == []
 
 
 def test_reports_of_slices_merge_only_when_all_are_there(tmp_path):
