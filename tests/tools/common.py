@@ -79,6 +79,13 @@ def output(*command: str | Path, cwd: Path | None = None, env: Mapping[str, str]
     return result.stdout
 
 
+def conda_program(name: str, version: str) -> Path:
+    """Return a program from conda-forge."""
+    return Path(
+        output(sys.executable, "-B", "-m", "dbfleet_lab.conda", name, version, cwd=REPOSITORY / "tests/lab").strip()
+    )
+
+
 def attempt(title: str, job: Callable[[], None]) -> bool:
     """Run a job under a heading and return whether it passed."""
     print(f"\n--- {title}", flush=True)

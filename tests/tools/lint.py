@@ -46,6 +46,10 @@ def check_shell(shellcheck: Path, collection: Path) -> None:
         common.run(shellcheck, "--exclude=SC1091", *scripts, cwd=collection)
 
 
+def check_workflows(collection: Path) -> None:
+    common.run(common.conda_program("actionlint", "1.7"), *collection.glob(".github/workflows/*.yml"))
+
+
 def lint() -> bool:
     """Run all linters, or only the formatter."""
     tools = venvs.environment("lint") / "bin"
@@ -63,6 +67,7 @@ def lint() -> bool:
             "mypy": partial(check_types, tools / "mypy", tree),
             "yamllint": partial(common.run, tools / "yamllint", "--strict", ".", cwd=tree),
             "shellcheck": partial(check_shell, tools / "shellcheck", tree),
+            "actionlint": partial(check_workflows, tree),
             "ansible-lint": partial(common.run, tools / "ansible-lint", "--nocolor", cwd=tree, env=ansible),
         }
     )

@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find an installed Python by version."""
+"""Find a Python by version."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
-from common import ToolError
+import common
 
 
 def candidates(version: str) -> Iterator[Path]:
@@ -36,25 +36,14 @@ def real_interpreter(program: Path, version: str) -> Path | None:
     return Path(path) if result.returncode == 0 and found == version else None
 
 
-def find_python(version: str) -> Path:
-    """Return the interpreter of Python X.Y."""
-    for candidate in candidates(version):
-        program = real_interpreter(candidate, version)
-        if program:
-            return program
-    raise ToolError(
-        f"Python {version} was not found: no working python{version} on PATH, in ~/.pyenv/versions/{version}.*/bin "
-        f"(or $PYENV_ROOT), in /usr/local/bin or in /usr/bin. Install it with 'pyenv install {version}' or from the "
-        "system's packages; or select others, for example: make units PYTHONS=3.11 or make sanity CORES=2.19"
-    )
-
-
 def find_first(versions: list[str]) -> tuple[str, Path]:
-    """Return the first of several acceptable versions that is installed."""
-    errors = []
+    """Return the first of several acceptable versions that is installed, or else install the first."""
     for version in versions:
-        try:
-            return version, find_python(version)
-        except ToolError as error:
-            errors.append(str(error))
-    raise ToolError("\n".join(errors))
+        for candidate in candidates(version):
+            if program := real_interpreter(candidate, version):
+                return version, program
+    return versions[0], common.conda_program("python", versions[0])
+
+
+def find_python(version: str) -> Path:
+    return find_first([version])[1]

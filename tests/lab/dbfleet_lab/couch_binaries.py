@@ -6,27 +6,14 @@
 from __future__ import annotations
 
 import shutil
-import sys
 import tempfile
 from pathlib import Path
 
+from dbfleet_lab import conda
 from dbfleet_lab.cache import Cache, digest, staged
-from dbfleet_lab.shell import run
 
 OLD, NEW = "3.2.2", "3.3.1"
 BUILDS = {OLD: "h0e767db_3", NEW: "hff322b5_2"}
-RATTLER = "py-rattler==0.30.0"
-# Runs in a temporary virtual environment, so that the lab itself needs only the standard library.
-INSTALL = """
-import asyncio, os, sys, rattler
-
-async def install(spec, prefix):
-    records = await rattler.solve(["conda-forge"], [spec], virtual_packages=rattler.VirtualPackage.detect())
-    await rattler.install(records, prefix, show_progress=False)
-
-asyncio.run(install(*sys.argv[1:]))
-os._exit(0)  # Skip interpreter shutdown, which can race with rattler's threads.
-"""
 # The other libraries (libstdc++, OpenSSL 3, zlib, ncurses) come from the operating system.
 LIBRARIES = ("libmozjs-91.so", "libicuuc.so.??", "libicui18n.so.??", "libicudata.so.??")
 UNUSED = ("www", "docs", "src", "include", "couch_js", "*.o", "*.d", "*.a", "*.cmd", "*.appup", "yielding_c_fun")
@@ -43,12 +30,9 @@ def fetch(cache: Cache, version: str) -> Path:
 
 
 def _download(scratch: Path, target: Path) -> None:
-    python = str(scratch / "venv/bin/python")
-    run([sys.executable, "-m", "venv", str(scratch / "venv")])
-    run([python, "-m", "pip", "install", "--quiet", RATTLER])
-    for version, build in BUILDS.items():
+    conda.install({f"couchdb =={version} {build}": scratch / version for version, build in BUILDS.items()})
+    for version in BUILDS:
         prefix = scratch / version
-        run([python, "-c", INSTALL, f"couchdb =={version} {build}", str(prefix)])
         shutil.copytree(prefix / "lib/couchdb", target / version / "couchdb", ignore=shutil.ignore_patterns(*UNUSED))
         for module in (target / version).rglob("*.beam"):
             module.write_bytes(_without_debug_info(module.read_bytes()))
