@@ -67,6 +67,11 @@ def storage_files(dirs, path):
     return [(one, info) for one, info in zip(paths, [status(one, True) for one in paths]) if info and info.st_size]
 
 
+def wal_bytes(dirs, path):
+    # type: (Dict[str, str], str) -> int
+    return sum(info.st_size for name, info in storage_files(dirs, path) if name.endswith(wal.SUFFIX))
+
+
 @contextlib.contextmanager
 def unless_removed():
     # type: () -> Iterator[None]

@@ -22,9 +22,9 @@ from ..api.metadata import INTERNAL
 from ..api.query import UNQUOTABLE, QueryFailed, quote, repeated
 from ..api.selection import Selection
 from ..api.timestamps import BILLION, parse_time
-from ..formats import tsm_file, wal
+from ..formats import tsm_file
 from ..formats.errors import Damaged
-from ..formats.shard import Shard, names, unless_removed
+from ..formats.shard import Shard, names, wal_bytes
 from ..verify import catalog
 from .count import Count, Sample, sample_of
 
@@ -188,14 +188,6 @@ class Census(object):
         directory = os.path.join(self._dirs[part], os_path(shard))
         return [os.path.join(directory, name) for name in names(directory, suffix)]
 
-    def _wal_bytes(self, shard):
-        # type: (str) -> int
-        total = 0
-        for path in self._paths("wal", shard, wal.SUFFIX):
-            with unless_removed():
-                total += os.path.getsize(path)
-        return total
-
     def _is_small(self, shard):
         # type: (str) -> bool
         total = 0
@@ -205,7 +197,7 @@ class Census(object):
                     total += source.index_bytes()
         except (Damaged, EnvironmentError):
             return False
-        return total <= SMALL_INDEX and self._wal_bytes(shard) <= SMALL_WAL
+        return total <= SMALL_INDEX and wal_bytes(self._dirs, os_path(shard)) <= SMALL_WAL
 
     def _sample(self, shard):
         # type: (str) -> Sample

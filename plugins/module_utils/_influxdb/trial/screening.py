@@ -11,10 +11,9 @@ __metaclass__ = type
 import os
 
 from ..._host.paths import os_path
-from ..formats import wal
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
-from ..formats.shard import storage_files
+from ..formats.shard import wal_bytes
 from ..verify.unserved import ScreeningJob
 
 try:
@@ -48,7 +47,7 @@ class Screening(ScreeningJob):
         """The measurements that the live server does not fully serve either are counted anyway."""
         known = self.params["unserved"].get(self._wanted[os.path.basename(task.path)], ())
         path = os_path(task.path)
-        logged = sum(info.st_size for name, info in storage_files(self.dirs, path) if name.endswith(wal.SUFFIX))
+        logged = wal_bytes(self.dirs, path)
         try:
             with Outline(self.dirs, path, logged <= SMALL_WAL or os.path.isdir(os.path.join(self.dirs["data"], path, "index"))) as outline:
                 found = self.screen(task, outline)

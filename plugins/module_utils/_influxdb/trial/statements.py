@@ -29,6 +29,11 @@ BEFORE_PATTERN = ("SELECT", "FROM", "BY", "~", "=", ",", "(", ".")
 """After any other token, a slash divides."""
 AFTER_WHERE = ("GROUP", "FILL(", "ORDER", "LIMIT", "OFFSET", "SLIMIT", "SOFFSET", "TZ(")
 WRITES = re.compile(r"(?i);|(?<![a-z_])into(?![a-z0-9_])")
+INCOMPLETE = {
+    "'": "has an unclosed quote",
+    '"': "has an unclosed quote",
+    "$": "has a dashboard's variable: write its value, such as time > now() - 1h for $timeFilter",
+}
 KEYS = ("database", "query", "name")
 SHAPE = "must be a dictionary with database, query and optionally name"
 
@@ -60,7 +65,7 @@ def _hazard(tokens):
     slash = next((at for at, (word, _text) in enumerate(tokens) if word.startswith("/")), len(tokens))
     found = WRITES.search(re.sub(QUOTED, u" ", u"".join(texts[:slash])) + u"".join(texts[slash:]))
     if not found:
-        return ""
+        return next((INCOMPLETE[word] for word, _text in tokens[:slash] if word in INCOMPLETE), "")
     hint = r" (in a regular expression, write \x3b or [i]nto)" if slash < len(tokens) else ""
     return "could write: it has " + ("a semicolon" if found.group() == u";" else "INTO") + hint
 

@@ -64,3 +64,10 @@ def test_a_query_that_reads_ends_at_one_time(query, expected):
 def test_all_refused_queries_are_named_with_their_cause():
     with pytest.raises(FleetError, match=r'1 \("copy"\) .* INTO.* 2 .* a semicolon'):
         validate([{"name": "copy", "database": "db", "query": "SELECT v INTO n FROM m"}, {"database": "db", "query": "SHOW A; SHOW B"}])
+
+
+@pytest.mark.parametrize(("condition", "problem"), [("$timeFilter", "variable"), ("t = 'a", "unclosed"), ('"t = 1', "unclosed")])
+def test_a_query_that_no_version_can_run_is_refused(condition, problem):
+    validate([{"database": "db", "query": "SELECT v FROM m WHERE t = '$a' OR t =~ /it's$/"}])
+    with pytest.raises(FleetError, match=problem):
+        validate([{"database": "db", "query": "SELECT v FROM m WHERE " + condition}])
