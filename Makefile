@@ -13,7 +13,7 @@ PHASES ?= lint+docs-lint+package+sanity+lab units+integration:lab molecule:lab+s
 EXTRA_PHASES := units-extra+sanity-extra+integration-extra sample-extra:lab
 
 .PHONY: help test lint docs-lint units integration sanity package lab molecule sample faults real bench demo format clean
-.PHONY: check dev units-fast docs record-release
+.PHONY: check dev units-fast docs record-release download
 .PHONY: test-all test-extra integration-extra units-extra sanity-extra smoke sample-extra
 
 help: ## list the targets
@@ -34,7 +34,7 @@ test-all: ## "make test" plus the rest of the matrix; run it before a release
 test-extra: ## only what "make test-all" adds to "make test"
 	@$(PYTHON) tests/tools/phases.py lab $(EXTRA_PHASES)
 
-lint: ## ruff, mypy, yamllint, shellcheck, ansible-lint
+lint: ## ruff, mypy, yamllint, shellcheck, actionlint, ansible-lint
 	@$(PYTHON) tests/tools/lint.py
 
 docs: ## generate docs/reference and CHANGELOG.md
@@ -92,9 +92,12 @@ faults: lab ## every fault: upgrades that are killed, disconnected and broken on
 	@$(LAB) check
 	@tests/faults/run --numprocesses 2 --verbose --resume --shard "$(or $(SHARD),1/1)"
 
+download: ## fetch the vendors' packages that tests/real/versions.txt lists (VERSIONS=FILE)
+	@$(PYTHON) tests/real/download.py "$(or $(VERSIONS),tests/real/versions.txt)" "$(CACHE)/vendor-packages"
+
 # Every lab command started from here uses these packages instead of its own.
-real: export DBFLEET_LAB_PACKAGES = $(abspath $(PACKAGES))
-real: lab ## upgrades and rollbacks with the vendors' packages (PACKAGES=DIRECTORY, FROM="1.3.9", TO, PATHS, ALL=1, CHAIN)
+real: export DBFLEET_LAB_PACKAGES = $(abspath $(or $(PACKAGES),$(CACHE)/vendor-packages))
+real: $(if $(PACKAGES),,download) lab ## upgrades and rollbacks with the vendors' packages (PACKAGES=DIRECTORY, FROM="1.3.9", TO, PATHS, ALL=1, CHAIN)
 	@tests/real/run
 
 bench: lab ## measure downtime and controller cost
