@@ -2,8 +2,7 @@
 # Upgrades a node from 0.11.1 to 1.4.3, with authentication on and a data directory recorded from a real server.
 ansible:
   env:
-    # Python 2.7 and System V init, as on the hosts of that version.
-    LAB_UP: --image oldhost --version 0.11.1 --data recorded --auth
+    LAB_UP: --nodes 1 --version 0.11.1 --data recorded --auth
 provisioner:
   inventory:
     group_vars:

@@ -210,6 +210,8 @@ def fleets(folder: Path, prefix: str) -> Iterator[Callable[..., Fleet]]:
     def start(*options: str, core: str = CORE, kind: type[Fleet] = Fleet, **variables: Any) -> Fleet:
         name = f"{prefix}{len(names)}-{common.WORK.name[:4]}"
         names.append(name)
+        if re.search("oldhost|centos6", " ".join(options)):
+            core = "2.16"  # the last that manages Python 2.7
         inventory = folder / f"{name}.yml"
         lab("up", name, "--keep-bytecode", "--inventory", str(inventory), *options)
         return kind(name, inventory, folder, core, variables=variables)

@@ -195,7 +195,6 @@ def test_a_single_node_is_upgraded_and_reports_downtime(one: Cluster) -> None:
 
 
 @pytest.mark.sample
-@pytest.mark.smoke
 def test_single_node_is_rolled_back_when_the_new_version_fails(one: Cluster) -> None:
     before = documents(one.couch("db1"))
     run = one.run(fleet_package=package(NEW, "bad"))

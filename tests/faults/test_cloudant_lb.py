@@ -66,7 +66,6 @@ def is_untouched(pair: Fleet, node: str) -> bool:
 
 
 @pytest.mark.sample
-@pytest.mark.smoke
 def test_a_version_that_cannot_start_is_rolled_back_while_the_other_serves(pair: Fleet) -> None:
     with Prober(address(pair), 5984, "/_up", 200, interval=0.1) as prober:
         run = upgrade(pair, fleet_package=package("2.6.13", "bad"))

@@ -136,7 +136,7 @@ def test_a_controller_that_is_killed_in_one_phase_after_the_other(local: Callabl
 
 
 CUT_OFF = [
-    pytest.param([], id="before-the-package-goes", marks=[pytest.mark.sample, pytest.mark.smoke]),
+    pytest.param([], id="before-the-package-goes", marks=pytest.mark.sample),
     pytest.param(["cloudant-dbnode"], id="package-gone"),
 ]
 

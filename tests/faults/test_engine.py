@@ -53,7 +53,6 @@ def statuses(run):
 
 
 @pytest.mark.sample
-@pytest.mark.smoke
 def test_waves_keep_their_order_under_a_limit_and_survive_a_lost_wave(tmp_path, monkeypatch):
     monkeypatch.setenv("ANSIBLE_STRATEGY", "free")
     monkeypatch.setenv("ANSIBLE_ANY_ERRORS_FATAL", "1")

@@ -100,7 +100,6 @@ def play(fleet: Start, setup: str, history: str, chain: Sequence[str] = (), alwa
 
 
 @pytest.mark.sample
-@pytest.mark.smoke
 @pytest.mark.parametrize("setup", SHORT)
 def test_a_short_history(fleet: Start, setup: str) -> None:
     play(fleet, setup, SHORT[setup], always_status=False)

@@ -118,7 +118,7 @@ def test_the_chain_from_1_to_the_latest_2_and_back(fleet: Callable[..., Fleet]) 
 
 
 @pytest.mark.sample
-@pytest.mark.parametrize("version", [pytest.param(V1, marks=pytest.mark.smoke), OLD])
+@pytest.mark.parametrize("version", [V1, OLD])
 def test_a_version_that_cannot_start_is_rolled_back(fleet: Callable[..., Fleet], version: str) -> None:
     one = start(fleet, version)
     with one.load():

@@ -93,7 +93,6 @@ def done(one: Cluster, run: Run) -> None:
 
 
 @pytest.mark.sample
-@pytest.mark.smoke
 def test_a_data_node_whose_new_version_fails_serves_with_the_old_one(cluster: Cluster) -> None:
     with cluster.clients():
         run = cluster.run(fleet_package=BAD_DATA)

@@ -159,7 +159,6 @@ def test_an_archive_replaces_each_kind_of_install_and_rolls_back(fleet, tmp_path
 
 
 @pytest.mark.sample
-@pytest.mark.smoke
 def test_preflight_and_a_data_node_that_does_not_start(fleet: Callable[..., Any]) -> None:
     server = simulated(fleet, "debian12")
     files, effects = prepare(server), server.effects("old1")

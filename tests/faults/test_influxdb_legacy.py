@@ -215,7 +215,6 @@ UNABLE = (
 
 
 @pytest.mark.sample
-@pytest.mark.smoke
 def test_a_release_that_cannot_start_on_one_node_leaves_all_on_the_old_one(small: Callable[..., Legacy]) -> None:
     two = small(2)
     before = two.holdings()
@@ -311,7 +310,7 @@ def test_a_later_release_is_a_second_run(small: Callable[..., Legacy]) -> None:
 
 def test_an_old_host(legacy: Callable[..., Legacy]) -> None:
     """Python 2.7, init scripts, ansible-core 2.16; then the rollback."""
-    one = legacy("--nodes", "1", "--image", "oldhost", core="2.16")
+    one = legacy("--nodes", "1", "--image", "oldhost")
     before = one.holdings()
     with LegacyWriter(one.influx(), "written") as writer:
         run = one.run()

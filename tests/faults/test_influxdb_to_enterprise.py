@@ -119,7 +119,6 @@ def test_a_killed_run_resumes(server: Server) -> None:
 
 
 @pytest.mark.sample
-@pytest.mark.smoke
 def test_a_run_killed_after_the_stop_resumes_and_restarts_the_server_on_a_difference(server: Server) -> None:
     """The last run also has to copy a point that was written after the previous comparison."""
     old, new = Influx(server.address("old1"), ADMIN), server.data_nodes()[0]

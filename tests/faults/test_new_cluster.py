@@ -110,7 +110,6 @@ def test_a_controller_that_is_killed_in_one_phase_after_the_other(move: Move) ->
 
 
 @pytest.mark.sample
-@pytest.mark.smoke
 def test_rejected_documents_are_reported_and_copied_once_accepted(move: Move) -> None:
     move.new.put("accounts")
     guard = move.new.put("accounts", "_design/guard", body={"validate_doc_update": FORBIDS})

@@ -25,9 +25,10 @@ def versions(fleet: Fleet) -> set[str]:
 
 
 @pytest.mark.sample
+@pytest.mark.smoke
 def test_old_hosts_of_both_kinds_in_one_fleet(fleet: Callable[..., Fleet]) -> None:
     """Upgrade, repeat, and roll back with rebuilt packages."""
-    old = fleet(*OLD, core="2.16")
+    old = fleet(*OLD)
     assert old.sh("influx2", "command -v dpkg dpkg-query apt-get debconf-show update-rc.d rpm") == "/usr/bin/rpm"
     with old.writer("influx2") as writer:
         run = old.run(fleet_package=BOTH)
@@ -127,7 +128,7 @@ def test_influxdb_0_7_on_an_old_host(fleet: Callable[..., legacy.Legacy]) -> Non
     """The package restarts a running server before the old version is removed."""
     new = {"file": str(packages("influxdb_legacy-rpm") / "influxdb-0.8.3-1.x86_64.rpm")}
     options = ("--product", "influxdb_legacy", "--image", "centos6", "--data", "none")
-    one = fleet(*options, kind=legacy.Legacy, core="2.16", fleet_package=new)
+    one = fleet(*options, kind=legacy.Legacy, fleet_package=new)
     for node in one.hosts:
         legacy.fill(one.influx(node))
     settings = f"sha256sum {legacy.SHARED}/config.toml; readlink /etc/init.d/influxdb /usr/bin/influxdb; ls /etc/rc3.d"
@@ -140,7 +141,7 @@ def test_influxdb_0_7_on_an_old_host(fleet: Callable[..., legacy.Legacy]) -> Non
 
 
 def test_metastore_conversion(fleet: Callable[..., Fleet]) -> None:
-    one = fleet("--image", "centos6", *metastore.RECORDED, core="2.16", fleet_package=BOTH)
+    one = fleet("--image", "centos6", *metastore.RECORDED, fleet_package=BOTH)
     before = metastore.holdings(one)
     for playbook in ("influxdb", "cleanup"):
         run = one.run(playbook=playbook)
