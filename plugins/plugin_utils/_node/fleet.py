@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from collections import ChainMap
+from collections.abc import Iterable
 from functools import cached_property
 
 from ...module_utils._errors import FleetError
@@ -121,6 +122,7 @@ class Fleet(Scope):
     # Set by the phases and the rollback:
     phase_detail = Fact("")
     steps = Fact[list[str]]([])  # those reached in a change of the whole cluster
+    copies = Fact[Result]({})  # the result of node_copies
     backup = Fact[Result]({})
     swap = Fact[Result]({})  # set as soon as the node may have changed: without it, no rollback is tried
     outage = Fact[Result]({})  # see outage.py
@@ -166,6 +168,15 @@ class Fleet(Scope):
 
     def backup_dir_of(self, change: str) -> str:
         return f"{self.state_dir}/backup/{change}"
+
+    def back_up_files(self, paths: Iterable[str], attempt: str | None) -> None:
+        """Copy files into the backup. Without an attempt, the copies of an interrupted change are kept."""
+        self.copies = self.host.call("node_copies", paths=list(paths), dest=f"{self.backup_dir}/files", attempt=attempt)
+
+    def record_backup(self, kind: str, dump_bytes: int = 0, dump_files: int = 0, **details: object) -> None:
+        """Describe the backup for the report: the copied files, and any dump that the product's own tool wrote."""
+        size = {"bytes": self.copies["bytes"] + dump_bytes, "files": len(self.copies["files"]) + dump_files}
+        self.backup = {"kind": kind, "path": self.backup_dir, **size, "verified": True, **details}
 
     def record_open(self, role: str, details: Facts) -> None:
         """Record on the node what a role needs to return it to service, before the step that takes it out. {} ends that."""

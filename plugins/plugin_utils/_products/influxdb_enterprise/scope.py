@@ -45,7 +45,6 @@ class ClusterNode(InfluxServer):
     cluster_info = Fact[Result]({})  # the last result of influxdb_cluster_info, failed or not
     shard_info = Fact[Result]({})  # the same of influxdb_shard_info
     announced = Fact[list[Facts]]([])  # the changes of the service that staging predicted
-    copied = Fact[Result]({})  # bytes and files
     full_backup = Fact[Facts]({})  # the options of influxdb_cluster_backup, if this node takes it
     has_rejoined = Fact(False)
     changes_to_verify = Fact[list[dict[str, str]]]([])  # host and id

@@ -42,7 +42,6 @@ class InfluxLegacy(ProductScope):
     node = Fact(cast(LegacyNode, {}))
     address = Fact[Result]({})  # of the API, in the active configuration
     own_address = Fact[Result]({})  # the same in the server's own configuration
-    copies = Fact[Result]({})  # the result of node_copies
     baseline = Fact[Result]({})  # the cluster's fingerprint, on its first node
     procedure = Fact[Result]({})  # the conditions of the tasks in upgrade.yml and rollback.yml
     restarts = Fact(False)

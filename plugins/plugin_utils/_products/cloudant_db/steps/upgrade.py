@@ -30,14 +30,8 @@ def back_up_files(db: CloudantDb) -> None:
     require_no_blockers(fleet, of_cluster(cluster, own_name(db.node)))
     if not db.is_couchdb and not resumes:
         require_no_blockers(fleet, traffic_findings(db.balancer_pages, db.query_balancers(), True))
-    copies = db.host.call(
-        "node_copies",
-        paths=[db.etc_dir, *db.node["service"]["unit_files"]],
-        dest=f"{fleet.backup_dir}/files",
-        attempt=None if resumes else fleet.run.id,
-    )
-    size = {"bytes": copies["bytes"], "files": len(copies["files"])}
-    fleet.backup = {"kind": "configuration", "path": fleet.backup_dir, **size, "verified": True}
+    fleet.back_up_files([db.etc_dir, *db.node["service"]["unit_files"]], None if resumes else fleet.run.id)
+    fleet.record_backup("configuration")
     db.record = {} if resumes else record(cluster)
 
 

@@ -33,17 +33,9 @@ def stage_rollback(lb: Balancer) -> None:
 def back_up(lb: Balancer) -> None:
     fleet, unit = lb.fleet, lb.node["service"]
     paths = dict.fromkeys([*lb.config_files, *unit["environment_files"], *unit["unit_files"], *unit["scripts"]])
-    attempt = None if lb.node["resume"] or lb.mark else fleet.run.id
-    copies = lb.host.call("node_copies", paths=list(paths), dest=f"{fleet.backup_dir}/files", attempt=attempt)
-    count = len(copies["files"])
-    fleet.backup = {
-        "kind": "files",
-        "path": fleet.backup_dir,
-        "bytes": copies["bytes"],
-        "files": count,
-        "verified": True,
-    }
-    fleet.phase_detail = f"files copied: {count}"
+    fleet.back_up_files(paths, None if lb.node["resume"] or lb.mark else fleet.run.id)
+    fleet.record_backup("files")
+    fleet.phase_detail = f"files copied: {fleet.backup['files']}"
 
 
 def install(lb: Balancer) -> None:

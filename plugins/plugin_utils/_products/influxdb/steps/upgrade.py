@@ -32,12 +32,7 @@ def back_up_files(db: InfluxDB) -> None:
     fleet, is_fresh = db.fleet, not db.node["resume"]
     if is_fresh and "version" in (server := db.query_server()):  # in a large fleet, detection may have run hours ago
         db.node = {**db.node, "server": server}
-    copies = db.host.call(
-        "node_copies",
-        paths=arguments.files_of_service(db.node),
-        dest=f"{fleet.backup_dir}/files",
-        attempt=f"{fleet.run.id}-{db.attempt}" if is_fresh else None,
-    )
+    fleet.back_up_files(arguments.files_of_service(db.node), f"{fleet.run.id}-{db.attempt}" if is_fresh else None)
     is_raft = has_raft(fleet.plan_node["from"])
     has_data = is_fresh and db.backup != "none-acknowledged" and not (db.backup == "metadata" and is_raft)
     db.backup_plan = {
@@ -47,26 +42,20 @@ def back_up_files(db: InfluxDB) -> None:
         "data": has_data,
         "databases": arguments.databases(db.node) if has_data else [],
         "shards": arguments.expected_shards(db.node) if has_data else [],
-        "copied": {"bytes": copies["bytes"], "files": len(copies["files"])},
     }
 
 
 def record_baseline(db: InfluxDB) -> None:
-    fleet, copied, dumped = db.fleet, db.backup_plan["copied"], db.variables["__influxdb_backup"]
+    fleet, dumped = db.fleet, db.variables["__influxdb_backup"]
     if db.node["resume"]:
         snapshot = data.inspect_snapshots(db, fleet.backup_dir)["next"]
     else:
         observe_service(db, "recorded", fleet.backup_dir)
         data.save_baseline(db)
         snapshot = db.data_check.get("snapshot")
-    fleet.backup = {
-        "kind": db.backup,
-        "path": fleet.backup_dir,
-        **{key: copied[key] + dumped.get(key, 0) for key in ("bytes", "files")},
-        "verified": True,
-        "snapshot": snapshot if db.uses_snapshot else {},
-    }
-    fleet.phase_detail = f"{db.backup} backup verified, files copied: {copied['files']}"
+    snapshot = snapshot if db.uses_snapshot else {}
+    fleet.record_backup(db.backup, dumped.get("bytes", 0), dumped.get("files", 0), snapshot=snapshot)
+    fleet.phase_detail = f"{db.backup} backup verified, files copied: {len(fleet.copies['files'])}"
 
 
 def locate_metastore_backup(db: InfluxDB) -> None:

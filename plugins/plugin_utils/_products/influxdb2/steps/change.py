@@ -31,26 +31,15 @@ def back_up(db: InfluxDB2) -> None:
     fleet, node, is_fresh = db.fleet, db.node, not db.node["resume"]
     service, old = node["service"], db.servers["old"]
     paths = [old["config_path"], *service["environment_files"], *service["unit_files"], *service["scripts"]]
-    copies = db.host.call(
-        "node_copies",
-        paths=[*paths, *([old["settings"]["meta_dir"]] if db.converts else [])],
-        dest=f"{fleet.backup_dir}/files",
-        attempt=fleet.run.id if is_fresh else None,
-    )
+    paths += [old["settings"]["meta_dir"]] if db.converts else []
+    fleet.back_up_files(paths, fleet.run.id if is_fresh else None)
     if is_fresh:
         db.host.write_json(f"{fleet.backup_dir}/servers.json", db.servers)
         observe_service(db, "recorded", fleet.backup_dir)
         db.host.write_json(f"{fleet.backup_dir}/checked.json", db.data_check["baseline"])
         db.host.write_json(f"{fleet.backup_dir}/fingerprint.json", {})  # marks the change as unverified
-    fleet.backup = {
-        "kind": "metadata",
-        "path": fleet.backup_dir,
-        "bytes": copies["bytes"],
-        "files": len(copies["files"]),
-        "verified": True,
-        "snapshot": db.data_check.get("snapshot", {}),
-    }
-    fleet.phase_detail = f"backup verified, files copied: {len(copies['files'])}"
+    fleet.record_backup("metadata", snapshot=db.data_check.get("snapshot", {}))
+    fleet.phase_detail = f"backup verified, files copied: {fleet.backup['files']}"
 
 
 def _swap_options(db: InfluxDB2) -> Facts:

@@ -40,13 +40,7 @@ def full_backup_options(db: ClusterNode, directory: str) -> Facts:
 def back_up_files(db: ClusterNode) -> None:
     """Queries on mixed versions can be incomplete, so a resumed run keeps the earlier baseline."""
     fleet, is_fresh = db.fleet, not db.node["resume"]
-    copies = db.host.call(
-        "node_copies",
-        paths=files_of_service(db.node),
-        dest=f"{fleet.backup_dir}/files",
-        attempt=fleet.run.id if is_fresh and started_uniform(db.nodes) else None,
-    )
-    db.copied = {"bytes": copies["bytes"], "files": len(copies["files"])}
+    fleet.back_up_files(files_of_service(db.node), fleet.run.id if is_fresh and started_uniform(db.nodes) else None)
     db.full_backup = full_backup_options(db, fleet.backup_dir) if is_fresh else {}
 
 

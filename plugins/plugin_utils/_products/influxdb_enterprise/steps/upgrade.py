@@ -27,14 +27,9 @@ def record_backup(db: ClusterNode) -> None:
     fleet, dumped = db.fleet, db.variables["__influxdb_enterprise_backup"]
     if not db.node["resume"]:
         observe_service(db, "recorded")
-    fleet.backup = {
-        "kind": "full" if db.backup == "full" and db.node["leads"] else "metadata",
-        "path": fleet.backup_dir,
-        "bytes": db.copied["bytes"] + dumped.get("bytes", 0),
-        "files": db.copied["files"],
-        "verified": True,
-        "snapshot": db.data_check.get("snapshot", {}) if db.uses_snapshot else {},
-    }
+    kind = "full" if db.backup == "full" and db.node["leads"] else "metadata"
+    snapshot = db.data_check.get("snapshot", {}) if db.uses_snapshot else {}
+    fleet.record_backup(kind, dumped.get("bytes", 0), snapshot=snapshot)
     fleet.phase_detail = "configuration and metadata copied; the cluster is healthy"
 
 

@@ -31,12 +31,8 @@ def back_up_files(db: InfluxLegacy) -> None:
     fleet, unit, is_fresh = db.fleet, db.node["service"], db.is_first_attempt
     if is_fresh:  # in a large fleet, detection may have run hours ago
         require_version(db, fleet.plan_node["from"])
-    db.copies = db.host.call(
-        "node_copies",
-        paths=[db.config_path, *unit["unit_files"], *unit["environment_files"]],
-        dest=f"{fleet.backup_dir}/files",
-        attempt=fleet.run.id if is_fresh else None,
-    )
+    paths = [db.config_path, *unit["unit_files"], *unit["environment_files"]]
+    fleet.back_up_files(paths, fleet.run.id if is_fresh else None)
     if is_fresh:
         observe_service(db, "recorded")
 
@@ -57,7 +53,6 @@ def store_baseline(db: InfluxLegacy) -> None:
         db.host.write_json(f"{fleet.backup_dir}/fingerprint.json", baseline)
         db.host.write_json(f"{fleet.backup_dir}/cluster.json", {"nodes": db.members})
     kind = "directories, copied while the service is stopped" if db.backup == "copy" else "raft and wal, without shards"
-    size = {"bytes": db.copies["bytes"], "files": len(db.copies["files"])}
-    fleet.backup = {"kind": kind, "path": fleet.backup_dir, **size, "verified": True}
+    fleet.record_backup(kind)
     fleet.phase_detail = "configuration copied, fingerprint taken; the data is copied when the service stops"
     fleet.steps += ["backed up"]

@@ -87,7 +87,7 @@ def _swap(db: InfluxLegacy) -> None:
     if db.is_cluster:
         require_together(fleet, "stopped")
     # The backup's copy comes back later, so it must be the current file.
-    current = "" if db.is_closed else "".join(one["sha256"] for one in db.copies["files"] if one["path"] == path)
+    current = "" if db.is_closed else "".join(one["sha256"] for one in fleet.copies["files"] if one["path"] == path)
     quiet = {"host": db.own_address["host"], "port": db.quiet_port, "ssl": False}
     fleet.swap = packages.swap_to_new(
         fleet,

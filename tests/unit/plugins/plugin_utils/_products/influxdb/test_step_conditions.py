@@ -174,7 +174,7 @@ def test_a_resumed_upgrade_does_not_replace_its_backups(record, old, kind, due):
 
 @pytest.mark.parametrize(("record", "notes"), [(NODE, ["checked.json", "fingerprint.json"]), (RESUMED, [])])
 def test_a_resumed_upgrade_does_not_replace_its_baseline(record, notes):
-    facts = {"influxdb_backup_plan": {"copied": {"bytes": 1, "files": 1}}, "__influxdb_backup": {}}
+    facts = {"fleet_copies": {"bytes": 1, "files": [{}]}, "__influxdb_backup": {}}
     db, modules = node(influxdb_node=record, influxdb_uses_snapshot=record is NODE, **facts)
     upgrade.record_baseline(db)
     assert (written(modules), db.fleet.backup["snapshot"]) == (notes, SNAPSHOT)

@@ -84,7 +84,7 @@ def test_preflight_runs_the_checks_that_apply_to_the_change(monkeypatch, own, va
 @pytest.mark.parametrize(("own", "states"), [({}, ["predicted", "recorded"]), (RESUMED, [])])
 def test_a_resumed_upgrade_keeps_the_baseline_of_the_service(monkeypatch, own, states):
     replace(monkeypatch, stage.packages, "stage_packages")
-    copied = {"influxdb_enterprise_copied": {"bytes": 1, "files": 1}, "__influxdb_enterprise_backup": {}}
+    copied = {"fleet_copies": {"bytes": 1, "files": [{}]}, "__influxdb_enterprise_backup": {}}
     db, modules = node({"node_service": {"findings": [], "announced": []}}, record(**own), **copied)
     stage.stage_packages(db)
     upgrade.record_backup(db)

@@ -61,7 +61,7 @@ def member(results=None, members="a", peer=None, change=None, **variables):
         "fleet_new_package": PACKAGE,
         "influxdb_legacy_address": OPEN,
         "influxdb_legacy_own_address": OPEN,
-        "influxdb_legacy_copies": {"files": [], "bytes": 0},
+        "fleet_copies": {"files": [], "bytes": 0},
     }
     return scripted(
         InfluxLegacy,
