@@ -126,17 +126,6 @@ def locate_rollback_package(fleet: Fleet, name: str, service: str | None = None)
     )
 
 
-def swap_options(fleet: Fleet) -> Result:
-    """Return the options of node_swap that every change has."""
-    return {
-        "id": fleet.plan_node["backup_id"],
-        "binary": fleet.binary,
-        "state_dir": fleet.state_dir,
-        "stall_timeout": fleet.swap_timeout,
-        "reconnect_timeout": fleet.reconnect_timeout,
-    }
-
-
 def upgrade_options(fleet: Fleet) -> Result:
     """Return the options of node_swap that change to the staged version."""
     return {
@@ -147,33 +136,46 @@ def upgrade_options(fleet: Fleet) -> Result:
     }
 
 
-def rollback_options(fleet: Fleet) -> Result:
-    """Return the options of node_swap that restore the located rollback package. A requested rollback that fails is reversed."""
-    roll_forward = fleet.direction == "rollback" and fleet.rollback == "auto"
-    return {"state": "restored", "rollback_package": swap_package(fleet.old_package), "roll_forward": roll_forward}
-
-
 def swap_to_new(fleet: Fleet, **options: Any) -> Result:
     """Change to the staged version, add the result to fleet_swap, and return it. options are the product's, of node_swap."""
     return _swap(fleet, {**upgrade_options(fleet), **options})
 
 
 def swap_to_old(fleet: Fleet, **options: Any) -> Result:
-    """Return to the located rollback package, like swap_to_new."""
-    return _swap(fleet, {**rollback_options(fleet), **options})
+    """Return to the located rollback package, like swap_to_new. A requested rollback that fails is reversed."""
+    options.setdefault("roll_forward", fleet.direction == "rollback" and fleet.rollback == "auto")
+    return _swap(fleet, {"state": "restored", "rollback_package": swap_package(fleet.old_package), **options})
 
 
 def _swap(fleet: Fleet, options: Facts) -> Result:
-    result = run_swap(fleet, **{**swap_options(fleet), **options})
-    fleet.swap = swaps(fleet.swap, result)
+    result = run_swap(fleet, **options)
+    fleet.swap = swaps(
+        fleet.swap if "steps" in fleet.swap else {}, result
+    )  # otherwise it only says that a change began
     return result
 
 
 def run_swap(fleet: Fleet, **options: Any) -> Result:
     """Call node_swap and count its downtime, also if it fails."""
-    result = fleet.host.attempt("node_swap", **options)
-    if "outcome" in result:
-        outage.add_swap(fleet, result)
-    if result.get("failed"):
-        raise ModuleError(result)
+    result: Result = {}
+    try:
+        result = call_swap(fleet, **options)
+    except ModuleError as error:
+        result = error.facts
+        raise
+    finally:
+        if "outcome" in result:
+            outage.add_swap(fleet, result)
     return result
+
+
+def call_swap(fleet: Fleet, dry_run: bool = False, **options: Any) -> Result:
+    """Call node_swap, by default for the planned change."""
+    return (fleet.host.dry_run if dry_run else fleet.host).call(
+        "node_swap",
+        **{"id": fleet.plan_node["backup_id"], **options},
+        binary=fleet.binary,
+        state_dir=fleet.state_dir,
+        stall_timeout=fleet.swap_timeout,
+        reconnect_timeout=fleet.reconnect_timeout,
+    )

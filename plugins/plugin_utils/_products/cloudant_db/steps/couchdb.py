@@ -6,11 +6,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from .....module_utils._clients.usage import new_use
 from .....module_utils._errors import FleetError
 from .....module_utils._verdict import ACCEPT_PARTIAL
 from ...._node import outage, packages
-from ...._node.changes import read_note, swaps
+from ...._node.changes import read_note
 from ...._node.checks import blocker_messages, finding, rollback_package_findings
 from ...._records import Change, Result
 from .. import compatibility, formats, lockout
@@ -102,13 +104,13 @@ def check_stopped_rollback(db: CloudantDb, change: Change) -> None:
 def stage(db: CloudantDb) -> None:
     packages.stage_packages(db.fleet, db.package, db.node["version"], db.candidate.get("sha256", ""))
     if not db.node["resume"]:
-        db.host.dry_run.call("node_swap", **_swap_options(db), **packages.upgrade_options(db.fleet))
+        packages.call_swap(db.fleet, dry_run=True, **_swap_options(db), **packages.upgrade_options(db.fleet))
 
 
 def install(db: CloudantDb) -> None:
     """Once the new version runs, a failure leaves a cluster member in maintenance mode to catch up. A single node is rolled back."""
     fleet = db.fleet
-    _swap(db, packages.upgrade_options(fleet))
+    _swap(db, packages.swap_to_new)
     if db.swap_admits and fleet.rollback != "auto":
         fleet.safe_state = IN_SERVICE if db.admitted else IN_MAINTENANCE
     if fleet.swap["outcome"] in ("swapped", "unchanged") and len(db.node["nodes"]) > 1:
@@ -143,15 +145,12 @@ def undo(db: CloudantDb) -> None:
         raise FleetError(problem, remedy="finish the upgrade")
     packages.locate_rollback_package(db.fleet, db.package)
     prepare_config(db)  # again, for the administrators' passwords that were set while the node was drained
-    _swap(db, packages.rollback_options(db.fleet))
+    _swap(db, packages.swap_to_old)
 
 
-def _swap(db: CloudantDb, options: Result) -> None:
+def _swap(db: CloudantDb, swap: Callable[..., Result]) -> None:
     fleet = db.fleet
-    result = packages.run_swap(
-        fleet, **_swap_options(db), **options, couchdb=_admission(db) if db.swap_admits else None
-    )
-    fleet.swap = swaps(fleet.swap if "steps" in fleet.swap else {}, result)
+    swap(fleet, **_swap_options(db), couchdb=_admission(db) if db.swap_admits else None)
     if db.swap_admits:
         db.query_health()
         db.admitted = db.up_status == "ok"
@@ -175,7 +174,6 @@ def _query_shards(db: CloudantDb, only_unreplicated: bool = False) -> Result:
 
 def _swap_options(db: CloudantDb) -> Result:
     return {
-        **packages.swap_options(db.fleet),
         "service": db.service,
         # From 3.2.2, the Debian package adds an environment file that binds epmd to loopback.
         "preserve": [*db.preserved, f"/etc/default/{db.package}"],

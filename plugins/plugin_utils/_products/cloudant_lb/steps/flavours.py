@@ -91,9 +91,8 @@ class HAProxy(Flavour):
         # The upgrade's comparison may have passed. It must not stand for this one if the run is interrupted.
         names = {"service": self.lb.service, "program": self.lb.program}
         self.host.attempt("node_service", state="reopened", backup_dir=fleet.backup_dir, **names)
-        options = {**packages.swap_options(fleet), **self._swap_options()}
-        old = packages.swap_package(fleet.old_package)
-        fleet.swap = swaps(fleet.swap, packages.run_swap(fleet, **options, state="restored", rollback_package=old))
+        options = {**self._swap_options(), "rollback_package": packages.swap_package(fleet.old_package)}
+        fleet.swap = swaps(fleet.swap, packages.run_swap(fleet, state="restored", **options))
 
     def _swap_options(self) -> Facts:
         lb = self.lb

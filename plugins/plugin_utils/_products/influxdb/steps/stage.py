@@ -27,9 +27,9 @@ def stage_packages(db: InfluxDB) -> None:
 def start_old_version(db: InfluxDB) -> None:
     """A newer version refuses to start on raft.db and leaves it intact, so the staged rollback package can still use it."""
     fleet, earlier = db.fleet, db.fleet.findings
-    db.host.call(
-        "node_swap",
-        **{**packages.swap_options(fleet), "id": db.node["installed_over_raft"]["swap"]},
+    packages.call_swap(
+        fleet,
+        id=db.node["installed_over_raft"]["swap"],
         service=db.service,
         serving=False,
         package=packages.swap_package(fleet.old_package),

@@ -53,11 +53,9 @@ def note_earlier_outage(db: InfluxLegacy) -> None:
 def precopy(db: InfluxLegacy) -> None:
     fleet = db.fleet
     if not db.is_cluster and db.is_first_attempt:
-        db.host.call(
-            "node_swap",
+        packages.call_swap(
+            fleet,
             state="prepared",
-            id=fleet.plan_node["backup_id"],
-            state_dir=fleet.state_dir,
             service=db.service,
             keep=backup_paths(db.node, fleet.plan_node["path"], db.backup),
             ready=ready(db.own_address, "", 0, ""),

@@ -24,7 +24,8 @@ def swap(downtime, outcome="swapped", **more):
 
 
 def run_swap(fleet):
-    packages.run_swap(fleet, id="c", state="restored", service="db", ready={"url": "http://127.0.0.1"})
+    fleet.plan_node = {"backup_id": "c"}
+    packages.run_swap(fleet, state="restored", service="db", ready={"url": "http://127.0.0.1"})
 
 
 def stop(fleet):
