@@ -276,11 +276,9 @@ class Verification(job.Job):
             deleted = plural(total["deleted"], "value")
             record["notes"].append("While the server started, clients deleted {0} and overwrote {1}".format(deleted, total["overwritten"]))
 
-    def _was_stopped(self):
+    def _was_restarted_from_outside(self):
         # type: () -> bool
-        """Once the metadata of 2.x is saved, the installation follows, and a restart from outside counts too."""
-        if change_record.was_stopped(self.backup_dir):
-            return True
+        """Once the metadata of 2.x is saved, the installation follows, so any restart changes the version."""
         if not os.path.isdir(os.path.join(self.backup_dir, "metadata")):
             return False
         baseline = status(os.path.join(self.backup_dir, snapshot.CHECKED), True)
@@ -288,7 +286,7 @@ class Verification(job.Job):
 
     def _add_caveats(self, record):
         # type: (Dict[str, Any]) -> None
-        if not self.snapshots and (self.is_rollback or self._was_stopped()):
+        if not self.snapshots and (self.is_rollback or change_record.was_stopped(self.backup_dir) or self._was_restarted_from_outside()):
             record["skipped"].append("the data from before the restart, because {0} has no snapshot".format(path_text(self.backup_dir)))
             record["partial_accepted"] = False
         elif not self.snapshots:
