@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads the hinted handoff queues of the data nodes."""
+"""Reads the hinted handoff queues of the data nodes, and waits for them to drain."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -20,13 +20,13 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 QUERY = u"SHOW STATS FOR 'write'; SHOW STATS FOR 'hh_processor'; SHOW DIAGNOSTICS"
-DRAIN_POLLS, DRAIN_PAUSE = 45, 2.0
+DELIVERY_SECONDS = 90
 """A queue shows its bytes until it is purged, once a minute."""
-WAIT_PAUSE = 5.0
+WAIT_PAUSE, SHORT_PAUSE = 5.0, 2.0
 
 
-def wait_until_drained(read, stall_timeout, clock, sleep, report):
-    # type: (Callable[[], Found], float, Callable[[], float], Callable[[float], Any], Callable[[Found], Any]) -> Found
+def wait_until_drained(read, stall_timeout, clock, sleep, report, pause=WAIT_PAUSE):
+    # type: (Callable[[], Found], float, Callable[[], float], Callable[[float], Any], Callable[[Found], Any], float) -> Found
     """Repeat read() until the queues are drained or have stopped shrinking. Return its last result, or raise its last error."""
     deadline = Deadline(stall_timeout, clock)
     while True:
@@ -39,8 +39,9 @@ def wait_until_drained(read, stall_timeout, clock, sleep, report):
             if not deadline.left():
                 raise
             found = {"error": str(error)}
+        seconds = min(pause, deadline.left())
         report(found)
-        sleep(min(WAIT_PAUSE, deadline.left()))
+        sleep(seconds)
 
 
 def read_hinted_handoff(params, connect, sleep):
@@ -89,11 +90,14 @@ def await_delivery(nodes, shards, sleep):
     # type: (Any, List[Found], Callable[[float], Any]) -> None
     """Give the owners of these shards some time to empty their queues. The comparison that follows reports what is left."""
     waiting = sorted({owner["address"] for shard in shards for owner in shard["owners"]})
-    for _poll in range(DRAIN_POLLS):
-        waiting = [address for address in waiting if _is_queuing(nodes, address)]
-        if not waiting:
-            return
-        sleep(DRAIN_PAUSE)
+    polls = []  # type: List[Found]
+
+    def read():
+        # type: () -> Found
+        waiting[:] = [address for address in waiting if _is_queuing(nodes, address)]
+        return {"drained": not waiting, "bytes": 0}  # progress does not extend this wait
+
+    wait_until_drained(read, DELIVERY_SECONDS, lambda: len(polls) * SHORT_PAUSE, sleep, polls.append, SHORT_PAUSE)
 
 
 def _is_queuing(nodes, address):

@@ -19,10 +19,10 @@ except ImportError:  # Python 2.7
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError
-from ..._host.progress import Deadline
 from ..._http import connection
 from ..._http.client import HttpClient
 from ..api import query
+from ..cluster.hinted_handoff import SHORT_PAUSE, wait_until_drained
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
@@ -40,7 +40,6 @@ FAILURES = "SHOW STATS FOR 'coordinator'; SHOW STATS FOR 'cluster'"
 """InfluxDB Cluster has writeShardFail in the first, InfluxDB Enterprise in the second."""
 
 QUEUES = "SHOW STATS FOR 'hh_processor'"
-QUEUE_PAUSE = 2.0
 FULL = re.compile("no space left on device|disk quota exceeded|read-only file system")
 """Errors of a server that cannot write to its disk. It rejects writes to the same shards until it is restarted."""
 
@@ -100,22 +99,20 @@ class Nodes(object):
     def await_handoff(self):
         # type: () -> bool
         """Wait until all nodes respond and have delivered their queued writes, or make no progress. Return whether it had to wait."""
-        deadline, queued, waited = Deadline(self._patience, self._clock), self._queued(), False
-        while queued and deadline.left():
-            deadline.observe(-queued)
-            self._sleep(QUEUE_PAUSE)
-            queued, waited = self._queued(), True
-        return waited
+        polls = []  # type: List[Dict[str, Any]]
+        wait_until_drained(self._queues, self._patience, self._clock, self._sleep, polls.append, SHORT_PAUSE)
+        return bool(polls)
 
-    def _queued(self):
-        # type: () -> float
+    def _queues(self):
+        # type: () -> Dict[str, Any]
         try:
             rows = [row for node in self._clients for row in _rows(QUEUES, node.send("GET", _query_path(QUEUES)))]
+            queued = float(sum(row.get("queueBytes", row.get("queueDepth")) or 0 for row in rows))
         except query.QueryFailed as failure:
-            return float("inf") if failure.is_busy else 0
+            queued = float("inf") if failure.is_busy else 0
         except FleetError as error:
-            return float("inf") if error.facts["reason"] == "unreachable" else 0
-        return float(sum(row.get("queueBytes", row.get("queueDepth")) or 0 for row in rows))
+            queued = float("inf") if error.facts["reason"] == "unreachable" else 0
+        return {"drained": not queued, "bytes": queued}
 
     def turn(self):
         # type: () -> None

@@ -11,6 +11,7 @@ import itertools
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster import hinted_handoff
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.hinted_handoff import wait_until_drained
 
 
@@ -42,3 +43,11 @@ def test_zero_does_not_wait():
 def test_a_lasting_error_is_raised():
     with pytest.raises(FleetError, match="unreachable"):
         wait([None] * 5, 20)
+
+
+@pytest.mark.parametrize(("queuing", "seconds"), [({"a": 0, "b": 0}, 0), ({"a": 2, "b": 6}, 6), ({"a": 60, "b": 999}, 90)])
+def test_owners_get_a_fixed_time_to_deliver(monkeypatch, queuing, seconds):
+    pauses = []
+    monkeypatch.setattr(hinted_handoff, "_is_queuing", lambda _nodes, address: sum(pauses) < queuing[address])
+    hinted_handoff.await_delivery(None, [{"owners": [{"address": "a"}, {"address": "b"}]}], pauses.append)
+    assert sum(pauses) == seconds
