@@ -53,6 +53,12 @@ def account_for(binary, service=None):
     return Account(info.st_uid, _primary_group(info.st_uid), [])
 
 
+def has_access(account, mode, path):
+    # type: (Any, str, str) -> bool
+    """Return whether an account may read (r), write (w) or execute (x) a path."""
+    return not run_command(["test", "-" + mode, path], account=account).rc
+
+
 def unit_groups(name):
     # type: (Optional[str]) -> List[int]
     """Return the groups that a systemd unit names for its next start."""

@@ -15,7 +15,7 @@ import re
 from ansible.module_utils.common.text.converters import to_native
 
 from .._errors import FleetError
-from . import activity, links, procfs, service_info
+from . import activity, links, procfs, service_info, unit_start
 from .command import run_command
 from .error_output import excerpt
 from .hold import ScriptHold, UnitHold
@@ -143,7 +143,7 @@ class Systemd(object):
     def require_executables(self):
         # type: () -> None
         """Raise FleetError if the unit starts an executable that does not exist, which would end with 203/EXEC."""
-        commands = [command[0] for command in service_info.start_commands(self.name, self._run) if os.path.isabs(command[0])]
+        commands = [command[0] for command in unit_start.start_commands(self.name, self._run) if os.path.isabs(command[0])]
         for binary in [path for path in commands if not os.access(path, os.X_OK)] + self._forbidden_executable():
             raise FleetError(
                 "the unit {0} starts {1}, which is missing or which its user cannot execute with this package".format(self.name, binary),

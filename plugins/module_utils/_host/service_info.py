@@ -103,14 +103,6 @@ def service_files(found):
     return [path for part in ("unit_files", "scripts", "environment_files") for path in found[part]]
 
 
-def start_commands(name, run):
-    # type: (str, Callable[[List[str]], Any]) -> List[List[str]]
-    """Return the commands that a unit needs to start, each beginning with its program. Those that may fail are left out."""
-    shown = run(["systemctl", "show", name, "--property", "ExecStartPre,ExecStart,ExecStartPost"]).out
-    found = re.findall(r"path=(\S+) ; argv\[\]=(.*?) ; ignore_errors=no", shown)
-    return [[program] + arguments.split()[1:] for program, arguments in found]
-
-
 def script_service(name, processes, run, root=""):
     # type: (str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
     """Return a service that an init script or an upstart job starts.

@@ -14,8 +14,7 @@ import re
 import stat
 
 from . import unit_files
-from .account import account_for
-from .command import run_command
+from .account import account_for, has_access
 from .restart import start_command
 
 try:
@@ -35,7 +34,8 @@ def blockers(shown, run, root=""):
     state = "masked" if unit_files.value(shown, "UnitFileState").startswith("masked") else unit_files.value(shown, "LoadState")
     found = ["its unit " + UNUSABLE[state]] if state in UNUSABLE else []
     if not (unit.get("RootDirectory") or unit.get("RootImage")):
-        programs = [path for path in _literal(_required_programs(unit)) if not os.access(root + path, os.X_OK)]
+        commands = unit_files.commands(unit) + _required(unit, ["ExecStartPre", "ExecStartPost"])
+        programs = [path for path in _literal([command[0] for command in commands]) if not os.access(root + path, os.X_OK)]
         found += ["its start command {0} does not exist or is not executable".format(path) for path in programs]
         directories = [path for path in _literal([unit_files.value(unit, "WorkingDirectory")]) if not os.path.isdir(root + path)]
         found += ["its working directory {0} does not exist".format(path) for path in directories]
@@ -49,11 +49,18 @@ def _literal(paths):
     return [path for path in paths if path.startswith("/") and "%" not in path]
 
 
-def _required_programs(unit):
-    # type: (Dict[str, List[str]]) -> List[str]
-    others = unit.get("ExecStartPre", []) + unit.get("ExecStartPost", [])
-    required = [text for text in others if not re.search(r"^[@:+!]*-| ; ignore_errors=yes", text)]
-    return [command[0] for command in unit_files.commands({"ExecStart": unit.get("ExecStart", []) + required})]
+def start_commands(name, run):
+    # type: (str, Callable[[List[str]], Any]) -> List[List[str]]
+    """Return the commands that a unit needs to start, each beginning with its program."""
+    keys = ["ExecStartPre", "ExecStart", "ExecStartPost"]
+    return _required(unit_files.properties(run(["systemctl", "show", name, "--property", ",".join(keys)]).out), keys)
+
+
+def _required(unit, keys):
+    # type: (Dict[str, List[str]], List[str]) -> List[List[str]]
+    """Leave out the commands that may fail."""
+    texts = [text for key in keys for text in unit.get(key, []) if not re.search(r"^[@:+!]*-| ; ignore_errors=yes", text)]
+    return unit_files.commands({"ExecStart": texts})
 
 
 def _dependencies(shown, run):
@@ -71,6 +78,6 @@ def denied(shown, process, root=""):
     program = root + start_command(shown)[0]
     if process["user"] != unit_files.value(shown, "User") or not os.path.isfile(program) or os.stat(program).st_mode & stat.S_IXOTH:
         return []
-    if not run_command(["test", "-x", program], account=account_for(program, process)).rc:
+    if has_access(account_for(program, process), "x", program):
         return []
     return ["its user {0} cannot execute {1}".format(process["user"], program[len(root) :])]

@@ -12,7 +12,7 @@ import os
 import re
 
 from .._errors import FleetError
-from .._host import service_info
+from .._host import service_info, unit_start
 from .._host.procfs import read_text
 from .deb.conffiles import listed_files
 from .queries import read_only_manager
@@ -41,7 +41,7 @@ def predict(package, manager, run):
     kept = [path for path in files if package["keep_unit"] or not records.brought(name, path)]
     # A drop-in can replace the unit's commands, so only the effective ones count.
     units = [path for path in kept if path in found["unit_files"]]
-    commands = PATH.findall(" ".join(word for one in service_info.start_commands(package["service"], run) for word in one))
+    commands = PATH.findall(" ".join(word for one in unit_start.start_commands(package["service"], run) for word in one))
     packaged = [path for path in commands if _normal(path) in owned and _is_script(path) and not path.startswith("/etc/")]
     named = [(path, word) for path in units for word in _paths_in(path) if word in commands]
     scripts = [word for _path, word in named if _is_script(word) and not records.brought(name, word)]

@@ -14,8 +14,7 @@ import shutil
 
 from ..._errors import FleetError
 from ..._host import procfs, restart
-from ..._host.account import account_for
-from ..._host.command import run_command
+from ..._host.account import account_for, has_access
 from ..._host.store import native
 from ..._packages import staging
 from ..._service import rule
@@ -234,8 +233,8 @@ class CouchdbObserver(CloudantObserver):
         """The running server has its key in memory. The next one opens the port even if it cannot read the files."""
         port, process = ports.tls_port(settings), self.processes[0]
         for path in filter(None, [settings.get(("ssl", key)) for key in ports.TLS_FILES] if port else []):
-            test = ["test", "-r", os.path.join(os.path.dirname(self.etc.rstrip("/")), path)]
-            if port and run_command(test, account=account_for(process["exe"], process)).rc:
+            located = os.path.join(os.path.dirname(self.etc.rstrip("/")), path)
+            if port and not has_access(account_for(process["exe"], process), "r", located):
                 return {port: "{0}: the user {1} cannot read {2}".format(rule.FAILS, process["user"], path)}
         return {}
 

@@ -13,7 +13,7 @@ import re
 
 from ..._errors import FleetError, problem_of
 from ..._host import procfs, restart, unit_environment
-from ..._host.account import account_for
+from ..._host.account import account_for, has_access
 from ..._host.command import run_command
 from ..._host.paths import matches, os_path, path_text
 from ..._host.store import read_json
@@ -167,7 +167,7 @@ def _unwritable(new, account):
     # type: (Dict[str, str], Any) -> str
     """The conversion gives the service only the directories that it creates."""
     present = [path for path in (os.path.dirname(new["bolt"]), os.path.dirname(new["data"])) if os.path.isdir(path)]
-    denied = [path for path in present if run_command(["test", "-w", path], account=account).rc]
+    denied = [path for path in present if not has_access(account, "w", path)]
     return "The service's user cannot write to " + path_text(denied[0]) if denied else ""
 
 

@@ -24,7 +24,7 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
 from ..._host import execution, files, links, unit_environment
-from ..._host.account import Account, unit_groups
+from ..._host.account import Account, has_access, unit_groups
 from ..._host.activity import StartProgress
 from ..._host.command import PATH, run_command
 from ..._host.error_output import error_line
@@ -119,7 +119,7 @@ def _unusable_address(sandbox, config, environ):
     path = directory = found.get("[http] bind-socket", "") if found.get("[http] unix-socket-enabled") == "true" else ""
     while os.path.isabs(directory) and not os.path.isdir(directory):
         directory = os.path.dirname(directory)
-    if os.path.isabs(directory) and run_command(["test", "-w", directory], account=sandbox).rc:
+    if os.path.isabs(directory) and not has_access(sandbox, "w", directory):
         return "the socket {0} cannot be created, because the service's user cannot write to {1}".format(path, directory)
     return ""
 
