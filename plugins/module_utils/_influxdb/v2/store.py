@@ -25,6 +25,7 @@ from ..._host import files, links
 from ..._host.paths import path_text
 from ..._host.store import native
 from ..formats import bolt, meta_file
+from ..formats.keys import printable
 
 try:
     from typing import Any, Collection, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -135,7 +136,7 @@ class Store(object):
         # type: (bytes) -> Iterator[Tuple[str, Dict[str, Any]]]
         """Yield the keys and JSON objects of a bucket in order. All objects together take several times the size of the file."""
         for key in sorted(self.root.get(bucket, ())):
-            yield _text(key), self._decoded(bucket, self.root[bucket][key])
+            yield printable(key), self._decoded(bucket, self.root[bucket][key])
 
     def records(self, bucket):
         # type: (bytes) -> Dict[str, Dict[str, Any]]
@@ -196,7 +197,7 @@ class Store(object):
     def listed(self):
         # type: () -> List[str]
         """Return the objects that the API lists: not the tasks of checks, nor what a deleted organization or user has left."""
-        owners = {_text(key) for bucket in (ORGANIZATIONS, USERS) for key in self.root.get(bucket, ())} | {None}
+        owners = {printable(key) for bucket in (ORGANIZATIONS, USERS) for key in self.root.get(bucket, ())} | {None}
         return [
             name_of(kind, key, record)
             for bucket, kind in LISTED.items()
@@ -209,7 +210,7 @@ class Store(object):
         """Yield the name and a digest of each value that is no record."""
         for bucket, kind in OPAQUE.items():
             for key, value in self.root.get(bucket, {}).items():
-                yield " ".join([kind, _text(key[:ID_LENGTH]), _text(key[ID_LENGTH:])]).rstrip(), _digest(value)
+                yield " ".join([kind, printable(key[:ID_LENGTH]), printable(key[ID_LENGTH:])]).rstrip(), _digest(value)
 
     def items(self):
         # type: () -> Iterator[Tuple[str, Any]]
@@ -225,11 +226,6 @@ class Store(object):
             for group in policy["shard_groups"]:
                 for shard in group["shards"]:
                     yield "Shard {0}/{1}/{2}".format(key, POLICY, shard), (group["start_ns"], group["end_ns"])
-
-
-def _text(key):
-    # type: (bytes) -> str
-    return to_native(key.decode("utf-8", "replace"))
 
 
 def _digest(content):

@@ -109,6 +109,9 @@ class Config:
         for name, value in document.items():
             self._take(name.lower(), value)
 
+    def has(self, place: Place, value: Any) -> bool:
+        return place in self.values and same(unwrap(value), unwrap(self.values[place]))
+
     def _take(self, name: str, value: Any) -> None:
         if name in keys.LISTENERS:
             tables = [value] if isinstance(value, Mapping) else list(value) if isinstance(value, list) else []
@@ -203,7 +206,7 @@ class _Merger:
         self._carry_top_bind_address()
         for place, value in self.old.values.items():
             new_key = self._target_key(place, value)
-            if new_key and (with_defaults or new_key in keys.PATHS or not self._is_default(place, value)):
+            if new_key and (with_defaults or new_key in keys.PATHS or not self.defaults.has(place, value)):
                 self.chosen[new_key] = place, value
         for name in keys.LISTENERS:
             self._listener(name, self.old.entries.get(name, []))
@@ -235,9 +238,6 @@ class _Merger:
         if self.source < (0, 12) and unwrap(self.old.values.get(_OLD_BACKUP)) == "":
             self.old.values[_OLD_BACKUP] = self.old.values.pop(_BACKUP, self.defaults.values[_BACKUP])
 
-    def _is_default(self, place: Place, value: Any) -> bool:
-        return place in self.defaults.values and same(unwrap(value), unwrap(self.defaults.values[place]))
-
     def _target_key(self, place: Place, value: Any, entry: int | None = None) -> Place | None:
         """Return a value's key in the target version. Record it as dropped if either version ignores it."""
         row = keys.find(place)
@@ -247,7 +247,7 @@ class _Merger:
             )
             return None
         if row and row.moved_to is None and row.gone_in(self.target):
-            self._drop(place, value, entry, row.gone, entry is None and self._is_default(place, value), row.until)
+            self._drop(place, value, entry, row.gone, entry is None and self.defaults.has(place, value), row.until)
             return None
         return keys.current_key(place)
 

@@ -81,16 +81,13 @@ class _Carrier:
         self.lost += map(keys.variable, ignored)
         return CarryBack(self.edits, str(self.editor), self.announced, list(self._findings()))
 
-    def _is_default(self, place: Place, value: Any) -> bool:
-        return place in self.defaults.values and same(unwrap(value), unwrap(self.defaults.values[place]))
-
     def _carry(self, place: Place, value: Any, spelling: Place | None) -> None:
         """spelling is the setting's section and key in the saved file, if it is there."""
         renamed = [one for one in keys.BY_PLACE if keys.current_key(one) == place and _reads(self.old, one)]
         old_place = spelling or (place if _reads(self.old, place) else next(iter(renamed), None))
         if old_place not in (None, place):
             self.announced += [where(place), where(old_place)]
-        if same(unwrap(value), unwrap(self.before.values[spelling])) if spelling else self._is_default(place, value):
+        if same(unwrap(value), unwrap(self.before.values[spelling])) if spelling else self.defaults.has(place, value):
             return
         if old_place is None:
             self.lost.append(where(place))
@@ -105,7 +102,7 @@ class _Carrier:
             self.announced.append(where(spelling))
             return
         old_defaults = [one.old for one in keys.default_changes(self.old, self.running) if one.place == place]
-        was_default = self._is_default(place, value) or any(same(unwrap(value), one) for one in old_defaults)
+        was_default = self.defaults.has(place, value) or any(same(unwrap(value), one) for one in old_defaults)
         if place not in self.now.values and place not in keys.PATHS and not was_default:
             self.edits.append(where(place))
             self.editor.remove(*spelling)
