@@ -99,3 +99,15 @@ options:
 requirements:
   - influxdb >= 5.3.0 (Python library), to read replicas
 """
+
+    REMOVAL = r"""
+options:
+  accept:
+    description:
+      - Risks to accept for a removal. Another replica must be readable in any case.
+      - V(replica-differs) discards values that no other replica has. V(verification-partial) removes a replica that cannot be read.
+    type: list
+    elements: str
+    choices: [replica-differs, verification-partial]
+    default: []
+"""

@@ -23,17 +23,6 @@ options:
     description: The production server's HTTP API as seen from the node itself. Proxies are not used.
     type: str
     default: http://127.0.0.1:8086
-  certificate:
-    description:
-      - For HTTPS, the PEM file on the node with the server's own certificate. The server must present exactly that certificate.
-      - Without it, the certificate is verified against the node's certificate authorities.
-    type: path
-  username:
-    description: An administrator, if authentication is enabled.
-    type: str
-  password:
-    description: The password of O(username).
-    type: str
   token:
     description: An operator token of InfluxDB 2.
     type: str
@@ -56,10 +45,6 @@ options:
     type: float
     version_added: 0.2.0
     default: 0
-  reconnect_timeout:
-    description: Seconds for which the controller retries after it has lost the connection to the node.
-    type: int
-    default: 300
   resume:
     description: The state of an unfinished call. The action plugin sets it.
     type: str

@@ -113,8 +113,4 @@ options:
       A value that you set limits the total time. The default counts from the last progress.
     type: float
     default: 86400
-  reconnect_timeout:
-    description: Seconds that the controller tries to reach the node again after a lost connection, before it counts as unreachable.
-    type: int
-    default: 300
 """

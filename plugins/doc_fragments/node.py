@@ -48,3 +48,44 @@ options:
     description: Architecture of the package. Defaults to the node's.
     type: str
 """
+
+    SERVICE = r"""
+options:
+  service:
+    description: The name of the service.
+    type: str
+    required: true
+"""
+
+    WAIT = r"""
+options:
+  wait:
+    description:
+      - Seconds to wait for a running M(dbfleet.upgrade.node_swap), which an interrupted run may have left.
+      - After that it is reported as C(running).
+    type: int
+    default: 0
+"""
+
+    RECONNECT = r"""
+options:
+  reconnect_timeout:
+    description: Seconds to keep reconnecting after a lost connection, before the node counts as unreachable.
+    type: int
+    default: 300
+"""
+
+    API = r"""
+options:
+  certificate:
+    description:
+      - For HTTPS, the PEM file on the node with the server's own certificate. The server must present exactly that certificate.
+      - Without it, the certificate is verified against the node's certificate authorities.
+    type: path
+  username:
+    description: An administrator, if authentication is enabled.
+    type: str
+  password:
+    description: The password of O(username).
+    type: str
+"""

@@ -21,6 +21,7 @@ description:
     C(dbfleet_view_check_*). The samples are stored in O(state_dir), readable by their owner only.
 extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.on_node
+  - dbfleet.upgrade.node.state_dir
 attributes:
   check_mode:
     support: none
@@ -33,10 +34,6 @@ options:
     type: str
     choices: [recorded, compared]
     required: true
-  state_dir:
-    description: Directory for the baseline.
-    type: path
-    default: /var/lib/dbfleet
   home:
     description: CouchDB's installation directory. With it, completing a baseline queries only the shards whose files have changed.
     type: path

@@ -44,8 +44,8 @@ options:
     default: /opt/couchdb/etc
   state_dir:
     description: The state directory, which keeps the former value of the flag.
-    type: path
-    default: /var/lib/dbfleet
+extends_documentation_fragment:
+  - dbfleet.upgrade.node.state_dir
 attributes:
   check_mode:
     support: full

@@ -18,6 +18,7 @@ description:
   - The files hold secrets, so set C(no_log) on the task.
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.node.state_dir
 options:
   etc_dir:
     description: The configuration directory.
@@ -36,8 +37,6 @@ options:
     default: []
   state_dir:
     description: The state directory, whose backups and staged packages are examined for RV(findings).
-    type: path
-    default: /var/lib/dbfleet
   package:
     description: The name of the installed package, whose scripts are examined for RV(findings).
     type: str

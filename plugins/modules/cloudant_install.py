@@ -23,6 +23,7 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node
+  - dbfleet.upgrade.node.state_dir
 options:
   kind:
     description: V(db) for a database node, V(lb) for a load balancer node. A node that is both is refused.
@@ -44,8 +45,6 @@ options:
   state_dir:
     description:
       - Directory for the backup, the progress (C(installer.json)) and command output (C(installer.log)). Readable by root only.
-    type: path
-    default: /var/lib/dbfleet
   cast_path:
     description: Path of C(cast) on the node.
     type: path

@@ -36,14 +36,11 @@ options:
     description: Seconds to wait for a response.
     type: int
     default: 30
-  wait:
-    description: Seconds to wait for a running M(dbfleet.upgrade.node_swap) to finish.
-    type: int
-    default: 0
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.node.wait
 """
 
 EXAMPLES = r"""

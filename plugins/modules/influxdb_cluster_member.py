@@ -26,6 +26,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster.data_nodes
   - dbfleet.upgrade.influxdb_cluster.changes
   - dbfleet.upgrade.requests
+  - dbfleet.upgrade.influxdb_cluster.removal
 attributes:
   check_mode:
     support: full
@@ -56,14 +57,6 @@ options:
       - Adds a data node whose statistics (C(/debug/vars)) cannot be read. A node that reports shards is still refused.
     type: bool
     default: false
-  accept:
-    description:
-      - Risks to accept for a removal. Another replica must be readable in any case.
-      - V(replica-differs) discards values that no other replica has. V(verification-partial) removes a replica that cannot be read.
-    type: list
-    elements: str
-    choices: [replica-differs, verification-partial]
-    default: []
 notes:
   - Take a data node out of the load balancers before you remove it.
 seealso:

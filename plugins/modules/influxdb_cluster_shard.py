@@ -24,6 +24,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_cluster.data_nodes
   - dbfleet.upgrade.influxdb_cluster.changes
   - dbfleet.upgrade.requests
+  - dbfleet.upgrade.influxdb_cluster.removal
 attributes:
   check_mode:
     support: full
@@ -48,14 +49,6 @@ options:
   source:
     description: The data node to copy from. Defaults to the one with the largest replica.
     type: str
-  accept:
-    description:
-      - Risks to accept for a removal. Another replica must be readable in any case.
-      - V(replica-differs) discards values that no other replica has. V(verification-partial) removes a replica that cannot be read.
-    type: list
-    elements: str
-    choices: [replica-differs, verification-partial]
-    default: []
 notes:
   - The request returns when the copy has finished, so set O(timeout) high enough for the largest shard.
 seealso:

@@ -43,6 +43,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_directories
   - dbfleet.upgrade.influxdb_migration
   - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.node.reconnect
 notes:
   - Needs root, or the user of the service. Measurements that differ are sorted in temporary files in F(/var/tmp).
   - Not tested on InfluxDB Enterprise.

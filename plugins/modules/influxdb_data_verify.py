@@ -27,6 +27,8 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_directories.v2
   - dbfleet.upgrade.influxdb_data.change
   - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.node.reconnect
+  - dbfleet.upgrade.node.api
 seealso:
   - module: dbfleet.upgrade.influxdb_data_check
 """

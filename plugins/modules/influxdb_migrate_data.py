@@ -25,6 +25,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_legacy
   - dbfleet.upgrade.influxdb_legacy.storage
   - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.node.reconnect
 attributes:
   check_mode:
     support: full
@@ -73,10 +74,6 @@ options:
     type: bool
     version_added: 0.2.0
     default: false
-  reconnect_timeout:
-    description: Seconds to keep reconnecting after a lost connection.
-    type: int
-    default: 300
 seealso:
   - module: dbfleet.upgrade.influxdb_shard_space
     description: Create the shard spaces first.

@@ -34,15 +34,12 @@ options:
     type: list
     elements: path
     default: []
-  wait:
-    description: Seconds to wait for a running M(dbfleet.upgrade.node_swap) to finish.
-    type: int
-    default: 0
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_directories
   - dbfleet.upgrade.attributes.read_only
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.node.wait
 """
 
 EXAMPLES = r"""

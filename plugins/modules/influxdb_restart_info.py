@@ -16,21 +16,15 @@ author:
 description:
   - For 0.10 to 1.x. Compares the settings that the server reports, its ports, and its access without credentials. Secrets are masked.
 extends_documentation_fragment:
-  - dbfleet.upgrade.attributes
-attributes:
-  check_mode:
-    support: full
-    description: Changes nothing.
+  - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.node.service
+  - dbfleet.upgrade.node.api
 options:
   product:
     description: A single server, or the kind of a cluster's node.
     type: str
     choices: [influxdb, influxdb_data, influxdb_meta]
     default: influxdb
-  service:
-    description: The name of the service.
-    type: str
-    required: true
   program:
     description: The path of the server's binary.
     type: str
@@ -43,15 +37,6 @@ options:
     description: The server's HTTP API as seen from the node itself.
     type: str
     required: true
-  certificate:
-    description: For HTTPS, the PEM file on the node with the server's own certificate. The server must present exactly that certificate.
-    type: path
-  username:
-    description: An administrator, if authentication is enabled.
-    type: str
-  password:
-    description: The password of O(username).
-    type: str
   timeout:
     description: Seconds to wait for a response.
     type: int

@@ -20,8 +20,6 @@ description:
 options:
   state_dir:
     description: Backup directory whose free disk space is reported. It need not exist.
-    type: path
-    default: /var/lib/dbfleet
   user:
     description: Expected owner of all files. Without this option and O(group), ownership is not checked.
     type: str
@@ -34,6 +32,7 @@ options:
 extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_directories
   - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.node.state_dir
 """
 
 EXAMPLES = r"""

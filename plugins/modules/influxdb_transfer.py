@@ -48,6 +48,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.influxdb_directories
   - dbfleet.upgrade.influxdb_migration
   - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.node.reconnect
 seealso:
   - module: dbfleet.upgrade.influxdb_compare
     description: Compare both sides afterwards.

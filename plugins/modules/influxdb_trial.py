@@ -26,6 +26,9 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.influxdb_data
   - dbfleet.upgrade.influxdb_data.test_server
+  - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.node.reconnect
+  - dbfleet.upgrade.node.api
 attributes:
   check_mode:
     description: Checks memory and disk space and returns the limits. Starts and writes nothing.
@@ -40,8 +43,6 @@ options:
     default: completed
   state_dir:
     description: The state directory. The trial uses C(trial) below it.
-    type: path
-    default: /var/lib/dbfleet
   run_id:
     description: Identifies the trial, so that a repeated call follows it instead of starting another. Required with O(state=completed).
     type: str

@@ -19,6 +19,7 @@ description:
 extends_documentation_fragment:
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.node.service
 options:
   state:
     description: V(recorded) saves the baseline. V(returned) compares with it, removes it, and applies O(hold).
@@ -33,10 +34,6 @@ options:
     description: Names that the product's package has before or after the change. The first installed one counts.
     type: list
     elements: str
-    required: true
-  service:
-    description: Name of the service.
-    type: str
     required: true
   files:
     description: Configuration files outside the usual directories of the service and the packages.

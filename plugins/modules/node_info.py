@@ -21,6 +21,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.node.wait
 options:
   package: &package
     description: Name of the package, for example C(influxdb).
@@ -59,12 +60,6 @@ options:
     description: Whether to look for containers, and for what else manages each product.
     type: bool
     default: true
-  wait:
-    description:
-      - Seconds to wait for a running M(dbfleet.upgrade.node_swap), which an interrupted run may have left.
-      - After that it is reported as C(running).
-    type: int
-    default: 0
 """
 
 EXAMPLES = r"""

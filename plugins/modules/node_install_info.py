@@ -21,6 +21,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.binary
+  - dbfleet.upgrade.node.state_dir
 options:
   name:
     description: Name of the package.
@@ -63,8 +64,6 @@ options:
     type: str
   state_dir:
     description: The collection's state directory, which need not exist.
-    type: path
-    default: /var/lib/dbfleet
   keep_unit:
     description: As for M(dbfleet.upgrade.node_swap).
     type: bool

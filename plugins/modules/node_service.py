@@ -19,6 +19,8 @@ description:
   - A difference does not fail the task. Check RV(objection) and RV(findings).
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes
+  - dbfleet.upgrade.node.service
+  - dbfleet.upgrade.node.api
 attributes:
   check_mode:
     support: full
@@ -41,10 +43,6 @@ options:
     type: str
     choices: [cloudant, couchdb, haproxy, influxdb, influxdb2, influxdb_data, influxdb_join, influxdb_meta, other]
     default: other
-  service:
-    description: The name of the service.
-    type: str
-    required: true
   program:
     description: The server's binary. For InfluxDB its path, otherwise its name is enough.
     type: str
@@ -55,9 +53,6 @@ options:
   url:
     description: The server's HTTP API as seen from the node itself. Proxies are not used. Optional for V(haproxy) and V(other).
     type: str
-  certificate:
-    description: For HTTPS, the PEM file on the node with the server's own certificate. The server must present exactly that certificate.
-    type: path
   validate_certs:
     description: For HTTPS to Cloudant Local or CouchDB, whether to verify the certificate.
     type: bool
@@ -65,12 +60,6 @@ options:
   ca_path:
     description: For HTTPS to Cloudant Local, CouchDB or HAProxy, a PEM file of CA certificates on the node. Defaults to the system's.
     type: path
-  username:
-    description: An administrator, if authentication is enabled.
-    type: str
-  password:
-    description: The password of O(username).
-    type: str
   timeout:
     description: Seconds to wait for a response.
     type: int

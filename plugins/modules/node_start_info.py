@@ -16,16 +16,9 @@ author:
 description:
   - Tests them as the service's user, with the groups that its unit adds. Starts no server.
 extends_documentation_fragment:
-  - dbfleet.upgrade.attributes
-attributes:
-  check_mode:
-    support: full
-    description: Changes nothing.
+  - dbfleet.upgrade.attributes.read_only
+  - dbfleet.upgrade.node.service
 options:
-  service:
-    description: The name of the service.
-    type: str
-    required: true
   user:
     description: The user that the server runs as.
     type: str

@@ -28,6 +28,9 @@ author:
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node.binary
+  - dbfleet.upgrade.node.state_dir
+  - dbfleet.upgrade.node.service
+  - dbfleet.upgrade.node.reconnect
 attributes:
   check_mode:
     description: Predicts RV(ignore:changed) without writing to the node.
@@ -49,12 +52,8 @@ options:
     required: true
   state_dir:
     description: Directory for the backup, the progress record (C(swap.json)) and the log (C(swap.log)). Only root can read it.
-    type: path
-    default: /var/lib/dbfleet
   service:
     description: Name of the service. With O(state=swapped) it has to be running, unless O(serving=false).
-    type: str
-    required: true
   package:
     description:
       - The new version, as a file on the node. Required with O(state=swapped).
@@ -442,10 +441,6 @@ options:
     description: Seconds without RV(progress) until the controller stops waiting and fails. Ignored if O(timeout) is set.
     type: int
     default: 3600
-  reconnect_timeout:
-    description: Seconds to keep reconnecting after a lost connection, before the node counts as unreachable.
-    type: int
-    default: 300
 """
 
 EXAMPLES = r"""
