@@ -205,3 +205,9 @@ def test_the_units_user_must_be_able_to_execute_its_command(tmpdir, mode, user, 
     tmpdir.ensure("usr/bin/influxd").chmod(mode)
     found = unit_start.denied(listed(dict(UNIT, User=user)), {"pid": 7, "user": user}, str(tmpdir))
     assert found == (["its user nobody cannot execute /usr/bin/influxd"] if is_denied else [])
+
+
+def test_start_commands_leave_out_those_that_may_fail():
+    optional = "{ path=/bin/rm ; argv[]=/bin/rm /lock ; ignore_errors=yes }"
+    shown = "ExecStartPre={0}\nExecStartPre={1}\nExecStart={2}\nExecStartPost=\n".format(optional, LAUNCHER, COMMAND.format("-config /c"))
+    assert unit_start.start_commands("db", lambda _argv: Result(0, shown, "")) == [["/start.sh"], ["/usr/bin/influxd", "-config", "/c"]]
