@@ -14,7 +14,8 @@
         tasks_from: settings
 
 - name: Validate settings and packages
-  hosts: &everyone "{{ ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default(fleet_group | default('all'))) }}"
+  hosts: "{{ query('dbfleet.upgrade._play_hosts',
+    ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default(fleet_group | default('all')))) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false
@@ -44,7 +45,7 @@
         rolespec_validate: false
 
 - name: Plan
-  hosts: *everyone
+  hosts: &everyone "{{ ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default(fleet_group | default('all'))) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false

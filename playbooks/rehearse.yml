@@ -16,7 +16,8 @@
         fleet_path: influxdb
 
 - name: Read the packages
-  hosts: &everyone "{{ ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default('influxdb')) }}"
+  hosts: "{{ query('dbfleet.upgrade._play_hosts',
+    ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default('influxdb'))) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false
@@ -43,7 +44,7 @@
       when: inventory_hostname in hostvars['localhost'].fleet_selected_hosts
 
 - name: Report the rehearsal
-  hosts: *everyone
+  hosts: "{{ ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default('influxdb')) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false

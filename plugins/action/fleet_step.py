@@ -21,8 +21,11 @@ from ..plugin_utils._ansible import compatibility
 from ..plugin_utils._ansible.action import Base
 from ..plugin_utils._ansible.follower import HEARTBEAT
 from ..plugin_utils._ansible.heartbeat import WORKER
+from ..plugin_utils._ansible.invocation import entry_point
 from ..plugin_utils._ansible.results import PENDING
 from ..plugin_utils._engine.role import FLEET
+from ..plugin_utils._engine.usage import entry_point_error
+from ..plugin_utils._node.fleet import Fleet
 from ..plugin_utils._products.registry import PRODUCTS, UTILITIES
 from ..plugin_utils._records import Result
 from ..plugin_utils._steps.host import Host
@@ -57,6 +60,10 @@ class ActionModule(Base):
             and not self.task.delegate_facts
         ):
             host.set(**pending)
+        if misuse := entry_point_error(*entry_point(self.task), Fleet(host)):
+            if self.task.no_log:
+                self.display.display(misuse)
+            return {"msg": misuse, "failed": True}
         label = f"{host.name}  {self.task.name or name}"
         try:
             # A little later than the heartbeat of an action that the step calls, which says more.

@@ -38,6 +38,8 @@ OF_ACTION = (
 )
 OF_MODULES = (
     "ansible.constants:config.get_plugin_vars",
+    "ansible.context:CLIARGS",
+    "ansible.inventory.manager:InventoryManager.subset",
     "ansible.plugins.connection.ssh:Connection._build_command",
     "ansible.plugins.loader:module_loader.find_plugin_with_context",
     "ansible.vars.manager:VariableManager.get_delegated_vars_and_hostname",
@@ -68,6 +70,7 @@ def missing_names(action: Any) -> list[str]:
         **{f"ActionBase.{name}": partial(attrgetter(name), action) for name in OF_ACTION},
         **{name: partial(resolve_name, name) for name in of_modules},
         "Play._action_groups": lambda: action._task.get_play()._action_groups,
+        "Role._from_files": lambda: action._task._role and action._task._role._from_files,
         "ValidationResult._no_log_values": lambda: resolve_name(validation)({})._no_log_values,
         "VariableManager._inventory": lambda: action._task.get_variable_manager()._inventory,
         "WorkerProcess._play_context": lambda: attrgetter("_play_context")(multiprocessing.current_process()),

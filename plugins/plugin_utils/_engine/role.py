@@ -10,6 +10,7 @@ from .._node.fleet import Fleet
 from .._node.packages import stage_installer
 from .._steps.scope import Role
 from .steps import change, controller, inspection, report, restart, stage
+from .usage import check_usage
 
 FLEET = Role(
     name="fleet",
@@ -56,5 +57,6 @@ FLEET = Role(
         report.report_status,
         report.require_healthy,
         stage_installer,
+        check_usage,
     ),
 )

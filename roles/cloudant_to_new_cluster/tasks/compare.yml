@@ -1,4 +1,7 @@
 ---
+- name: Refuse to run outside a playbook of the collection
+  dbfleet.upgrade.fleet_step: {step: fleet.check_usage}
+
 - name: Compare the databases
   dbfleet.upgrade.couchdb_compare:
     source: "{{ cloudant_to_new_cluster_old }}"

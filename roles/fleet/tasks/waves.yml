@@ -9,6 +9,6 @@
         file: upgrade.yml
         apply:
           throttle: 0
-      loop: "{{ [fleet_plan_node.wave] if inventory_hostname in hostvars['localhost'].fleet_queue | default([]) and fleet_ready else [] }}"
+      loop: "{{ [fleet_plan_node.wave] if __fleet_run and inventory_hostname in hostvars['localhost'].fleet_queue and fleet_ready else [] }}"
       loop_control:
         loop_var: fleet_wave

@@ -1,6 +1,7 @@
 ---
 # The state of a run is kept in the facts of localhost, whether or not localhost is in the play.
-__fleet_run: "{{ hostvars['localhost'].fleet_run | mandatory('The start of the run was skipped. Run the whole playbook, without --start-at-task.') }}"
+__fleet_run: "{{ hostvars['localhost'].fleet_run
+  | mandatory('This entry point cannot run alone. Run a whole playbook, such as dbfleet.upgrade.fleet, without --start-at-task.') }}"
 __fleet_upgrades: "{{ __fleet_run.direction == 'upgrade' }}"
 __fleet_started: "{{ fleet_outcome.phase | default('') != 'gate' }}"
 __fleet_succeeded: "{{ fleet_outcome.status | default('') in ['done', 'nothing', 'waiting'] }}"

@@ -1,7 +1,7 @@
 ---
 # With the old version already back, only its snapshot is left to restore.
 - name: Try the old version before the node changes
-  when: fleet_recovery.unfinished is none
+  when: fleet_recovery.unfinished | default(none) is none
   block:
     - name: Locate the rollback package, and carry back the settings that were made since the upgrade
       dbfleet.upgrade.fleet_step: {step: influxdb.stage_old_version}

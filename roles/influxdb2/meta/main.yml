@@ -12,4 +12,6 @@ galaxy_info:
     - name: Ubuntu
       versions: [all]
 dependencies:
-  - role: dbfleet.upgrade.influxdb  # for its defaults; it has no main tasks
+  - role: dbfleet.upgrade.influxdb  # for its defaults only
+    when: false
+    tags: [never]  # saves the skipped task

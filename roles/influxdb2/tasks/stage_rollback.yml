@@ -1,7 +1,7 @@
 ---
 # With the old version already back, only its snapshot is left to restore.
 - name: Try the old version before the node changes
-  when: fleet_recovery.unfinished is none
+  when: fleet_recovery.unfinished | default(none) is none
   block:
     - name: Locate the rollback package, and test it with the configuration
       dbfleet.upgrade.fleet_step: {step: influxdb2.stage_old_version}

@@ -1,7 +1,7 @@
 ---
 - name: Undo the drain of an interrupted run
   dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.undrain}
-  when: influxdb_enterprise_node.out | length > 0 and influxdb_enterprise_node.resume is none
+  when: influxdb_enterprise_node.out | default('') | length > 0 and influxdb_enterprise_node.resume is none
 
 - name: Stage both packages, and check that the new version reads the settings with the same effect
   dbfleet.upgrade.fleet_step: {step: influxdb_enterprise.stage_packages}

@@ -1,4 +1,7 @@
 ---
+- name: Refuse to run outside a playbook of the collection
+  dbfleet.upgrade.fleet_step: {step: fleet.check_usage}
+
 - name: Create the users and databases, and raise the replication factor
   dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.import_metadata}
   when: influxdb_to_enterprise_joins

@@ -1,4 +1,7 @@
 ---
+- name: Refuse to run outside a playbook of the collection
+  dbfleet.upgrade.fleet_step: {step: fleet.check_usage}
+
 - name: Create the continuous queries, compare the service, and complete the join
   dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.finish_join}
   when: influxdb_to_enterprise_joins

@@ -1,0 +1,3 @@
+---
+- name: Refuse to run outside a playbook of the collection
+  dbfleet.upgrade.fleet_step: {step: fleet.check_usage}
