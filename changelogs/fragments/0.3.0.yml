@@ -23,6 +23,8 @@ minor_changes:
   - influxdb - ``influxdb_trial_queries`` compares your own queries on both versions.
   - influxdb, influxdb2, influxdb_enterprise - the plan names the clients that an upgrade or rollback would break, and their new settings
     (``fleet_clients_period``). The result shows those that are rejected or have stopped writing. An unused input no longer blocks a conversion.
+  - With ``-vvv``, a step prints each module call and the traceback of its error.
+  - An untested ansible-core causes a warning. One that lacks what the collection needs, or cannot use a node's Python, is named before any change.
   - Requests carry the user agent ``dbfleet``.
   - InfluxDB - an error no longer hides the findings about the data, and ``--check`` tests the old version before a rollback.
     A conversion to 2.x and its rollback have an estimate, and ``start-prevented`` names the tasks with which 2.x would not start.

@@ -19,6 +19,14 @@ _BAD_TEMPLATE = re.compile(r"(?:template error while templating string|Syntax er
 """This error quotes the value, which may be a secret."""
 CRASHED = ("MODULE FAILURE", "Module result deserialization failed")
 """The messages of a module that returned no result, before and from ansible-core 2.19."""
+_OLD_PYTHON = re.compile(
+    r'\A(?:(?!Traceback).)*File "(?:<stdin>|[^"]*AnsiballZ_\w+\.py)".*^SyntaxError: ', re.DOTALL | re.MULTILINE
+)
+"""Ansible's own wrapper cannot be compiled."""
+_USE_ANOTHER_PYTHON = (
+    "The node's Python is too old for this ansible-core (SyntaxError). What to do: "
+    "use ansible-core 2.16, which supports Python 2.7 and 3.6, or set ansible_python_interpreter to a newer Python"
+)
 
 
 def reason(result: Facts) -> str:
@@ -32,6 +40,8 @@ def reason(result: Facts) -> str:
         streams = ("module_stderr", "stderr", "exception", "stdout")
         errors = next((text for name in streams if (text := str(result.get(name) or "").strip())), "")
         message = errors.splitlines()[-1] if errors else message or "no reason was given"
+        if "module_stdout" in result and _OLD_PYTHON.search(f"{errors}\n{result['module_stdout']}"):
+            message = _USE_ANOTHER_PYTHON
     return message if message.endswith((".", "!", "?")) else message + "."
 
 
