@@ -149,9 +149,8 @@ def swap_to_old(fleet: Fleet, **options: Any) -> Result:
 
 def _swap(fleet: Fleet, options: Facts) -> Result:
     result = run_swap(fleet, **options)
-    fleet.swap = swaps(
-        fleet.swap if "steps" in fleet.swap else {}, result
-    )  # otherwise it only says that a change began
+    earlier = fleet.swap if "steps" in fleet.swap else {}  # otherwise it only says that a change began
+    fleet.swap = swaps(earlier, result)
     return result
 
 

@@ -71,12 +71,12 @@ def wait_until(what: str, reached: Callable[[], bool], limit: float = PATIENCE) 
     """Wait for a condition, retrying while the server is unreachable."""
     deadline = time.monotonic() + limit
     last = ""
-    while time.monotonic() < deadline:
+    while (started := time.monotonic()) < deadline:
         try:
             if reached():
                 return
             last = ""
         except (OSError, http.client.HTTPException, LabError) as error:
             last = f": {error}"
-        time.sleep(0.2)
+        time.sleep(min(1.0, max(0.2, 3 * (time.monotonic() - started))))  # a costly check must leave CPU for the work
     raise LabError(f"timed out after {limit:.0f} s waiting until {what}{last}")
