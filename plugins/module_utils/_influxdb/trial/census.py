@@ -92,7 +92,7 @@ class Census(object):
     def take(self, scopes, report):
         # type: (Dict[str, Optional[Set[Any]]], Callable[[int, int], None]) -> Iterator[Tuple[Any, Dict[Any, Tuple[int, Any]]]]
         """Yield each query with its result. The shards that clients are writing to come last, close to the snapshot."""
-        for number, shard in enumerate(sorted(scopes, key=lambda one: (self._wal_bytes(one) > 0, self._shards[one].start))):
+        for number, shard in enumerate(sorted(scopes, key=lambda one: (wal_bytes(self._dirs, os_path(one)) > 0, self._shards[one].start))):
             report(number, len(scopes))
             for pair in self._of_shard(self._query(shard, scopes[shard], self._fields_of(self._api, shard))):
                 yield pair
@@ -134,7 +134,7 @@ class Census(object):
         """
         if not whole.fields:
             return
-        is_hot = self._wal_bytes(whole.shard) > 0
+        is_hot = wal_bytes(self._dirs, os_path(whole.shard)) > 0
         whole = whole._replace(sums=is_hot and self._level == "points")
         sample = None if self._is_small(whole.shard) else self._sample(whole.shard)
         for part in whole.of_each(whole.selection.cut(int(time.time()) * BILLION) if is_hot else []) or [whole]:
