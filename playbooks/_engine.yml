@@ -14,7 +14,7 @@
         tasks_from: settings
 
 - name: Validate settings and packages
-  hosts: "{{ query('dbfleet.upgrade._play_hosts',
+  hosts: "{{ query('dbfleet.upgrade.fleet_play_hosts',
     ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default(fleet_group | default('all')))) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false

@@ -1,6 +1,6 @@
 ---
 - name: Remove the backups, snapshots and packages of verified changes
-  hosts: "{{ query('dbfleet.upgrade._play_hosts', fleet_hosts | default('all')) }}"
+  hosts: "{{ query('dbfleet.upgrade.fleet_play_hosts', fleet_hosts | default('all')) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false

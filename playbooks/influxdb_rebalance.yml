@@ -1,6 +1,6 @@
 ---
 - name: Rebalance the shards of InfluxDB clusters
-  hosts: "{{ query('dbfleet.upgrade._play_hosts', fleet_hosts | default('influxdb_enterprise')) }}"
+  hosts: "{{ query('dbfleet.upgrade.fleet_play_hosts', fleet_hosts | default('influxdb_enterprise')) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false

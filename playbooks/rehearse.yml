@@ -16,7 +16,7 @@
         fleet_path: influxdb
 
 - name: Read the packages
-  hosts: "{{ query('dbfleet.upgrade._play_hosts',
+  hosts: "{{ query('dbfleet.upgrade.fleet_play_hosts',
     ['localhost'] + query('ansible.builtin.inventory_hostnames', fleet_hosts | default('influxdb'))) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false

@@ -1,6 +1,6 @@
 ---
 - name: Render a report again, or merge the reports of several jobs
-  hosts: "{{ query('dbfleet.upgrade._play_hosts', ['localhost', 'all']) }}"
+  hosts: "{{ query('dbfleet.upgrade.fleet_play_hosts', ['localhost', 'all']) }}"
   strategy: ansible.builtin.linear
   any_errors_fatal: false
   gather_facts: false

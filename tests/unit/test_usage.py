@@ -51,7 +51,7 @@ def run(tmp_path):
 def test_every_playbook_checks_the_command_before_it_connects(path):
     plays = load(path)
     first = plays[1] if plays[0]["name"].startswith("Collect") else plays[0]
-    assert first.get("ansible.builtin.import_playbook") == "_engine.yml" or "_play_hosts" in first["hosts"]
+    assert first.get("ansible.builtin.import_playbook") == "_engine.yml" or "fleet_play_hosts" in first["hosts"]
 
 
 @pytest.mark.parametrize(

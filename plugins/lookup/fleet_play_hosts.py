@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 DOCUMENTATION = r"""
-name: _play_hosts
+name: fleet_play_hosts
 author: dbfleet contributors (@dbfleet)
 version_added: 0.3.0
 short_description: (internal) Refuse a command that would skip a playbook
@@ -23,7 +23,7 @@ options:
 
 EXAMPLES = r"""
 - name: Report the status of every node
-  hosts: "{{ query('dbfleet.upgrade._play_hosts', 'all') }}"
+  hosts: "{{ query('dbfleet.upgrade.fleet_play_hosts', 'all') }}"
   tasks: []
 """
 
