@@ -1,0 +1,88 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The manual's rollbacks without Ansible, command for command. They keep the later writes, and allow another upgrade."""
+
+from __future__ import annotations
+
+import json
+import re
+import textwrap
+
+import pytest
+from conftest import TESTS
+from influxdb2_fleet import NODE, V1, needs_real_servers, start, verified
+from test_cloudant_db import MAINTENANCE, Cluster, is_whole, package
+
+from dbfleet_lab.clients.couchdb_api import Couch
+from dbfleet_lab.datasets import couch_fixture
+from dbfleet_lab.datasets.influxdb2_fixture import ORG, TOKEN
+from dbfleet_lab.datasets.influxdb_fixture import ADMIN
+from dbfleet_lab.packaging import vendor_packages
+from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
+from dbfleet_lab.shell import wait_until
+
+COUCHDB_OLD, COUCHDB_NEW = "3.3.1", "3.5.2"
+
+
+def blocks(page, heading):
+    """Return the shell blocks between a heading and the next one."""
+    section = (TESTS.parent / "docs" / page).read_text("utf-8").split(f"# {heading}\n")[1].split("\n##")[0]
+    return [textwrap.dedent(block) for block in re.findall(r"(?s)```sh\n(.*?) *```", section)]
+
+
+def drift(one):
+    run = one.run(playbook="status")
+    return [
+        found["id"]
+        for node in json.loads((run.reports / "status.json").read_text())["nodes"]
+        for found in node["drift"]
+    ]
+
+
+@needs_real_servers
+@pytest.mark.parametrize(
+    ("old", "headings"),
+    [(OLD, ["To an earlier 2.x"]), (V1, ["To 1.x", "Copying points from 2.x to 1.x"])],
+    ids=["to_2", "to_1"],
+)
+def test_influxdb2(fleet, old, headings):
+    one = start(fleet, old)
+    with one.load():
+        verified(one.run(influxdb_trial="never"))
+    login = f"export INFLUX_TOKEN={TOKEN} INFLUX_ORG={ORG} INFLUX_USERNAME={ADMIN[0]} INFLUX_PASSWORD={ADMIN[1]}"
+    commands = [block for heading in headings for block in blocks("influxdb2.md", heading)]
+
+    print(one.sh(NODE, "\n".join(["set -e", login, *commands])))
+
+    one.require(old)
+    assert "change-undone" in drift(one)
+    verified(one.run(influxdb_trial="never"))
+    one.require(NEW)
+
+
+@pytest.mark.skipif(
+    not {COUCHDB_OLD, COUCHDB_NEW} <= set(vendor_packages.versions("couchdb")), reason="needs Apache's packages"
+)
+def test_couchdb(fleet):
+    options = ("--product", "couchdb", "--version", COUCHDB_OLD, "--nodes", "1", "--balancers", "0")
+    one = fleet(*options, kind=Cluster, fleet_target_version=COUCHDB_NEW, fleet_package=package(COUCHDB_NEW))
+    verified(one.run())
+    couch, vm_args = one.couch("db1"), one.vm_args("db1")
+    couch.put("later")
+    couch.put("later", "document", body={"value": 1})
+    one.set("db1", "admins", "later", "later-password")
+    wait_until("the password is hashed", lambda: "later = -pbkdf2" in one.sh("db1", "grep -r ^later /opt/couchdb/etc"))
+    one.sh("db1", "echo machine 127.0.0.1 login {} password {} > ~/.netrc".format(*couch_fixture.ADMIN))
+    *restart, return_to_service = blocks("cloudant_db.md", "Manual rollback")
+
+    one.sh("db1", "\n".join(["set -e", *restart]))
+    wait_until("CouchDB is in maintenance mode", lambda: one.up() == [MAINTENANCE])
+    wait_until("it has caught up", lambda: couch.get("_node", "_local", "_system")["internal_replication_jobs"] == 0)
+    one.sh("db1", return_to_service)
+
+    is_whole(one, COUCHDB_OLD)
+    assert one.vm_args("db1") == vm_args
+    assert Couch(one.address("db1"), ("later", "later-password")).get("later", "document")["value"] == 1
+    assert "change-undone" in drift(one)
+    verified(one.run())
+    is_whole(one, COUCHDB_NEW)
