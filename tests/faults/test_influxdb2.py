@@ -52,7 +52,9 @@ def exposed(one: Fleet2) -> list[str]:
     found = [str(file) for file in files if any(secret.encode() in file.read_bytes() for secret in secrets)]
     grep = "grep -F " + " ".join(f"-e {secret}" for secret in secrets)
     # Before 2.9, the bolt file holds the tokens in plain text, and so do its copies.
-    on_node = f"{grep} -rls --exclude='influxd.bolt*' --exclude=bolt /var/lib/dbfleet /var/log /etc /tmp /var/tmp /root"
+    on_node = (
+        f"{grep} -rls --exclude='influxd.bolt*' --exclude='*bolt' /var/lib/dbfleet /var/log /etc /tmp /var/tmp /root"
+    )
     return found + one.sh(NODE, f"{on_node}; journalctl -o export | {grep} -a; true").splitlines()
 
 
@@ -107,6 +109,7 @@ def test_the_chain_from_1_to_the_latest_2_and_back(fleet: Callable[..., Fleet]) 
         hop(NEW, one.run)
         assert not (places := exposed(one)), "\n".join(places)
         assert one.sh(NODE, "stat -c %a /var/lib/dbfleet") == "700"
+        assert one.sh(NODE, "stat -c %a /var/lib/dbfleet/backup/*/converted.bolt").split() == ["600", "600"]
         process = one.sh(NODE, one.processes)
         cleanup = one.run(playbook="cleanup")
         assert cleanup.code == 0, cleanup.text

@@ -21,6 +21,8 @@ from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.packaging.influxdb2_packages import NEW, OLD
 from dbfleet_lab.shell import wait_until
 
+pytestmark = pytest.mark.vendor
+
 COUCHDB_OLD, COUCHDB_NEW = "3.3.1", "3.5.2"
 
 

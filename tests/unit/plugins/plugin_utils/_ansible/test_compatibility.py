@@ -30,7 +30,9 @@ def foreign_names(files):
 
 def test_only_one_package_uses_private_names():
     files = [
-        file for kind in ("action", "callback", "filter", "lookup", "plugin_utils") for file in (PLUGINS / kind).rglob("*.py")
+        file
+        for kind in ("action", "callback", "filter", "lookup", "plugin_utils")
+        for file in (PLUGINS / kind).rglob("*.py")
     ]
     assert foreign_names([file for file in files if file.parent != PACKAGE]) == set()
 
