@@ -8,8 +8,9 @@
   gather_facts: false
   become: false
   tasks:
+    # An import would validate the variables even if tags skip this playbook.
     - name: Collect the node's settings
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: dbfleet.upgrade.fleet
         tasks_from: settings
 

@@ -9,7 +9,7 @@
   become: false
   tasks:
     - name: Collect the node's settings
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: dbfleet.upgrade.fleet
         tasks_from: settings
       vars:
@@ -24,7 +24,7 @@
   become: false
   tasks:
     - name: Start the run
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: dbfleet.upgrade.influxdb_rehearse
         tasks_from: packages
       vars:
@@ -51,6 +51,6 @@
   become: false
   tasks:
     - name: Report the results
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: dbfleet.upgrade.influxdb_rehearse
         tasks_from: report

@@ -7,6 +7,6 @@
   become: false
   tasks:
     - name: Render the report
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: dbfleet.upgrade.fleet
         tasks_from: rewrite

@@ -11,6 +11,6 @@
     fleet_direction: status
   tasks:
     - name: Collect the status
-      ansible.builtin.import_role:
+      ansible.builtin.include_role:
         name: dbfleet.upgrade.fleet
         tasks_from: status
