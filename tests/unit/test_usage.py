@@ -78,6 +78,7 @@ def test_the_users_own_tasks_can_be_selected():
     [
         ("influxdb", "--tags=backup", "without --tags"),
         ("status", "--start-at-task=Back up and verify the metastore", "cannot start at a task"),
+        ("haproxy", "--check", "The group haproxy matches no host"),
         ("couchdb_to_new_cluster", "--limit=node", "No host is selected"),
     ],
 )
@@ -87,9 +88,10 @@ def test_doing_nothing_fails(run, playbook, option, message):
 
 
 def test_a_site_playbook_selects_imports_by_tag(run):
-    plays = [{"import_playbook": f"dbfleet.upgrade.{name}"} for name in ("influxdb", "rehearse", "cleanup")]
+    plays = [{"import_playbook": f"dbfleet.upgrade.{name}"} for name in ("influxdb", "rehearse", "cleanup", "report")]
     code, text = run([*plays, {"import_playbook": "dbfleet.upgrade.status", "tags": "db"}], "--tags=db")
     assert code == 0 and "node - ? ? unreachable" in text, text
+    assert "TASK [" not in text.partition("PLAY [Report the status")[0]
 
 
 def entry_points():

@@ -26,7 +26,8 @@ def start(run: Facts, hostvars: HostVars, selection: Facts) -> dict[str, Any]:
     """Return the run's hosts, settings, packages, hooks and peers. Bad input is returned in "error", so that it reaches the report.
 
     selection: matched (the hosts of the pattern), limit (the hosts that --limit leaves, or None), group (the playbook's whole group),
-    named (whether the user chose hosts), awx_sliced, and report_dir (used if the settings cannot be read).
+    named (whether the user chose hosts), default_group (its name, unless fleet_hosts is set), awx_sliced,
+    and report_dir (used if the settings cannot be read).
     """
     allowed = set(selection["limit"] or selection["matched"])
     found: dict[str, Any] = {
@@ -43,6 +44,11 @@ def start(run: Facts, hostvars: HostVars, selection: Facts) -> dict[str, Any]:
 
 
 def _validate(found: dict[str, Any], run: Facts, hostvars: HostVars, selection: Facts) -> None:
+    if not selection["matched"] and selection.get("default_group"):
+        raise FleetError(
+            f"The group {selection['default_group']} matches no host of the inventory",
+            remedy="check the inventory (-i), or select another group with -e fleet_hosts=GROUP",
+        )
     wanted = found["settings"] = settings(found["hosts"], hostvars)
     if run["direction"] == "rollback" and not selection["named"]:
         raise FleetError(

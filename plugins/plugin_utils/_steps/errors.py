@@ -23,9 +23,11 @@ _OLD_PYTHON = re.compile(
     r'\A(?:(?!Traceback).)*File "(?:<stdin>|[^"]*AnsiballZ_\w+\.py)".*^SyntaxError: ', re.DOTALL | re.MULTILINE
 )
 """Ansible's own wrapper cannot be compiled."""
+_NO_PYTHON = re.compile(
+    r"The module interpreter .* was not found\.?|The module failed to execute correctly, you probably need.*\n.*"
+)
 _USE_ANOTHER_PYTHON = (
-    "The node's Python is too old for this ansible-core (SyntaxError). What to do: "
-    "use ansible-core 2.16, which supports Python 2.7 and 3.6, or set ansible_python_interpreter to a newer Python"
+    "What to do: set ansible_python_interpreter to a supported Python. For 2.7 or 3.6, use ansible-core 2.16"
 )
 
 
@@ -41,7 +43,9 @@ def reason(result: Facts) -> str:
         errors = next((text for name in streams if (text := str(result.get(name) or "").strip())), "")
         message = errors.splitlines()[-1] if errors else message or "no reason was given"
         if "module_stdout" in result and _OLD_PYTHON.search(f"{errors}\n{result['module_stdout']}"):
-            message = _USE_ANOTHER_PYTHON
+            message = f"The node's Python is too old for this ansible-core (SyntaxError). {_USE_ANOTHER_PYTHON}"
+    if _NO_PYTHON.fullmatch(message):
+        message = f"{message.splitlines()[0].rstrip('.')}. {_USE_ANOTHER_PYTHON}"
     return message if message.endswith((".", "!", "?")) else message + "."
 
 

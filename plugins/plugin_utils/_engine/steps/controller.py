@@ -83,6 +83,7 @@ def _selection(fleet: Fleet) -> Facts:
         "limit": variables["ansible_play_hosts_all"] if is_limited else [],
         "group": variables["groups"].get(variables.get("fleet_group", "all"), []),
         "named": "fleet_hosts" in variables or is_limited,
+        "default_group": "" if "fleet_hosts" in variables else variables.get("fleet_group", "all").partition("[")[0],
         # AWX runs the slices of a job as a workflow that has the job template's name.
         "awx_sliced": variables.get("awx_workflow_job_name") == variables.get("awx_job_template_name", ""),
         "report_dir": fleet.report_dir,

@@ -15,6 +15,7 @@ UNCOMPILED = '  File "{}", line 3\n    from __future__ import annotations\nSynta
     ("stream", "text", "is_old"),
     [
         ("module_stderr", UNCOMPILED.format("<stdin>"), True),
+        ("msg", "Task failed: Action failed: The module interpreter '/usr/bin/python3' was not found.", True),
         ("module_stdout", UNCOMPILED.format("/root/.ansible/tmp/x/AnsiballZ_node_info.py"), True),
         (
             "module_stderr",
