@@ -31,7 +31,9 @@ options:
     type: bool
     default: false
   accept:
-    description: With V(verification-partial), a change whose recorded comparison is partial counts as verified. Other ids are ignored.
+    description:
+      - With V(verification-partial), a change whose recorded comparison is partial counts as verified.
+      - V(change-undone), V(data-diverged) and V(data-gone) permit the removal in that state. Other ids are ignored.
     type: list
     elements: str
     default: []
