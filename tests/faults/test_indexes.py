@@ -173,7 +173,7 @@ def test_a_crash_at_startup_is_named_and_recover_repairs_it(fleet: Callable[...,
         files[drop_in] += f"ExecStart=\nExecStart={FORKING.replace('/usr/lib/influxdb/scripts', '/usr/local/bin')}\n"
     for path, text in files.items():
         one.sh(NODE, f"printf %s {shlex.quote(text)} >{path}; chmod 755 {path}")
-    failed = one.run(playbook="rollback", fleet_hosts="influxdb")
+    failed = one.run(playbook="rollback", fleet_hosts="influxdb", fleet_accept=["restart-differs"])
     assert failed.code != 0 and "exited during startup" in failed.text and "SIGBUS" in failed.text, failed.text
     one.sh(NODE, f"rm {drop_in}")
     recovered = one.run(playbook="recover")
