@@ -88,7 +88,6 @@ def drop_test_series(one: Fleet) -> None:
 
 def prepare(one: Fleet) -> None:
     """Switch to tsi1, drop the newest 500 of 1000 series, and make one segment that compacts to exactly a page."""
-    one.sh(NODE, "echo OPEN_FILE_LIMIT=1024 >>/etc/default/influxdb")  # the vendor's init.sh asks for too many
     settings = r'index-version = "tsi1"\nmax-index-log-file-size = "1k"'
     one.sh(NODE, rf"sed -i '/^ *index-version/d; s/^\[data\]/&\n{settings}/' /etc/influxdb/influxdb.conf; {RESTART}")
     query(one, "CREATE DATABASE app; CREATE DATABASE page")

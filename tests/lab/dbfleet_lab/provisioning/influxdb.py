@@ -21,7 +21,7 @@ from dbfleet_lab.containers.node import PRODUCTION, RECORDED, SMALL, Node
 from dbfleet_lab.containers.podman import Podman
 from dbfleet_lab.datasets import influxdb_fixture, production
 from dbfleet_lab.loopback import influxd
-from dbfleet_lab.packaging import influx_packages, packages
+from dbfleet_lab.packaging import influx_packages, packages, vendor_packages
 from dbfleet_lab.provisioning.interface import Database, Fleet, FleetSpec, in_parallel
 from dbfleet_lab.shell import LabError
 
@@ -106,6 +106,9 @@ def start(node: Node, podman: Podman, cache: Cache) -> str:
 
 def _provision(fleet: Fleet, node: Node) -> None:
     node.install(fleet.podman, packages.find(fleet.cache, node.product, node.version, node.kind.packages))
+    if not node.kind.systemd and vendor_packages.versions("influxdb"):
+        # The vendor's init script fails if the container cannot raise its limit to 65536.
+        fleet.podman.write(node.container, "/etc/default/influxdb", "OPEN_FILE_LIMIT=1024\n", append=True)
     if node.data == PRODUCTION or node.auth or node.https or fleet.spec.indexes:
         _reset(node, fleet.podman)
     if node.kind.systemd:
