@@ -114,7 +114,8 @@ def test_the_chain_from_1_to_the_latest_2_and_back(fleet: Callable[..., Fleet]) 
         cleanup = one.run(playbook="cleanup")
         assert cleanup.code == 0, cleanup.text
         assert one.sh(NODE, one.processes) == process
-    assert not {"data", "wal", "meta"} & set(one.sh(NODE, f"ls {STORAGE}").split()), cleanup.text
+    left = set(one.sh(NODE, f"ls {STORAGE} {STORAGE}/meta").split())
+    assert left & {"data", "wal", "meta.db", "node.json"} == {"node.json"}, cleanup.text  # it keeps 1.x from starting
     one.restart("")
     one.require(NEW)
     assert collector.lost() == []
