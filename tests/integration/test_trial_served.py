@@ -245,7 +245,7 @@ def test_the_queries_of_the_operator_are_compared_while_clients_write(server, se
         "SELECT v FROM old": "differs",
         "SELECT count(v) FROM (SELECT v FROM m)": "same",
         "SELECT v FROM later..m": "fails",
-        "SELECT v FROM m WHERE $timeFilter": "invalid",
+        "SELECT no_such_function(v) FROM m": "invalid",
         "SHOW STATS FOR 'httpd'": "changing",
     }
     with repeating(lambda number: server.write("db", f"m v={number}")):
