@@ -8,7 +8,7 @@
   tasks:
     - name: Start the fleets
       ansible.builtin.command:
-        argv: "{{ [lab, 'up', __fleet, '--keep-bytecode', '--inventory', inventory ~ '/' ~ __fleet ~ '.yml'] + item | split }}"
+        argv: "{{ [lab, 'up', __fleet, '--quick', '--inventory', inventory ~ '/' ~ __fleet ~ '.yml'] + item | split }}"
       loop: "{{ lookup('ansible.builtin.env', 'LAB_UP') | split(' and ') }}"
       loop_control:
         index_var: number

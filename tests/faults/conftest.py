@@ -213,7 +213,7 @@ def fleets(folder: Path, prefix: str) -> Iterator[Callable[..., Fleet]]:
         if re.search("oldhost|centos6", " ".join(options)):
             core = "2.16"  # the last that manages Python 2.7
         inventory = folder / f"{name}.yml"
-        lab("up", name, "--keep-bytecode", "--inventory", str(inventory), *options)
+        lab("up", name, "--quick", "--inventory", str(inventory), *options)
         return kind(name, inventory, folder, core, variables=variables)
 
     yield start

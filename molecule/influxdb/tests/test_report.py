@@ -31,8 +31,8 @@ def test_data_is_verified(node: dict[str, Any]) -> None:
     assert node["fingerprint"]["differences"] == []
     assert node["fingerprint"]["method"] == "snapshot"
     assert not node["fingerprint"].get("skipped")
-    # The fixture alone has 120,000 values; the rest depends on how long the clients ran.
-    assert node["fingerprint"]["before"]["values"] > 120000
+    # The fixture alone has 12,000 values; the rest depends on how long the clients ran.
+    assert node["fingerprint"]["before"]["values"] > 12000
 
 
 def test_backup_is_verified(node: dict[str, Any]) -> None:

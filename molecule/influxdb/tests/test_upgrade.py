@@ -58,7 +58,7 @@ def static_part(held):
 
 def test_static_data_is_preserved(influx: Influx, holdings_before: dict[str, Any]) -> None:
     before = static_part(holdings_before)
-    assert sum(count for held in before["points"].values() for count, _digest in held.values()) == 30000
+    assert sum(count for held in before["points"].values() for count, _digest in held.values()) == 3000
     assert static_part(holdings(influx)) == before
 
 

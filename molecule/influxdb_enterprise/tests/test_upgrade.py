@@ -25,7 +25,7 @@ def test_every_data_node_keeps_its_data(host: Host, name: str) -> None:
         pytest.skip("a meta node holds no data")
     before = noted(f"holdings-{name}.json")
     now = holdings(Influx(host.ansible.get_variables()["ansible_host"]))
-    assert sum(count for held in before["points"].values() for count, _digest in held.values()) == 30000
+    assert sum(count for held in before["points"].values() for count, _digest in held.values()) == 3000
     assert {policy: now["points"][policy] for policy in before["points"]} == before["points"]
     assert [now[part] for part in ("users", "grants")] == [before[part] for part in ("users", "grants")]
 

@@ -27,7 +27,7 @@ def noted(name: str) -> Any:
 
 def test_every_data_node_has_the_source_data(host: Host) -> None:
     before = noted("holdings.json")
-    assert sum(count for held in before["points"].values() for count, _digest in held.values()) == 30000
+    assert sum(count for held in before["points"].values() for count, _digest in held.values()) == 3000
     for name in ("data1", "data2"):
         variables = host.backend.ansible_runner.get_variables(name)
         now = holdings(Influx(variables["ansible_host"]))

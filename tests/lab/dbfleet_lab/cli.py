@@ -79,7 +79,7 @@ def _up(options: argparse.Namespace) -> None:
         auth=options.auth,
         https=options.https,
         balancers=options.balancers,
-        keep_bytecode=options.keep_bytecode,
+        quick=options.quick,
         restartable=options.restartable,
         net_admin=options.net_admin,
         hardened=options.hardened or "",
@@ -200,9 +200,7 @@ def _parser() -> argparse.ArgumentParser:
     up.add_argument(
         "--https", action="store_true", help="serve HTTPS with a certificate from the lab's CA (influxdb, influxdb2)"
     )
-    up.add_argument(
-        "--keep-bytecode", action="store_true", help="compile Ansible's modules once for all nodes, not for every task"
-    )
+    up.add_argument("--quick", action="store_true", help="share bytecode, and load a tenth of the points")
     up.add_argument("--restartable", action="store_true", help="keep the containers when they stop")
     up.add_argument("--net-admin", action="store_true", help="let nodes filter their own traffic")
     up.add_argument(

@@ -7,6 +7,7 @@ Ansible discards it after each run, and with few nodes a fifth of a run goes to 
 
 from __future__ import annotations
 
+import atexit
 import gc
 import os
 from pathlib import Path
@@ -36,5 +37,6 @@ class CallbackModule(CallbackBase):
         Path(constants.DEFAULT_LOCAL_TMP, "ansiballz_cache").symlink_to(os.environ["DBFLEET_PACKED"])
         # Most workers then exit before their first garbage collection, which would copy the pages shared with the parent.
         gc.set_threshold(50_000)
+        atexit.register(gc.freeze)
         # Polling for results every millisecond, the default, takes a tenth of a core from the nodes.
         constants.DEFAULT_INTERNAL_POLL_INTERVAL = 0.01

@@ -84,7 +84,7 @@ class Fleets:
         """Start the nodes of all products and make their names resolvable."""
         key = keys.ssh_key(self.cache).with_suffix(".pub")
         wanted = [
-            replace(node, needs=node.needs + spec.extra_packages)
+            replace(node, needs=node.needs + spec.extra_packages, quick=spec.quick)
             for product in products
             for node in product.nodes(spec)
         ]
@@ -92,7 +92,7 @@ class Fleets:
             wanted = [node if node.kind.systemd else replace(node, needs=(*node.needs, "sudo")) for node in wanted]
         if spec.net_admin:
             wanted = [replace(node, capabilities=(*node.capabilities, "NET_ADMIN")) for node in wanted]
-        nodes = in_parallel(lambda node: node.boot(self.podman, key, spec.keep_bytecode, spec.restartable), wanted)
+        nodes = in_parallel(lambda node: node.boot(self.podman, key, spec.restartable), wanted)
         hosts = "".join(f"{node.names}\n" for node in nodes)
         in_parallel(lambda node: self.podman.write(node.container, "/etc/hosts", hosts, append=True), nodes)
         return Fleet(spec, nodes, self.cache, self.podman, folder)

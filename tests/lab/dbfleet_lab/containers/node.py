@@ -40,6 +40,7 @@ class Node:
     data: str = SMALL
     product: str = "influxdb"
     domain: str = ""
+    quick: bool = False
     capabilities: tuple[str, ...] = ()
     needs: tuple[str, ...] = ()
     """Debian packages to add to its image."""
@@ -63,6 +64,7 @@ class Node:
             data=labels.get("data", SMALL),
             product=labels.get("product", "influxdb"),
             domain=labels.get("domain", ""),
+            quick=labels.get("quick") == "True",
             address=podman.address(container["Names"][0]) if state == "running" else "",
             state=state,
         )
@@ -85,13 +87,13 @@ class Node:
     def kind(self) -> Image:
         return IMAGES[self.image]
 
-    def boot(self, podman: Podman, public_key: Path, keep_bytecode: bool = False, restartable: bool = False) -> Node:
+    def boot(self, podman: Podman, public_key: Path, restartable: bool = False) -> Node:
         """Start the container and wait for its SSH server; returns the node with its address."""
         labels = {"fleet": self.fleet, "node": self.name, "image": self.image, "version": self.version}
         labels.update(cluster=self.cluster, auth=str(self.auth), https=str(self.https), data=self.data)
-        labels.update(product=self.product, domain=self.domain)
+        labels.update(product=self.product, domain=self.domain, quick=str(self.quick))
         image = self.kind.with_packages(podman, [*vendor_packages.dependencies(self.product), *self.needs])
-        shared = self.kind.bytecode(podman.cache) if keep_bytecode else []
+        shared = self.kind.bytecode(podman.cache) if self.quick else []
         libraries = couch_packages.volumes(podman.cache) if self.product == "couchdb" else []
         podman.run(
             *["run", "--detach", "--name", self.container, "--hostname", self.hostname, "--network", NETWORK],

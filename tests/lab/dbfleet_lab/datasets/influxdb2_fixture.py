@@ -29,7 +29,7 @@ def set_up(influx: Influx) -> str:
     return api.call(influx, "GET", "orgs", org=ORG)["orgs"][0]["id"]
 
 
-def load(influx: Influx, node: str, now: datetime) -> int:
+def load(influx: Influx, node: str, now: datetime, sparse: bool = False) -> int:
     """Load the data and the users with grants of influxdb_fixture, idempotently. Return the number of points written."""
     org = set_up(influx)
     if not api.call(influx, "GET", "dbrps", orgID=org, db="metrics")["content"]:
@@ -39,7 +39,7 @@ def load(influx: Influx, node: str, now: datetime) -> int:
             api.create_policy(influx, org, database, AUTO)
         api.create_v1_user(influx, org, ("reader", "lab-reader-pw"), metrics, "READ")
         api.create_v1_user(influx, org, ("writer", "lab-writer-pw"), metrics, "WRITE")
-    return influxdb_fixture.write_points(influx, node, now)
+    return influxdb_fixture.write_points(influx, node, now, sparse=sparse)
 
 
 def add_extras(influx: Influx) -> dict[str, str]:

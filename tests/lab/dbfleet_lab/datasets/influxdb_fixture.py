@@ -13,7 +13,7 @@ from __future__ import annotations
 import random
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta, timezone
 
 from dbfleet_lab.clients.influxdb_api import Influx
@@ -60,7 +60,7 @@ class PointRange:
     count: int
 
 
-def load(influx: Influx, node: str, now: datetime, version: str, copies: int = 1) -> int:
+def load(influx: Influx, node: str, now: datetime, version: str, copies: int = 1, sparse: bool = False) -> int:
     """Load the data into one server, idempotently, with the given replication factor. Return the number of points written."""
     release = tuple(int(number) for number in version.split(".")[:2])
     auto = OLD_AUTO if release < (1, 0) else AUTO
@@ -71,17 +71,17 @@ def load(influx: Influx, node: str, now: datetime, version: str, copies: int = 1
         # Versions before 0.12 choose the durations of shards themselves.
         known = re.sub(" SHARD DURATION .*", "", statement) if release < (0, 12) else statement
         influx.query(known.format(copies=copies), tolerate="already exists")
-    total = write_points(influx, node, now, auto)
+    total = write_points(influx, node, now, auto, sparse)
     for statement in EXTRAS:
         influx.query(statement.replace(f'"{AUTO}"', f'"{auto}"'), tolerate="already exists")
     return total
 
 
-def write_points(influx: Influx, node: str, now: datetime, auto: str = AUTO) -> int:
-    """Write the points into existing databases, and return their number. auto: the name of the default policy."""
+def write_points(influx: Influx, node: str, now: datetime, auto: str = AUTO, sparse: bool = False) -> int:
+    """Write the points, or a tenth of them, into existing databases, and return their number. auto: the name of the default policy."""
     total = 0
     for point_range in _point_ranges(now):
-        lines = list(_lines(point_range, node))
+        lines = list(_lines(replace(point_range, count=point_range.count // 10) if sparse else point_range, node))
         for start in range(0, len(lines), BATCH):
             policy = auto if point_range.policy == AUTO else point_range.policy
             influx.write(point_range.database, policy, lines[start : start + BATCH])

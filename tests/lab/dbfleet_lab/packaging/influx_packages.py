@@ -86,7 +86,8 @@ def _influxdb(version: str, programs: Path, folder: str = ".", remark: str = "")
 
 
 def _fill_influxdb(version: str, programs: Path, tree: Path) -> None:
-    for program in ("influxd", "influx", "influx_tsm"):
+    # Every test unpacks a package several times, so the converter is only in those from which a test takes it.
+    for program in ("influxd", "influx", *([] if version in ("1.3.9", "1.8.10") else ["influx_tsm"])):
         copy(programs / program, tree / "usr/bin" / program, 0o755)
     copy(INFLUXDB / "influx_inspect", tree / "usr/bin/influx_inspect", 0o755)
     _fill_scripts(version, tree)

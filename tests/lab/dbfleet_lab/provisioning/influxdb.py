@@ -82,7 +82,7 @@ class InfluxDB(Database):
 
     def load(self, node: Node, cache: Cache) -> str:
         server = client(node, cache)
-        points = influxdb_fixture.load(server, node.name, datetime.now(timezone.utc), server.wait())
+        points = influxdb_fixture.load(server, node.name, datetime.now(timezone.utc), server.wait(), sparse=node.quick)
         return f"{points} points"
 
 

@@ -51,7 +51,9 @@ class InfluxDB2(InfluxDB):
         return {"influxdb_token": influxdb2_fixture.TOKEN, **authority}
 
     def load(self, node: Node, cache: Cache) -> str:
-        return f"{influxdb2_fixture.load(client(node, cache), node.name, datetime.now(timezone.utc))} points"
+        return (
+            f"{influxdb2_fixture.load(client(node, cache), node.name, datetime.now(timezone.utc), node.quick)} points"
+        )
 
 
 def client(node: Node, cache: Cache) -> Influx:

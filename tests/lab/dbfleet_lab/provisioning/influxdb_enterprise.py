@@ -138,7 +138,7 @@ class DataNodes(Database):
     def load(self, node: Node, _cache: Cache) -> str:
         server = Influx(node.address)
         server.wait()
-        return f"{influxdb_fixture.load(server, node.name, datetime.now(timezone.utc), '1.8.10', COPIES)} points"
+        return f"{influxdb_fixture.load(server, node.name, datetime.now(timezone.utc), '1.8.10', COPIES, node.quick)} points"
 
     @staticmethod
     def _join(meta: MetaNode, nodes: Sequence[Node]) -> None:

@@ -35,7 +35,7 @@ class FleetSpec:
     auth: bool = False
     https: bool = False
     balancers: int = 0
-    keep_bytecode: bool = False
+    quick: bool = False
     restartable: bool = False
     net_admin: bool = False
     hardened: str = ""
