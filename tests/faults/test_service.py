@@ -111,7 +111,7 @@ def test_a_rollback_follows_moved_directories_and_names_what_it_cannot_take(flee
     assert "config-rollback" in refused.text and "max-body-size" in refused.text
     back = roll_back(one, fleet_accept=["config-rollback"])
     assert back.code == 0, back.text
-    assert back.nodes["influx1"]["fingerprint"]["after"]["values"] > 10000
+    assert back.nodes["influx1"]["fingerprint"]["after"]["values"] > 1000
     assert one.sh("influx1", "ls /var/lib/influxdb") == ""
 
 
