@@ -9,9 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from ansible import context
-
 from ...module_utils._errors import FleetError
+from .._ansible.invocation import command_line
 from .._records import Facts, HostVars, Outcome
 from .settings import requested
 
@@ -21,7 +20,7 @@ _SUCCESS = ("done", "nothing", "waiting")
 def hook_files(hosts: Sequence[str], hostvars: HostVars) -> dict[str, dict[str, str]]:
     """Return the absolute path of each hook, by host and hook name. Hosts without hooks are left out."""
     # In an imported playbook, playbook_dir is the collection's directory.
-    playbooks = [Path(name).parent for name in context.CLIARGS.get("args") or ()]
+    playbooks = [Path(name).parent for name in command_line().playbooks]
     found = {}
     for host in hosts:
         hooks = configured(requested(host, hostvars))

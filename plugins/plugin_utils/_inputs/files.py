@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import os
 
-from ansible import context
+from .._ansible.invocation import command_line
 
 
 def find_file(name: str, playbook_dir: str = "") -> str:
@@ -18,7 +18,7 @@ def find_file(name: str, playbook_dir: str = "") -> str:
     that exists nowhere resolves to the working directory.
     """
     name = os.path.expanduser(name)
-    playbooks = [path for path in context.CLIARGS.get("args") or () if os.path.isfile(path)]
+    playbooks = [path for path in command_line().playbooks if os.path.isfile(path)]
     bases = [*(os.path.dirname(os.path.abspath(path)) for path in playbooks), playbook_dir]
     candidates = [name, *(os.path.join(base, below, name) for base in bases if base for below in ("", "files"))]
     return os.path.abspath(next(filter(os.path.exists, candidates), name))

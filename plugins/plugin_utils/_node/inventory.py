@@ -23,13 +23,18 @@ ALIASES = {
 """The other names of groups and playbooks, by the group whose hosts use them."""
 
 
+def playbook_group(variables: Facts) -> str:
+    """Return the group that the playbook is for. A migration selects only its first host, as GROUP[0]."""
+    return str(variables.get("fleet_group", "all")).partition("[")[0]
+
+
 def name_for(name: str, variables: Facts) -> str:
     """Return the name of a group or playbook as it applies to a host: its alias, or the name itself.
 
     The playbook's group decides, so an unrelated group that is named like an alias has no effect. In a playbook for all hosts,
     the host's own groups decide.
     """
-    selected = variables.get("fleet_group", "all").partition("[")[0]
+    selected = playbook_group(variables)
     own, groups = variables.get("group_names", ()), variables.get("groups", {})
     for group, aliases in ALIASES.items():
         if name not in aliases:

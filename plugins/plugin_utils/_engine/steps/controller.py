@@ -13,6 +13,7 @@ from datetime import datetime, timezone
 from ansible.utils.display import Display
 
 from ..._node.fleet import Fleet
+from ..._node.inventory import playbook_group
 from ..._records import Facts, Result
 from ..._steps.errors import reason
 from ..._steps.scope import flag
@@ -83,7 +84,7 @@ def _selection(fleet: Fleet) -> Facts:
         "limit": variables["ansible_play_hosts_all"] if is_limited else [],
         "group": variables["groups"].get(variables.get("fleet_group", "all"), []),
         "named": "fleet_hosts" in variables or is_limited,
-        "default_group": "" if "fleet_hosts" in variables else variables.get("fleet_group", "all").partition("[")[0],
+        "default_group": "" if "fleet_hosts" in variables else playbook_group(variables),
         # AWX runs the slices of a job as a workflow that has the job template's name.
         "awx_sliced": variables.get("awx_workflow_job_name") == variables.get("awx_job_template_name", ""),
         "report_dir": fleet.report_dir,
