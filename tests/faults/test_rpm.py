@@ -109,7 +109,7 @@ def test_suse_gets_its_package_from_zypper_and_keeps_its_own_service(fleet: Call
         mkdir -p /srv/lab /etc/zypp/repos.d; cd /srv/lab
         {REPOSITORIES["zypper"]}
         for version in 1.3.9 1.4.3; do curl -sfO {lab("serve")}/influxdb-$version.x86_64.rpm; done
-        createrepo_c -q .; {FRESH["zypper"]}""",
+        createrepo_c -q .; {FRESH["zypper"]}; zypper -n addlock influxdb""",
     )
     one.sh("influx1", SUSE)
     look = "cd /etc/systemd/system; sha256sum influxdb.service; systemctl is-enabled influxdb; ls /lib/systemd/system/influx* || true"

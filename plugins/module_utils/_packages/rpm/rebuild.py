@@ -42,7 +42,8 @@ DOWNLOADS = (
     ["dnf", "-q", "download", "--destdir={directory}", "{package}"],
     ["yumdownloader", "-q", "--destdir={directory}", "{package}"],
     ["yum", "-q", "-y", "install", "--downloadonly", "--downloaddir={directory}", "{package}"],
-    ["zypper", "-q", "-n", "--pkg-cache-dir={directory}", "install", "--oldpackage", "--download-only", "{name}={version}"],
+    # "zypper install --download-only" would fail on a lock, or on a dependency that SUSE names differently.
+    ["zypper", "-q", "-n", "--pkg-cache-dir={directory}", "download", "{name}={version}"],
 )
 
 
