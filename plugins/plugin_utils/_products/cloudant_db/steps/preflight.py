@@ -13,8 +13,11 @@ from ..weatherreport import weatherreport_findings
 from .couchdb import check_stopped_rollback
 from .flavours import FLAVOURS
 
-WEATHERREPORT = 'for bin in "${0%/*}"/../erts-*/bin; do PATH=$bin:$PATH; done; exec timeout 120 "$0" -c "$1"'
-"""It needs escript from the bundled Erlang runtime, and briefly creates a file in the data directory."""
+WEATHERREPORT = (
+    'for bin in "${0%/*}"/../erts-*/bin; do PATH=$bin:$PATH; done; '
+    'export ERL_CRASH_DUMP_SECONDS=0; exec timeout 120 "$0" -c "$1"'
+)
+"""It needs escript, and briefly creates a file in the data directory. A runtime that cannot start it must leave no crash dump."""
 
 
 def preflight(db: CloudantDb) -> None:
