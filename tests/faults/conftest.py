@@ -174,7 +174,7 @@ class Fleet:
             node, "curl -sk -o /dev/null -D - -m 5 http://127.0.0.1:8086/ping | sed -n 's/^X-Influxdb-Version: //Ip'"
         )
 
-    def effects(self, node: str) -> list[str]:
+    def effects(self, node: str) -> set[str]:
         """Return the mtime and size of every file that a run could change, the packages, and the server's process.
 
         The server's own directories are excluded, because it writes to them at any time.
@@ -185,7 +185,7 @@ class Fleet:
             " -not -path '/root/.ansible*' -printf '%p %T@ %s %m %u\\n' 2>/dev/null | sort;"
             f" dpkg-query -W 2>/dev/null || rpm -qa; {self.processes}; ls /tmp /var/tmp",
         )
-        return seen.splitlines()
+        return set(seen.splitlines())
 
     def is_at(self, *titles: str) -> bool:
         """Return whether the latest run is in a task with one of these titles."""

@@ -32,8 +32,11 @@ find /etc /usr /opt /var/lib -regextype posix-extended \\
   -regex '/var/lib/({DATA})/.*|/opt/(influxdb/shared|couchdb)/data/.*|.*/__pycache__' -prune -o -printf '%p %m %u %g %l\\n' | sort
 if command -v dpkg > /dev/null; then
   dpkg --audit; dpkg -V $(dpkg-query -W -f '${{Package}} ' 'influx*' 'couch*' 'haprox*' 2> /dev/null) 2> /dev/null
-else rpm -qa; rpm -Va --nomtime --nodeps; fi; true"""
-"""Names, modes and owners, without the contents of data directories, and the package manager's opinion."""
+else rpm -qa; rpm -Va --nomtime --nosize --nodeps; fi; true"""
+"""Names, modes and owners, without the contents of data directories, and the package manager's opinion.
+
+A rebuilt package cannot know the original size of an edited configuration file, so only digests count.
+"""
 ANNOUNCED = {
     r"/var/lib/dbfleet": "state directory",
     r"/opt/couchdb/(lib|releases)/\S+ 755 couchdb couchdb $": "",  # The lab's rpm does not own its directories.

@@ -50,9 +50,9 @@ class Legacy(Fleet):
         found = self.influx().get("/cluster/shard_spaces")
         return [space["name"] for space in found if space["database"] == database]
 
-    def effects(self, node: str) -> list[str]:
+    def effects(self, node: str) -> set[str]:
         """List the state that a run could change, without the server's log, which records every query."""
-        return [line for line in super().effects(node) if not line.startswith(f"{SHARED}/log.txt ")]
+        return {line for line in super().effects(node) if not line.startswith(f"{SHARED}/log.txt ")}
 
     def left_behind(self) -> str:
         """Return what should be there in the middle of a run only."""

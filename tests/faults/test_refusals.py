@@ -32,7 +32,8 @@ def refused(fleet: Fleet, *expected: str, **extra: Any) -> Run:
     for words in expected:
         assert words in run.text or words in " ".join(run.text.split()), f"no {words!r} in:\n{run.text}"
     assert "Nothing was changed" in run.text
-    assert {host: fleet.effects(host) for host in fleet.hosts} == before
+    for host in fleet.hosts:
+        assert fleet.effects(host) == before[host]
     return run
 
 

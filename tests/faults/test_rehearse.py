@@ -15,7 +15,7 @@ NODE = "influx1"
 
 
 def footprint(one):
-    return [line for line in one.effects(NODE) if not line.startswith(("/var/lib/dbfleet", "/root "))]
+    return {line for line in one.effects(NODE) if not line.startswith(("/var/lib/dbfleet", "/root "))}
 
 
 def leftovers(one):

@@ -27,7 +27,8 @@ def test_an_upgrade_and_its_rollback_keep_every_acknowledged_write(fleet: Callab
     check = one.run("--check", playbook="rollback", fleet_hosts="influxdb")
     assert check.code == 0, check.text
     assert "1 node to roll back to 1.3.9 in 1 wave" in check.text
-    assert one.effects("influx1") == before
+    # The old package is unpacked there for a test start, and removed again.
+    assert {line.split()[0] for line in one.effects("influx1") ^ before} == {"/var/lib/dbfleet/stage"}
     assert not check.reports.exists()
 
     with flood(one, "influx1", task("influxdb", "Restore the old version")) as later:

@@ -20,7 +20,8 @@ RESTART = (
 
 
 def set_http(one, line):
-    one.sh("influx1", f"sed -i '/^ *\\[http\\]/a {line}' {CONFIG}; {RESTART}")
+    unset = rf"/^ *\[http\]/,/^ *\[/{{/^ *{line.split()[0]} *=/d}}"
+    one.sh("influx1", rf"sed -i -e '{unset}' -e '/^ *\[http\]/a {line}' {CONFIG}; {RESTART}")
 
 
 def roll_back(one, *options, **extra):

@@ -28,7 +28,7 @@ from ..formats import bolt, meta_file
 from ..formats.keys import printable
 
 try:
-    from typing import Any, Collection, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Collection, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

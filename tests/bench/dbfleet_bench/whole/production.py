@@ -75,7 +75,7 @@ def _dashboard(one: Server, shape: Shape) -> float:
 
 
 def measure(bench: Bench, label: str, shape: Shape, backs_up: bool = True, writes: bool = False) -> Measurement:
-    with server(bench, label, shape) as one, fleet_data.writing(one, shape) if writes else nullcontext():
+    with server(bench, label, shape) as one, fleet_data.writing(one, shape) if writes else nullcontext() as _writer:
         backup = _backup(one) if backs_up else 0
         usage, query = partial(_usage, one.pid), partial(_dashboard, one, shape)
         query()
