@@ -52,7 +52,7 @@ units: ## unit tests on the oldest and the newest Python (PYTHONS="3.11", TESTS=
 units-fast: ## unit tests on one Python in parallel, without tests/unit/lab (TESTS="tests/unit/...")
 	@$(PYTHON) tests/tools/dev.py --units
 
-units-extra: ## unit tests on the Pythons in between
+units-extra: ## unit tests on the Pythons in between, and those of the lab
 	@$(PYTHON) tests/tools/units.py --extra
 
 integration: ## tests against real InfluxDB and CouchDB on loopback (TESTS="tests/integration/...", DBFLEET_INFLUXD=BINARY)
@@ -63,10 +63,10 @@ integration-extra: ## the integration tests marked extra
 	@$(LAB) setup
 	@TESTS="tests/integration -m extra" $(PYTHON) tests/tools/integration.py
 
-sanity: ## ansible-test sanity on the oldest ansible-core (CORES="2.16 2.22")
+sanity: ## ansible-test sanity on the oldest ansible-core and Python (CORES="2.16 2.22" for all tests)
 	@$(PYTHON) tests/tools/sanity.py
 
-sanity-extra: ## ansible-test sanity on the newest ansible-core, with pylint
+sanity-extra: ## all of ansible-test sanity, on the oldest and the newest ansible-core
 	@$(PYTHON) tests/tools/sanity.py --extra
 
 package: ## build, import as Galaxy does, install, show every plugin's documentation

@@ -16,34 +16,24 @@ BOTH = {
     "deb": {"file": str(packages() / "influxdb_1.4.3_amd64.deb")},
     "rpm": {"file": str(packages() / "influxdb-1.4.3.x86_64.rpm")},
 }
-OLD = ("--mix", "oldhost=1,centos6=1")
-"""Init scripts and Python 2.7, which need ansible-core 2.16."""
-
-
-def versions(fleet: Fleet) -> set[str]:
-    return {fleet.version(node) for node in fleet.hosts}
 
 
 @pytest.mark.sample
-@pytest.mark.smoke
-def test_old_hosts_of_both_kinds_in_one_fleet(fleet: Callable[..., Fleet]) -> None:
-    """Upgrade, repeat, and roll back with rebuilt packages."""
-    old = fleet(*OLD)
-    assert old.sh("influx2", "command -v dpkg dpkg-query apt-get debconf-show update-rc.d rpm") == "/usr/bin/rpm"
-    with old.writer("influx2") as writer:
+@pytest.mark.parametrize("image", [pytest.param("oldhost", marks=pytest.mark.smoke), "centos6"])
+def test_a_host_with_python_2_and_init_scripts(fleet: Callable[..., Fleet], image: str) -> None:
+    """Upgrade, repeat, and roll back with a rebuilt package."""
+    old = fleet("--image", image)
+    with old.writer("influx1") as writer:
         run = old.run(fleet_package=BOTH)
-        assert run.code == 0, run.text
-        assert versions(old) == {"1.4.3"}
-        assert [node["fingerprint"]["differences"] for node in run.nodes.values()] == [[], []]
-        assert old.sh("influx2", "rpm -q influxdb; ls /etc/influxdb").split() == [
-            "influxdb-1.4.3-1.x86_64",
-            "influxdb.conf",
-        ]
-        again = old.run(fleet_package=BOTH)
-        assert set(again.statuses().values()) == {"nothing"}
+        assert (run.code, old.version("influx1")) == (0, "1.4.3"), run.text
+        assert run.nodes["influx1"]["fingerprint"]["differences"] == []
+        if image == "centos6":
+            tools = old.sh("influx1", "command -v dpkg dpkg-query apt-get debconf-show update-rc.d rpm")
+            assert tools == "/usr/bin/rpm"
+            assert old.sh("influx1", "rpm -q influxdb; ls /etc/influxdb") == "influxdb-1.4.3-1.x86_64\ninfluxdb.conf"
+        assert old.run(fleet_package=BOTH).statuses() == {"influx1": "nothing"}
         back = old.run(playbook="rollback", fleet_hosts="influxdb")
-        assert back.code == 0, back.text
-    assert versions(old) == {"1.3.9"}
+        assert (back.code, old.version("influx1")) == (0, "1.3.9"), back.text
     assert writer.lost() == []
 
 

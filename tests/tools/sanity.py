@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run ansible-test sanity on the oldest ansible-core, or with --extra on the newest. CORES="2.16 2.22" overrides both.
+"""Run the basic sanity tests on the oldest ansible-core, or with --extra all on the oldest and the newest (CORES="2.22").
 
 ansible-test gets its own home directory, seeded with a get-pip replacement, because build machines may not reach the
 host from which it downloads pip.
@@ -27,6 +27,8 @@ PYLINT = "2.21"
 """The pylint of 2.22 needs a download from GitHub, which a package mirror cannot serve."""
 # The node Pythons that each ansible-core must check in addition to its own.
 NODE_PYTHONS = {"2.16": ["2.7", "3.6"]}
+BASIC = ["--python=2.7", *(f"--skip-test={name}" for name in ("ansible-doc", "shellcheck", "yamllint"))]
+"""One node Python, without the checks that "make lint" and "make package" also do."""
 GET_PIP = common.REPOSITORY / "tests" / "tools" / "get_pip.py"
 
 
@@ -99,7 +101,10 @@ def run_sanity(core: str, name: str, *options: str) -> str:
 
 def sanity() -> bool:
     """Run the tests of all chosen cores."""
-    cores = common.chosen("CORES", CORES[1:] if sys.argv[1:] == ["--extra"] else CORES[:1])
+    if sys.argv[1:] != ["--extra"] and not os.environ.get("CORES"):
+        common.say(run_sanity(CORES[0], CORES[0], "--skip-test=pylint", *BASIC))
+        return True
+    cores = common.chosen("CORES", CORES)
     jobs = {}
     if CORES[-1] in cores:
         # pylint is single-threaded and as slow as all other tests together. One version covers the others.

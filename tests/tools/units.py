@@ -1,10 +1,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run the unit tests on the oldest and the newest Python, or with --extra on those in between.
+"""Run the unit tests on the oldest and the newest Python, or with --extra the rest of the matrix.
 
-Old Pythons run the tests of node code, the newest runs everything, and the others run the tests of controller code.
-
-PYTHONS="2.7 3.11" chooses the Pythons, TESTS="tests/unit/plugins/modules/test_x.py" the tests.
+PYTHONS="2.7 3.11" chooses the Pythons, TESTS="tests/unit/plugins/modules/test_x.py" the tests. With either,
+nothing is left out, except that old Pythons only run the tests of node code.
 """
 
 from __future__ import annotations
@@ -22,6 +21,8 @@ import venvs
 NODE_TESTS = ["tests/unit/plugins/module_utils", "tests/unit/plugins/modules"]
 ALL_TESTS = ["tests/unit"]
 LAB_TESTS = "tests/unit/lab"
+EXHAUSTIVE = "every_effect or any_point"
+"""Selects the tests that kill a change at each of its steps."""
 SCRATCH_BYTES = 2 << 30
 """Bytes needed for temporary files, including those that pytest keeps from earlier runs."""
 
@@ -69,8 +70,8 @@ def scratch() -> dict[str, str]:
     return {"TMPDIR": str(memory)} if roomy else {}
 
 
-def run_tests(version: str, collection: Path, node_path: Path, left_out: list[str]) -> str:
-    """Run the tests that this Python supports and return pytest's output. `left_out` applies unless TESTS is set."""
+def run_tests(version: str, collection: Path, node_path: Path, options: list[str]) -> str:
+    """Run the tests that this Python supports and return pytest's output."""
     controller = runs_controller_code(version)
     roots = [common.collections_path(collection)] if controller else [common.collections_path(collection), node_path]
     tests = common.chosen("TESTS", ALL_TESTS)
@@ -81,9 +82,7 @@ def run_tests(version: str, collection: Path, node_path: Path, left_out: list[st
     python = venvs.environment("units", version) / "bin" / "python"
     environment = {"PYTHONPATH": os.pathsep.join(map(str, roots)), "PYTHONDONTWRITEBYTECODE": "", **scratch()}
     command: list[str | Path] = [python, "-m", "pytest", "-q", "--durations=10", "-p", "no:cacheprovider", *tests]
-    if tests == ALL_TESTS:
-        command += [f"--ignore-glob={pattern}" for pattern in left_out]
-    return common.output(*command, cwd=collection, env=environment)
+    return common.output(*command, *options, cwd=collection, env=environment)
 
 
 def limit_open_files() -> None:
@@ -92,20 +91,26 @@ def limit_open_files() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(soft, 2048), hard))
 
 
+def matrix(extra: bool) -> dict[str, list[str]]:
+    """Return pytest's options for each Python that runs."""
+    oldest, node, controller, newest = venvs.acceptable_pythons("units")
+    if extra:
+        found = {node: [], controller: [f"--ignore={path}" for path in NODE_TESTS], oldest: ["-k", EXHAUSTIVE]}
+    else:
+        found = {newest: [f"--ignore={LAB_TESTS}"], oldest: ["-k", f"not ({EXHAUSTIVE})"]}
+    if os.environ.get("PYTHONS") or os.environ.get("TESTS"):
+        return {version: [] for version in common.chosen("PYTHONS", list(found))}
+    return found
+
+
 def units() -> bool:
     """Run the unit tests on every chosen Python."""
     limit_open_files()
     collection = common.copy_tree("units")
     make_packages(collection)
     node_path = node_ansible(common.empty_directory("node"))
-    oldest, *middle, newest = venvs.acceptable_pythons("units")
-    extra = sys.argv[1:] == ["--extra"]
-    versions = common.chosen("PYTHONS", middle if extra else [oldest, newest])
-    controllers = list(filter(runs_controller_code, versions))
-    left_out = {version: [LAB_TESTS, *NODE_TESTS] for version in (controllers if extra else controllers[:-1])}
-    runs = {
-        version: partial(run_tests, version, collection, node_path, left_out.get(version, [])) for version in versions
-    }
+    chosen = matrix(sys.argv[1:] == ["--extra"])
+    runs = {version: partial(run_tests, version, collection, node_path, options) for version, options in chosen.items()}
     return common.attempt_in_parallel({f"unit tests on Python {version}": run for version, run in runs.items()})
 
 
