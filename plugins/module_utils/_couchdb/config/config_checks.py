@@ -110,7 +110,7 @@ def _of_formats(settings, own, target):
 def _of_newer_settings(etc, backup, settings, target):
     # type: (str, str, Dict[Tuple[str, str], str], str) -> Findings
     """Name the settings made since the upgrade that only the newer version's default.ini lists."""
-    old, new = (defaults.documented(live_file.read(os.path.join(one, "default.ini"))) for one in (backup, etc))
+    old, new = (defaults.supported(live_file.read(os.path.join(one, "default.ini"))) for one in (backup, etc))
     before = ini.effective([live_file.read(path) for path in config.ini_files(backup)], release(target))
     known = {one for name in old for one in defaults.spellings(name)}
     newer = {one for name in new if name not in old for one in defaults.spellings(name)} - known - {config.IN_MAINTENANCE}

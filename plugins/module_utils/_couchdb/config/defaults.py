@@ -13,7 +13,7 @@ import re
 from . import ini
 
 try:
-    from typing import Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 
     Name = Tuple[str, str]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -21,6 +21,14 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 COMMENTED = re.compile(r"^;(?=\[[^\]]+\]\s*$|[\w.:-]+ *=)", re.MULTILINE)
 """Prose and examples have a space after the semicolon."""
+EXAMPLE = re.compile(r"^; +(?=[\w.:-]+ *=)", re.MULTILINE)
+LISTED_LATE = {
+    "couchdb": ("delete_after_rename",),
+    "mem3": ("replicate_purges",),
+    "purge": ("index_lag_warn_seconds", "max_document_id_number", "max_revisions_number"),
+    "view_updater": ("queue_item_cap", "queue_memory_cap"),
+}
+"""Keys that CouchDB 2.3 already reads, and that only a later default.ini lists."""
 FORMER_SECTIONS = {"chttpd": ("httpd", "couch_httpd_auth"), "chttpd_auth": ("couch_httpd_auth",)}
 """Where the keys of a section were before 3.2, and where later versions still look for them."""
 UNDOCUMENTED = (
@@ -77,6 +85,13 @@ def documented(text):
         if line.key and (line.value or (line.section, line.key) not in found):
             found[line.section, line.key] = line.value
     return found
+
+
+def supported(text):
+    # type: (str) -> Set[Name]
+    """Return the keys that a version reads, given its default.ini. An example shows a key, although not its default."""
+    late = {(section, key) for section, keys in LISTED_LATE.items() for key in keys}
+    return late | set(documented(EXAMPLE.sub(";", text))) if text else set()
 
 
 def spellings(name):

@@ -266,6 +266,21 @@ def test_a_setting_that_the_old_version_lacks_stops_the_rollback(node):
     assert ": [couchdb] js_engine." in node.findings("3.5.2", "3.3.1")["settings-unsupported"]
 
 
+@pytest.mark.parametrize(
+    "section, key, listed_before",
+    [
+        ("chttpd", "require_valid_user_except_for_up", "[chttpd]\n; require_valid_user_except_for_up = false\n"),
+        ("couchdb", "delete_after_rename", ""),
+    ],
+)
+def test_a_setting_that_the_old_version_reads_without_listing_a_default_is_supported(node, section, key, listed_before):
+    node.back_up("3.3.1-3.5.2", "default.ini", DEFAULT_INI + listed_before)
+    node.change("3.3.1", "3.5.2")
+    node.write("default.ini", DEFAULT_INI + "[{0}]\n;{1} = false\n".format(section, key))
+    node.write(LAST, "[{0}]\n{1} = true\n".format(section, key))
+    assert node.findings("3.5.2", "3.3.1") == {}
+
+
 OLD_SCRIPT = "grep '^bind_address' /opt/couchdb/etc/local.ini; grep '^-setcookie'; sed s/x/-setcookie ${cookie}/"
 NEW_SCRIPT = "sed -n '/bind_address =/ s/.*=//p'"
 TWO_SECTIONS = "[chttpd]\nbind_address = ::\n[prometheus]\nbind_address = ::\n"
