@@ -279,7 +279,9 @@ update-unchecked:
 verification-partial:
   severity: blocker
   meaning: Part of the data cannot be compared.
-  action: Raise the limit that the message names, start the server, or accept the finding.
+  action: >-
+    Raise the limit that the message names, start the server, or accept the finding. If something else started the new version
+    before the snapshot was taken, the earlier data cannot be compared any more. Check it against your own backup, then accept.
 version-path:
   severity: error
   meaning: No path leads from the installed version to the target.

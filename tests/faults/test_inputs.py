@@ -84,7 +84,7 @@ def test_strings_zstd_and_a_newer_minor_version(fleet, tmp_path):
     (tmp_path / "site").mkdir()
     (tmp_path / "site/site.yml").write_text("- import_playbook: dbfleet.upgrade.influxdb\n")
     old, new = packages("influxdb") / "influxdb_1.8.10_amd64.deb", tmp_path / "site/new.deb"
-    restamp(old, new, "1.8.10", "1.13.0")
+    restamp(old, new, "1.8.10", "1.99.0")
     given = {
         "fleet_package": "new.deb",
         "fleet_package_checksum": "sha256:" + hashlib.sha256(new.read_bytes()).hexdigest(),
@@ -106,10 +106,10 @@ def test_strings_zstd_and_a_newer_minor_version(fleet, tmp_path):
     one.sh("influx1", "mv /usr/bin/dpkg-deb.real /usr/bin/dpkg-deb")
 
     run = succeed(one, "site/site.yml", fleet_accept="[version-untested,one-way]", **given)
-    assert (one.version("influx1"), run.nodes["influx1"]["data"]) == ("1.13.0", "same")
+    assert (one.version("influx1"), run.nodes["influx1"]["data"]) == ("1.99.0", "same")
     assert "Did you mean" not in run.text
     node = status(one)["influx1"]
-    assert (route(node), node["rollback_to"], node["unfinished"]) == (["1.13.0"], "1.8.10", [])
+    assert (route(node), node["rollback_to"], node["unfinished"]) == (["1.99.0"], "1.8.10", [])
     assert node["space"]["bytes"] > new.stat().st_size
 
 

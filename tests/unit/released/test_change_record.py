@@ -19,7 +19,7 @@ ARCHIVES = sorted((Path(__file__).parents[2] / "fixtures" / "released").glob("*/
 @pytest.mark.parametrize("archive", ARCHIVES, ids=lambda path: f"{path.parent.name}-{path.name}")
 def test_the_phase_of_a_released_change(archive, tmp_path):
     with tarfile.open(archive) as stored:
-        stored.extractall(tmp_path, filter="tar")
+        stored.extractall(tmp_path)
     [swap] = tmp_path.rglob("swap.json")
     [change] = change_record.read(str(swap.parent))["changes"]
     assert change["phase"] == ("applied" if "finished" in archive.name else "begun")
