@@ -47,7 +47,8 @@ DATA_NODE = {
     "meta": {"meta-tls-enabled": True, "meta-auth-enabled": True, "meta-internal-shared-secret": INTERNAL},
     "coordinator": TLS,
     "http": TLS | {"auth-enabled": True, "log-enabled": False},
-    "hinted-handoff": {"purge-interval": "2s", "retry-max-interval": "1s"},
+    # No shorter purge-interval: the server's purge of an empty queue can discard a write that arrives at that moment.
+    "hinted-handoff": {"retry-max-interval": "1s"},
 }
 VARIABLES = {
     "influxdb_enterprise_admin_user": ROOT[0],
