@@ -29,6 +29,7 @@ minor_changes:
   - InfluxDB - an error no longer hides the findings about the data, and ``--check`` tests the old version before a rollback.
     A conversion to 2.x and its rollback have an estimate, and ``start-prevented`` names the tasks with which 2.x would not start.
 bugfixes:
+  - The playbooks ``rollback``, ``recover`` and ``status`` no longer mistake a data node that was installed from an archive for InfluxDB 2.
   - A rollback of CouchDB no longer reports ``settings-unsupported`` for a setting that the old version reads, such as ``require_valid_user_except_for_up``.
   - On SUSE, a package from a repository is no longer refused because it is locked, or because it depends on ``shadow-utils``.
   - The preflight checks of CouchDB no longer leave ``erl_crash.dump`` on the node if ``weatherreport`` does not start.

@@ -49,7 +49,7 @@ log-enabled = false
 [monitor]
 store-enabled = false
 """
-HANDOFF = '[hinted-handoff]\ndir = "/srv/db/hh"\npurge-interval = "2s"\nretry-max-interval = "1s"'
+HANDOFF = '[hinted-handoff]\ndir = "/srv/db/hh"\nretry-max-interval = "1s"'
 META = '[meta]\ndir = "/srv/db/meta"\n#auth-enabled = true\ninternal-shared-secret = "lab"'
 
 

@@ -26,7 +26,7 @@ def detect(names, service, processes, state_dir, run):
     # type: (Dict[str, Any], Dict[str, Any], List[Dict[str, Any]], str, Callable[..., Any]) -> Dict[str, Any]
     """Return node_info's package fields for an archive install, or {}. names has the keys package and program."""
     program = names["program"]
-    if program not in tar_file.TOOLS:
+    if program not in tar_file.TOOLS or names["package"] == "influxdb2":  # 2.x is supported only as a package
         return {}
     candidates = (service["exec"] or "").split()
     candidates += [path for one in processes if one["service"] for path in (one["args"][0], one["exe"])]

@@ -229,3 +229,9 @@ def test_the_owner_is_the_last_resort_and_privileges_are_dropped(host):
     assert account_for(host.binary, {"user": "no-such-user", "exec": host.binary}) == (54321, 54321, [])
     assert account_for(host.binary, {"user": None, "exec": host.binary + " run"}).uid == 0
     assert run_command(["sh", "-c", "id -u; id -G"], account=Account(54321, 54322, [7])).out.split() == ["54321", "54322", "7"]
+
+
+@pytest.mark.parametrize("package", ["influxdb", "influxdb2"])
+def test_a_data_node_is_no_standalone_server_of_either_major_version(host, package):
+    assert host.detect(host.binary)["installed"]
+    assert host.detect(host.binary, package=package) == {}
