@@ -26,7 +26,9 @@ argument_specs:
         type: path
         default: C(/opt/couchdb/etc), or C(/opt/cloudant/etc)
       cloudant_db_weatherreport:
-        description: Path of weatherreport on the node. The check is skipped if the program is missing or does not start, as with the Erlang runtime bundled in the tested builds of CouchDB.
+        description:
+          - Path of weatherreport on the node.
+          - The check is skipped if the program is missing or does not start, as with the Erlang runtime bundled in the tested builds of CouchDB.
         type: path
         default: C(bin/weatherreport) next to the configuration directory
       cloudant_db_traffic_is_off:
