@@ -97,6 +97,7 @@ action_groups:
     - influxdb_trial
     - influxdb_writers_info
     - node_cleanup
+    - node_container
     - node_copies
     - node_handback
     - node_hold

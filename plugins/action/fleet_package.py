@@ -14,6 +14,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ..module_utils import _limits
+from ..module_utils._container import reference
 from ..module_utils._errors import FleetError
 from ..plugin_utils._ansible.action import ControllerAction
 from ..plugin_utils._inputs.files import find_file
@@ -35,6 +36,7 @@ ARGUMENTS: dict[str, Any] = {
             "file": {"type": "path"},
             "url": {"type": "str"},
             "repository": {"type": "str"},
+            "image": {"type": "str"},
             "sha256": {"type": "str"},
             "checksum": {"type": "str"},
             "signing_key": {"type": "path"},
@@ -43,12 +45,12 @@ ARGUMENTS: dict[str, Any] = {
             "validate_certs": {"type": "bool", "default": True},
         },
         "mutually_exclusive": [
-            ("file", "url", "repository"),
-            ("repository", "sha256", "checksum"),
-            ("repository", "signing_key"),
+            ("file", "url", "repository", "image"),
+            ("repository", "image", "sha256", "checksum"),
+            ("repository", "image", "signing_key"),
         ],
         "required_by": {"signature": "signing_key"},
-        "required_one_of": [("file", "url", "repository")],
+        "required_one_of": [("file", "url", "repository", "image")],
     },
     "allow_expired_key": {"type": "bool", "default": False},
     "cache_dir": {"type": "path", "default": "~/.cache/dbfleet"},
@@ -69,6 +71,8 @@ class ActionModule(ControllerAction):
 def _describe(arguments: dict[str, Any], playbook_dir: str) -> dict[str, Any]:
     """Return the task's result."""
     spec = arguments["package"]
+    if spec["image"] is not None:
+        return _image(spec["image"], arguments["expect_version"])
     if spec["repository"]:
         name = _package_name(spec["repository"])
         _expect("name", name, arguments["expect_name"], name == arguments["expect_name"])
@@ -89,6 +93,23 @@ def _describe(arguments: dict[str, Any], playbook_dir: str) -> dict[str, Any]:
         "key_expired": signer.expired,
         **_facts(package),
     }
+
+
+def _image(text: str, expected: str | None) -> dict[str, Any]:
+    """Only the nodes contact the registry. They check the version when they have pulled the image."""
+    image = reference.parse(text)
+    if not reference.is_valid(text):
+        raise FleetError("fleet_package.image is not a valid reference", "for example influxdb:2.9.1")
+    if image.is_moving:
+        raise FleetError(
+            f"{text} is a moving tag, whose version can change at any pull",
+            remedy="Name the full version, as in influxdb:2.9.1",
+        )
+    if not (version := image.version or expected):
+        raise FleetError(f"{text} does not show its version", remedy="Set fleet_target_version")
+    _expect("version", version, expected, same(version, expected or ""))
+    known = {"version": version, "sha256": image.digest.removeprefix("sha256:"), "image": text}
+    return {"changed": False, "source": "image", "name": "", "arch": "", "size": 0, "conffiles": {}, **known}
 
 
 def _package_name(name: str) -> str:

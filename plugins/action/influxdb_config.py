@@ -15,6 +15,7 @@ from typing import Any
 
 from ..module_utils._errors import FleetError
 from ..module_utils._host.command import PATH
+from ..module_utils._runtime.layout import Layout
 from ..plugin_utils._ansible.action import Action
 from ..plugin_utils._products.influxdb import keys
 from ..plugin_utils._products.influxdb.config import Merge, merge
@@ -122,7 +123,7 @@ class ActionModule(Action):
         entry = next((one for one in before["files"] if one["existed"]), None)
         copy = f"{swap}/{entry['copy']}" if entry else path
         current, saved = decode(content), decode(self._read(copy))
-        printed = self.shell(command([options["program"], "config", "-config", "/dev/null"]))
+        printed = self._print_config(options["program"], "/dev/null")
         defaults = printed["stdout"] if printed["rc"] == 0 else ""  # a broken binary is a reason to roll back
         is_placed = hashlib.sha256(content).hexdigest() in json.loads(self._read(f"{swap}/placed.json", b"{}")).values()
         versions = options["from_version"], options["to_version"]
@@ -173,9 +174,17 @@ class ActionModule(Action):
             "after": mask(new),
         }
 
+    def _print_config(self, program: str, path: str, quiet: bool = False) -> Result:
+        prefix = ""
+        if container := self.task_vars.get("fleet_runtime"):
+            selection = container["selection"]
+            program, path = selection["program"], Layout(selection["mounts"], selection["root"]).server_path(path)
+            prefix = shlex.join([*container["command"], "exec", selection["name"]]) + " "
+        return self.shell(prefix + command([program, "config", "-config", path], quiet))
+
     def _run_config(self, program: str, path: str, expected: str, remedy: str, quiet: bool = False) -> str:
         """Run influxd config on a file and return the output. Unless quiet, it includes the file's secrets."""
-        done = self.shell(command([program, "config", "-config", path], quiet))
+        done = self._print_config(program, path, quiet)
         if done["rc"] != 0:
             output = mask(f"{done['stdout']}{done['stderr']}".strip()) or f"exit code {done['rc']}"
             raise FleetError(f"{program} rejects {path}: {output}", expected, remedy)

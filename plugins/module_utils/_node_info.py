@@ -15,13 +15,14 @@ import time
 
 from . import _limits
 from ._errors import FleetError
-from ._host import containers, procfs
+from ._host import containers, procfs, restart
 from ._host.command import run_command
 from ._host.run_state import disk, state, wait_for_swap
 from ._host.service_info import belongs, init_system, service
 from ._owners import survey
 from ._packages.archive import installation
-from ._packages.installed import architecture, package, unprotected_conffiles
+from ._packages.installed import architecture, of_image, package, unprotected_conffiles
+from ._runtime.current import runtime
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -72,6 +73,8 @@ def describe(options, run, now, root=""):
 def _product(names, options, init, run, root):
     # type: (Dict[str, Any], Dict[str, Any], str, Callable[[List[str]], Any], str) -> Dict[str, Any]
     """Return the package, service, processes and environment of one product. names: package, program, service."""
+    if runtime().selection:
+        return _in_container(names, options, run)
     processes = procfs.find(names["program"], root + "/proc")
     found = service(names["service"], init, processes, run, root)
     for process in processes:
@@ -87,9 +90,34 @@ def _product(names, options, init, run, root):
         "managed_by": survey.describe(packaged, found, processes, run, root) if surveys else {},
         "service": found,
         "processes": processes,
-        "containers": containers.names(names["program"], run, root + "/proc") if surveys and packaged["installed"] else [],
+        "containers": containers.names(names["program"], run, root + "/proc"),
         "environment": procfs.environment(main, prefix, root + "/proc") if main and prefix else {},
         "has_proxy": bool(main) and any(name.lower() in PROXIES for name in procfs.environment(main, "", root + "/proc") or ()),
+    }
+
+
+def _in_container(names, options, run):
+    # type: (Dict[str, Any], Dict[str, Any], Callable[[List[str]], Any]) -> Dict[str, Any]
+    """The image stands for the package, and the definition for the unit."""
+    server, prefix = runtime(), options["environment_prefix"]  # type: Any, str
+    selected = server.selection
+    packaged = of_image(names["package"], selected["version"] if names["package"] == selected["package"] else None)
+    processes = [dict(one, service=True, unit=None) for one in server.processes(names["program"])[:1]]
+    found = dict(server.service(""), enabled=selected["enabled"], unit_files=selected["files"])
+    variables = server.next_variables("", [])
+    named = re.findall(r"/\S+\.conf\b", " ".join([variables.get("INFLUXDB_CONFIG_PATH", "")] + server.invocation()["args"]))
+    configs = [server.layout.host_path(path) for path in named or ["/etc/influxdb/influxdb.conf"]]
+    edited = [restart.EDITED.format(path) for path in configs for one in processes if restart.is_newer(path, one["started"])]
+    owners = survey.describe(dict(packaged, installed=False), found, [], run) if options.get("survey", True) else {"found": []}
+    owners["found"] += [{"kind": "images", "name": name, "source": source} for name, source in selected["updaters"]]
+    return {
+        "package": packaged,
+        "managed_by": owners,
+        "service": dict(found, restart={"prevented": [], "differs": edited}),
+        "processes": processes,
+        "containers": [],
+        "environment": procfs.masked(variables, prefix) if prefix else {},
+        "has_proxy": False,
     }
 
 

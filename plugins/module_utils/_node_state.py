@@ -61,7 +61,7 @@ def state_of(seen, misreads=lambda _reader, _writer: False):
         return State("unfinished", "", "", False, None)
     if seen.foreign:
         remedy = (
-            "if that is the server, leave a container's host out, and name another service in the role's variable, such as"
+            "if that is the server, name a container in fleet_container, or another service in the role's variable, such as"
             " influxdb_service. Otherwise stop it, and then start the service"
         )
         return State("foreign", "The answer does not come from the service, but from " + seen.foreign, remedy, False, None)

@@ -103,8 +103,8 @@ from ..module_utils._couchdb.api.api import api_version
 from ..module_utils._couchdb.config import config_checks, erlang, package_scripts
 from ..module_utils._couchdb.config.config import LAST_KEY_WINS, ini_files
 from ..module_utils._errors import run_module
-from ..module_utils._host import procfs
 from ..module_utils._host.command import run_command
+from ..module_utils._runtime.current import runtime
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
@@ -143,7 +143,7 @@ def execute(params, _check_mode):
     found = info(params["etc_dir"], params["version"])
     if params["target"]:
         scripts = package_scripts.of_node(params["package"], params["state_dir"], params["target"], run_command)
-        arguments = [word for process in procfs.find(erlang.PROGRAM) for word in process["args"]]
+        arguments = [word for process in runtime().processes(erlang.PROGRAM) for word in process["args"]]
         found["findings"] = config_checks.check(params, scripts + params["scripts"], arguments)
     return found
 

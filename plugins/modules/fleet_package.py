@@ -37,6 +37,10 @@ options:
           - An C(http) or C(https) URL. Proxies are taken from the environment.
           - Without a checksum, C(https) with a verified certificate is required, and every run downloads the file again.
         type: str
+      image:
+        description: For a server in a container, the image with a full version or a digest, such as V(influxdb:2.9.1). The nodes pull it.
+        type: str
+        version_added: 0.3.0
       repository:
         description: The name of a package in the nodes' repositories. Only the name is returned.
         type: str
@@ -117,6 +121,10 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+image:
+  description: The reference.
+  returned: for an image
+  type: str
 changed:
   description: Whether the package was downloaded.
   returned: success

@@ -89,6 +89,7 @@ from ..module_utils._host.command import run_command
 from ..module_utils._host.run_state import wait_for_swap
 from ..module_utils._influxdb.conversion import inspection
 from ..module_utils._packages import installed
+from ..module_utils._runtime.current import runtime
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -110,7 +111,8 @@ ARGUMENTS = {
 def describe(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     wait_for_swap(params["state_dir"], params["wait"], time.sleep)  # it may replace the package
-    is_v2 = installed.package(PACKAGE, run_command)["installed"]
+    image = runtime().selection.get("package")
+    is_v2 = image == PACKAGE if image else installed.package(PACKAGE, run_command)["installed"]
     names = {"package": PACKAGE if is_v2 else params["previous_package"], "program": os.path.basename(params["program"])}
     node = _node_info.inspect_node(dict(params, wait=0, environment_prefix="", others=[], files=[], **names), os.geteuid())["node"]
     return {

@@ -153,8 +153,8 @@ seconds:
 import time
 
 from ..module_utils._errors import run_module
-from ..module_utils._host.command import run_command
 from ..module_utils._influxdb.storage.backup import KINDS, backup
+from ..module_utils._runtime.current import runtime
 
 ARGUMENTS = {
     "kind": {"type": "str", "choices": list(KINDS), "required": True},
@@ -172,4 +172,4 @@ REQUIRED = [("kind", kind, ["dest"]) for kind in KINDS if kind != "none"]
 
 
 if __name__ == "__main__":
-    run_module(lambda params, check_mode: backup(params, run_command, time.time, check_mode), ARGUMENTS, required_if=REQUIRED)
+    run_module(lambda params, check: backup(params, runtime().tool(params["dest"]), time.time, check), ARGUMENTS, required_if=REQUIRED)

@@ -59,6 +59,12 @@ options:
   service:
     description: For a rollback, fail if an edited unit or script of this service uses a file that the package does not have.
     type: str
+  image:
+    description:
+      - For the container that M(dbfleet.upgrade.node_container) has selected, the image to pull.
+      - Without it, the running image is saved for a rollback.
+    type: str
+    version_added: 0.3.0
   unpack:
     description: Also unpack the package into this directory, replacing its content.
     type: path
@@ -101,6 +107,15 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+image:
+  description: The reference that the container's definition gets.
+  returned: for a container
+  type: str
+digests:
+  description: The image's digests, and its id.
+  returned: for a container
+  type: list
+  elements: str
 path:
   description: The package file; in check mode where it would be.
   type: str
@@ -142,6 +157,7 @@ tried:
 
 from ..module_utils._errors import run_module
 from ..module_utils._packages import service_files, staging
+from ..module_utils._runtime.current import runtime
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -162,12 +178,17 @@ ARGUMENTS = {
     "service": {"type": "str"},
     "unpack": {"type": "path"},
     "binary": {"type": "path"},
+    "image": {"type": "str"},
 }
 
 
 def stage(options, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """Return the result of the module."""
+    if runtime().selection:
+        from ..module_utils._container import images  # other nodes do not compile it
+
+        return images.stage(runtime(), options, check_mode)
     binary = options.get("binary")
     packages, wanted = staging.wanted_here(options["name"], options["version"], options["arch"], options["sha256"], binary=binary)
     if options.get("backup_id") and not binary and not options["sha256"]:

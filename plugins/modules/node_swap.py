@@ -603,6 +603,7 @@ from ..module_utils._influxdb.snapshot.snapshot import FILE_OPTIONS
 from ..module_utils._influxdb.swap import swap_snapshots
 from ..module_utils._influxdb.swap.data_changes import data_changes
 from ..module_utils._influxdb.swap.swap_hooks import swap_hooks
+from ..module_utils._runtime.current import runtime
 from ..module_utils._swap.backup import Backup
 from ..module_utils._swap.journal import Store
 from ..module_utils._swap.node import node_from, request_from
@@ -735,7 +736,13 @@ def swap(parameters, check_mode):
         if not check_mode:
             Backup(store.backup_dir).prepare(parameters["keep"], time.time())
         return {"changed": True, "finished": True}
-    node = node_from(parameters, store.log)
+    parts = None
+    if runtime().selection:
+        from ..module_utils._container import swap as container  # other nodes do not compile it
+
+        parameters = container.adapted(runtime(), parameters)
+        parts = container.parts(runtime(), parameters, store.log)
+    node = node_from(parameters, store.log, parts)
     data = data_changes(parameters, store.backup_dir, node.run_command, node.now)
     from_options = converted_snapshots.from_options if parameters["conversion"] else swap_snapshots.from_options
     restore, snapshots = from_options(parameters, os.path.dirname(store.backup_dir), (node.probe.host, node.probe.port))

@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import os
 
+from .._container.inspection import bound_version
 from .._host import run_state
 from .._host.paths import matches, os_path
 from .._host.store import read_json
@@ -34,7 +35,7 @@ def find(state_dir, run):
         backups = [os.path.join(state_dir, "backup", one["id"]) for one in changes if one["id"] in state["backups"]]
         if not backups or (product == "influxdb" and (state["join"] or {}).get("phase") == "joined"):
             continue
-        found = state_of(Evidence(_installed(backups, run), "", None, "", False, changes, state["backups"]))
+        found = state_of(Evidence(bound_version(state_dir) or _installed(backups, run), "", None, "", False, changes, state["backups"]))
         if found.name in ("downgraded", "diverged"):  # an archive install has no package, and so looks removed
             yield FINDINGS[found.name], found.message, found.remedy
         for taken in [one for one in snapshot.finished(backups[-1])[-1:] if _is_only_copy(one.manifest)]:

@@ -21,8 +21,11 @@ import threading
 import time
 import zlib
 
+from ansible.module_utils.common.text.converters import to_bytes
+
 from .._host import procfs
 from .._host.command import PATH
+from .._runtime.current import runtime
 
 try:
     from typing import Any, Iterator, List, Optional  # noqa: F401 (read by type comments)
@@ -58,11 +61,14 @@ def of_journal(unit, since, with_times=False):
 def of_process(pid, since, path="", with_times=False):
     # type: (int, float, str, bool) -> Optional[Tail]
     """Return the tail of the file at path, or else of wherever the standard error goes. None if that is neither a file nor the journal."""
-    targets = procfs.try_inspect(pid, "fd", procfs.descriptors) or {}
+    targets = runtime().descriptors(pid)
     if path:
-        path = os.path.realpath(os.path.join(procfs.try_inspect(pid, "cwd", os.readlink) or "/", path))
+        path = os.path.realpath(runtime().layout.host_path(os.path.join(procfs.try_inspect(pid, "cwd", os.readlink) or "/", path)))
         number = next((one for one in sorted(targets) if targets[one].startswith(path)), None)
         return of_file(path, number and "/proc/{0}/fd/{1}".format(pid, number))
+    lines = runtime().output(since - 3600)
+    if lines is not None:
+        return Tail("the container's log", _bounded(to_bytes(line) for line in reversed(lines)))
     target = procfs.original_path(targets.get("2", ""))
     if target.startswith("/"):
         is_file = os.path.isfile(target) or target != targets["2"]  # not a terminal or /dev/null; perhaps deleted

@@ -34,6 +34,10 @@ class Account(collections.namedtuple("Account", ["uid", "gid", "groups"])):
             os.setgid(self.gid)
             os.setuid(self.uid)
 
+    def run(self, argv, environ=None):
+        # type: (List[str], Optional[Dict[str, str]]) -> Any
+        return run_command(argv, environ, account=self)
+
 
 def account_for(binary, service=None):
     # type: (str, Optional[Dict[str, Any]]) -> Account
@@ -56,7 +60,7 @@ def account_for(binary, service=None):
 def has_access(account, mode, path):
     # type: (Any, str, str) -> bool
     """Return whether an account may read (r), write (w) or execute (x) a path."""
-    return not run_command(["test", "-" + mode, path], account=account).rc
+    return not account.run(["test", "-" + mode, path]).rc
 
 
 def unit_groups(name):

@@ -26,7 +26,7 @@ def names(program, run, proc="/proc"):
 def _name(pid, run, proc):
     # type: (int, Callable[[List[str]], Any], str) -> str
     """Only the engine that runs the container is asked, because a request would start an idle one."""
-    found = re.findall(r"(docker|libpod)[-/]([0-9a-f]{64})", "/".join(procfs.units(pid, proc)))
+    found = re.findall(r"(docker|libpod)[-/](?:payload-)?([0-9a-f]{64})", "/".join(procfs.units(pid, proc)))
     if not found or found[-1][1] in procfs.read_text(proc + "/self/cgroup"):
         return "of process {0}".format(pid)
     engine, container = found[-1]

@@ -27,7 +27,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 MASK = "***"
 SECRET_FLAG = re.compile(r"password|passwd|passphrase|secret|token|cookie|(^|[-_.])pass$", re.IGNORECASE)
-SECRET_VARIABLE = re.compile(r"secret|password|token|key", re.IGNORECASE)
+SECRET_VARIABLE = re.compile(r"secret|password|pass$|pwd$|token|key", re.IGNORECASE)
 URL_LOGIN = re.compile(r"(://[^/@:\s]*):[^/@\s]*@")
 INTERPRETER = re.compile(r"^(python|pypy|perl|ruby|bash|dash|sh)[\d.]*$")
 DELETED = " (deleted)"
@@ -247,7 +247,12 @@ def environment(pid, prefix, proc="/proc"):
     # type: (int, str, str) -> Optional[Dict[str, str]]
     """Return the variables of a running process that begin with prefix, secrets masked; None if they cannot be read."""
     found = try_inspect(pid, "environ", variables, proc)
-    return found and {name: MASK if SECRET_VARIABLE.search(name) else found[name] for name in found if name.startswith(prefix)}
+    return found and masked(found, prefix)
+
+
+def masked(found, prefix):
+    # type: (Dict[str, str], str) -> Dict[str, str]
+    return {name: MASK if SECRET_VARIABLE.search(name) else mask_logins(found[name]) for name in found if name.startswith(prefix)}
 
 
 def find(name, proc="/proc", contained=False):
@@ -344,6 +349,11 @@ def _owner(directory):
     """Return the effective uid and gid of a process."""
     status = read_text(directory + "/status")
     return _ids(status, "Uid")[1], _ids(status, "Gid")[1]
+
+
+def account_of(pid):
+    # type: (int) -> List[int]
+    return list(_owner("/proc/{0}".format(pid)))
 
 
 def _started(pid, proc):

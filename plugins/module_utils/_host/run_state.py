@@ -31,6 +31,7 @@ def state(state_dir):
         "changes": change_record.history(record),
         "open": record["open"],
         "exists": os.path.isdir(state_dir),
+        "container": read_json(os.path.join(state_dir, "container.json")).get("name"),
         "lock": lock.read(state_dir),
         "swap": swap(state_dir),
         "service_unverified": service_is_unverified(state_dir),

@@ -26,6 +26,7 @@ except ImportError:  # Python 2.7
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from .._errors import FleetError
+from .._runtime.current import runtime
 from . import connection
 
 try:
@@ -70,7 +71,8 @@ class HttpClient(object):
         # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Iterator[Any]
         """Yield the unread response. Read it to its end, or call close()."""
         try:
-            self._http.request(method, path, data, dict(self._headers, **(headers or {})))
+            with runtime().network():
+                self._http.request(method, path, data, dict(self._headers, **(headers or {})))
             yield self._http.getresponse()
         except TLS_ERRORS as error:
             self.close()

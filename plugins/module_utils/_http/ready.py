@@ -25,6 +25,7 @@ from ansible.module_utils.common.text.converters import to_native
 
 from .._errors import FleetError
 from .._release import number
+from .._runtime.current import runtime
 from . import routing
 from .connection import USER_AGENT, tls_context
 
@@ -142,7 +143,8 @@ class Probe(object):
             self._addresses = socket.getaddrinfo(self.host, self.port, 0, socket.SOCK_STREAM)
         problem = None  # type: Optional[EnvironmentError]
         for family, kind, protocol, _name, address in self._addresses:
-            connected = socket.socket(family, kind, protocol)
+            with runtime().network():
+                connected = socket.socket(family, kind, protocol)
             try:
                 connected.settimeout(limit)
                 connected.connect(address)

@@ -119,6 +119,7 @@ def _direct(host, port, timeout):
 def _relayed(relay, host, port, timeout):
     # type: (Dict[str, Any], str, int, float) -> Any
     """Return a socket to the standard input and output of ssh, which exits when the socket is closed."""
+    host = relay.get("address") or host
     program = to_bytes("{0}\nserve({1}, {2:d}, {3}, {4:f})\n".format(relay["source"], json.dumps(host), port, relay["is_own"], timeout))
     ours, theirs = socket.socketpair()
     ours.settimeout(timeout + LOGIN_TIMEOUT)

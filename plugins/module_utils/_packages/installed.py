@@ -99,6 +99,11 @@ def rpm_conffiles(paths, checked):
     return [{"path": path, "modified": None if flag == "missing" else "5" in flag} for path, flag in states]
 
 
+def of_image(name, version):
+    # type: (str, Optional[str]) -> Dict[str, Any]
+    return _package("image", name, bool(version), version)
+
+
 def _package(manager, name, installed=False, version=None, arch=None, status=None, conffiles=None):
     # type: (str, str, bool, Optional[str], Optional[str], Optional[str], Optional[List[Dict[str, Any]]]) -> Dict[str, Any]
     return {

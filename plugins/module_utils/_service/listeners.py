@@ -16,6 +16,7 @@ import struct
 
 from .._host import procfs
 from .._http.connection import tls_context
+from .._runtime.current import runtime
 from .rule import ALERT, FAILS, OFF, ON, is_loopback
 
 try:
@@ -83,7 +84,8 @@ def handshake(listener):
     """
     host = {"0.0.0.0": "127.0.0.1", "::": "127.0.0.1"}.get(listener.address, listener.address)
     try:
-        connection = socket.create_connection((host, listener.port), HANDSHAKE_SECONDS)
+        with runtime().network():
+            connection = socket.create_connection((host, listener.port), HANDSHAKE_SECONDS)
     except EnvironmentError:
         return None
     try:

@@ -22,9 +22,9 @@ from ansible.module_utils.common.text.converters import to_bytes
 
 from .._errors import FleetError, problem_of
 from .._host import procfs, service_info
-from .._host.command import run_command
 from .._http.connection import USER_AGENT
 from .._http.ready import Probe
+from .._runtime.current import runtime
 from . import listeners, rule
 
 try:
@@ -77,7 +77,7 @@ class Observer(object):
         self.baseline = baseline
         self.probe = Probe(params["url"], certificate=params["certificate"]) if params["url"] else None  # type: Any
         self.processes = []  # type: List[Dict[str, Any]]
-        self.service = service_info.service(params["service"], service_info.init_system(run_command), [], run_command)
+        self.service = runtime().service(params["service"])
 
     def parts(self):
         # type: () -> List[Callable[[], Dict[str, Any]]]
@@ -165,10 +165,10 @@ class Observer(object):
     def _find_processes(self):
         # type: () -> Set[listeners.Socket]
         """Return the service's sockets. Of several servers on a host, the one that serves the URL counts."""
-        running = [(one, listeners.sockets_of(one["pid"])) for one in procfs.find(os.path.basename(self.params["program"]))]
+        running = [(one, listeners.sockets_of(one["pid"])) for one in runtime().processes(os.path.basename(self.params["program"]))]
         own = [pair for pair in running if not self.probe or any(one.port == self.probe.port for one in pair[1])] or running
         self.processes = [process for process, _sockets in own]
-        helpers = [listeners.sockets_of(one["pid"]) for name in self.helpers for one in procfs.find(name)]
+        helpers = [listeners.sockets_of(one["pid"]) for name in self.helpers for one in runtime().processes(name)]
         return {one for sockets in [pair[1] for pair in own] + helpers for one in sockets}
 
     def _listeners(self, sockets, found):

@@ -69,10 +69,21 @@ def probes_from(ready, rollback_ready):
     return Probe(**ready), Probe(**(rollback_ready or dict(ready, version="")))
 
 
-def node_from(parameters, log):
-    # type: (Dict[str, Any], Log) -> Node
+def node_from(parameters, log, parts=None):
+    # type: (Dict[str, Any], Log, Any) -> Node
+    """parts: the service, the package manager and the processes, if they are not the host's."""
     probe, old_probe = probes_from(parameters["ready"], parameters["rollback_ready"])
+    service, packages, processes = parts or _host_parts(parameters, log)
+    binary = parameters.get("binary")
+    # The tools of an archive install are beside the server.
+    run = functools.partial(run_command, environ={"PATH": PATH + ":" + os.path.dirname(os.path.realpath(binary))} if binary else None)
+    log_file = parameters.get("log_file") or ""
+    service_log = Log(log_file if os.path.isfile(log_file) else "")  # reading a pipe could block
+    return Node(service, packages, processes, probe, old_probe, log, service_log, run, finish, time.time, monotonic, time.sleep)
 
+
+def _host_parts(parameters, log):
+    # type: (Dict[str, Any], Log) -> Tuple[Any, Any, Any]
     def start(argv):
         # type: (List[str]) -> Any
         return launch(argv, log.path)
@@ -83,11 +94,7 @@ def node_from(parameters, log):
     if parameters.get("skip_sleep") and isinstance(service, Systemd):  # an init script does start the service
         install = functools.partial(_install_without_sleep, install, parameters["state_dir"])
     packages = _archive_manager(parameters) if binary else _system_manager(parameters, install)
-    # The tools of an archive install are beside the server.
-    run = functools.partial(run_command, environ={"PATH": PATH + ":" + os.path.dirname(os.path.realpath(binary))} if binary else None)
-    log_file = parameters.get("log_file") or ""
-    service_log = Log(log_file if os.path.isfile(log_file) else "")  # reading a pipe could block
-    return Node(service, packages, procfs, probe, old_probe, log, service_log, run, finish, time.time, monotonic, time.sleep)
+    return service, packages, procfs
 
 
 def _install_without_sleep(install, state_dir, argv):

@@ -142,6 +142,8 @@ class Swap(object):
 
     def _end(self, outcome, error=""):
         # type: (str, str) -> None
+        if getattr(self.context.node.service, "was_killed", False):
+            self.journal.note("the server did not stop in time, and was killed; raise the container's stop timeout")
         self.journal.attempt(self.context.node.service.release)
         self.context.node.packages.lock.release()
         self.journal.attempt(self.context.snapshots.seal)

@@ -22,6 +22,7 @@ from ansible.plugins import action as action_plugins
 from ansible.plugins.loader import action_loader, connection_loader, module_loader
 
 from ...module_utils._host import bytecode
+from ...module_utils._runtime import current
 from .._records import Facts, Result
 from . import payload
 from .action import Base
@@ -115,7 +116,7 @@ class Executor:
         if not task.delegate_to:
             # Without pipelining, a directory for each module would cost three more round trips.
             handler._make_tmp_path = self._action._make_tmp_path
-            handler._execute_module = partial(self._with_bytecode, task, handler._execute_module)
+            handler._execute_module = partial(self._on_node, task, handler._execute_module)
         try:
             with payload.collecting():
                 return dict(handler.run(task_vars=target.variables))
@@ -124,13 +125,18 @@ class Executor:
         finally:
             handler.cleanup()
 
-    def _with_bytecode(self, task: Any, execute: Callable[..., Result], *arguments: Any, **options: Any) -> Result:
-        """Run a module, which keeps its bytecode beside this run's lock, or else in the step's temporary directory."""
+    def _on_node(self, task: Any, execute: Callable[..., Result], *arguments: Any, **options: Any) -> Result:
+        """Run a module for any selected container. Its bytecode goes beside this run's lock, or else in the step's temporary directory."""
         environment, directory = task.environment, self._action._connection._shell.tmpdir
         if self._variables.get("fleet_lock"):
             directory = f"{self._action._templar.template(self._variables.get('fleet_state_dir'))}/{bytecode.NAME}"
         if directory and task.action.startswith("dbfleet.upgrade."):
             task.environment = [*(environment or []), _as_data({bytecode.VARIABLE: directory})]
+        if container := self._variables.get("fleet_runtime"):
+            task.environment = [
+                *(task.environment or []),
+                _as_data({current.VARIABLE: current.encode(container["selection"])}),
+            ]
         try:
             return execute(*arguments, **options)
         finally:

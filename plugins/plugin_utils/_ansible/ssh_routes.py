@@ -45,6 +45,7 @@ class Relay(TypedDict):
     argv: list[str]
     source: str
     is_own: bool
+    address: str  # replaces the host
 
 
 class Node:
@@ -62,6 +63,8 @@ class Node:
         self.uses_ssh = str(plugin).rpartition(".")[2] in SSH_PLUGINS
         self.ssh_host = str(self._get("ansible_ssh_host") or self._get("ansible_host") or name)
         self.ssh_port = int(self._get("ansible_ssh_port") or self._get("ansible_port") or 22)
+        self.inner_address = str((self._get("fleet_runtime") or {}).get("address") or "")
+        """The address of a container that does not publish its API."""
 
     def _get(self, name: str) -> Any:
         try:
@@ -151,6 +154,10 @@ class Routes:
             return self._results[function, host]
 
     def _requires_relay(self, host: str) -> bool:
+        if address := (self._task_vars.get("fleet_runtime") or {}).get("address"):
+            self._own.inner_address = address  # the running step may have set it
+            if (owner := self._owner(host)) and owner.inner_address and not owner.has_forwarded_port():
+                return True
         loopback = is_loopback(host)
         if not loopback and not any(name in self._task_vars for name in ("ansible_port", "ansible_ssh_port")):
             return False
@@ -174,7 +181,14 @@ class Routes:
         if not node.uses_ssh or (not owner and is_loopback(host)):
             return None
         source = Path(relay.__file__).read_text(encoding="ascii")
-        return {"node": node.name, "argv": node.relay_command(), "source": source, "is_own": bool(owner)}
+        address = owner.inner_address if owner and not owner.has_forwarded_port() else ""
+        return {
+            "node": node.name,
+            "argv": node.relay_command(),
+            "source": source,
+            "is_own": bool(owner) and not address,
+            "address": address,
+        }
 
     @property
     def _own(self) -> Node:

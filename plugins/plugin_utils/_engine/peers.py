@@ -73,7 +73,17 @@ def _problem(lock: Facts, state: Facts) -> str:
         return "has an unfinished change"
     products = [state["node"], *state["others"]]
     databases = [one for one in products if one["service"]["exists"] and one["service"]["name"] != "haproxy"]
-    return "" if any(one["processes"] for one in databases or products) else "is not running its server"
+    return (
+        ""
+        if any(one["processes"] for one in databases or products) or _has_container(state, databases)
+        else "is not running its server"
+    )
+
+
+def _has_container(state: Facts, databases: Sequence[Facts]) -> bool:
+    names = {name for one in (state["node"], *state["others"]) for name in one.get("containers", ())}
+    bound = state["node"]["state"].get("container")
+    return bound in names if bound else bool(names) and not databases
 
 
 def peer_gate(findings: Sequence[Finding], accept: Any) -> Outcome:

@@ -22,7 +22,7 @@ from ...module_utils._errors import FleetError
 FROM_PACKAGE = "from-package"
 """The requested target of a host that leaves fleet_target_version undefined."""
 
-_PACKAGE_OPTIONS = re.compile(r"\{|(file|url|repository|sha256|checksum|signature|signing_key)=")
+_PACKAGE_OPTIONS = re.compile(r"\{|(file|url|image|repository|sha256|checksum|signature|signing_key)=")
 
 
 def as_list(value: Any) -> list[Any]:

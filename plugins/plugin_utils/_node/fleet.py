@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from functools import cached_property
 
 from ...module_utils._errors import FleetError
+from ...module_utils._runtime.layout import Layout
 from ...module_utils._verdict import accepted_ids
 from .._records import Facts, Finding, NodeState, NodeSummary, Outcome, Recovery, Result, Verification
 from .._steps.scope import Fact, Scope, Setting, flag, raw, text
@@ -72,11 +73,13 @@ class Fleet(Scope):
     clients_period = Setting(int)
     break_lock = Setting(flag)
     hold = Setting(flag)
+    container = Setting(text)
 
     # Set by the engine:
     request = Fact[Result]({})  # the host's settings, where other hosts can read them
     role = Fact("")
     machine = Fact("")
+    runtime = Fact[Result]({})  # the result of node_container; {} for a server on the host
     unreachable = Fact("")
     packages = Fact[Result]({"new": {}, "old": {}})  # results of fleet_package
     peers = Fact[list[Facts]]([])  # the cluster's members outside this run
@@ -148,6 +151,20 @@ class Fleet(Scope):
     def binary(self) -> str | None:
         """The server's path in an archive install."""
         return self.node.get("binary") or None
+
+    @property
+    def image(self) -> str | None:
+        return self.packages["new"].get("image")
+
+    @property
+    def layout(self) -> Layout:
+        """Translates the server's paths to the host's."""
+        selection = self.runtime.get("selection", {})
+        return Layout(selection.get("mounts", ()), selection.get("root", ""))
+
+    def outer_port(self, port: int) -> int:
+        """Return the port at which the controller reaches one of the server's."""
+        return port if self.runtime.get("address") else int(self.runtime.get("ports", {}).get(str(port), port))
 
     @property
     def stage_dir(self) -> str:

@@ -16,6 +16,10 @@ _EFFECTS = {
         "pause it for the run, and give it the changes that the result lists before it runs again",
     ),
     "updates": ("installs updates automatically", "to keep it from changing this package, set fleet_hold=true"),
+    "images": (
+        "replaces the container when its tag gets another image",
+        "pause it for the run, and keep a full version as the tag",
+    ),
     "pin": ("can force another version of the package", "keep the pin at the version that the run leaves"),
     "watchdog": ("can restart the service", "pause it for the run if it would interrupt a slow start"),
 }

@@ -12,7 +12,7 @@ from typing import Any
 
 from .._records import Facts, Result
 from .._steps.errors import ModuleError
-from . import outage
+from . import containers, outage
 from .changes import swaps
 from .fleet import Fleet
 from .installation import of_installation, without_package
@@ -87,6 +87,7 @@ def stage_packages(fleet: Fleet, name: str, installed: str, sha256: str = "", ol
         "node_package",
         **_options(fleet, name, fleet.target_version),
         src=new.get("path"),
+        image=fleet.image,
         sources=["repository"],
         sha256=new.get("sha256", sha256) or None,
     )
@@ -106,6 +107,9 @@ def stage_packages(fleet: Fleet, name: str, installed: str, sha256: str = "", ol
         swap_package(host.call("node_package", **one, sources=["cache", "installed"])) for one in displaced
     ]
     source = fleet.rollback_staged.get("source", "none")
+    if fleet.image:
+        fleet.staged_detail = f"{fleet.image} ({fleet.new_package['digests'][0]}), running image saved"
+        return
     fleet.staged_detail = f"{posixpath.basename(fleet.new_package['path'])}, rollback package {source}"
 
 
@@ -165,6 +169,7 @@ def run_swap(fleet: Fleet, **options: Any) -> Result:
     finally:
         if "outcome" in result:
             outage.add_swap(fleet, result)
+            containers.refresh(fleet)
     return result
 
 

@@ -64,6 +64,8 @@ class Product(Role[S]):
     """Judges a running node for the playbook status, given the fact ROLE_node."""
     start_needs: Callable[[S], StartNeeds] = lambda _scope: {}
     """Returns what the installed version opens when it starts, or {} if that is unknown or otherwise tested."""
+    kept_paths: Callable[[S], StartNeeds] = lambda _scope: {}
+    """Returns the files that must outlast a container."""
     inventory_error: Callable[[Facts], str] = lambda _facts: ""
     """Returns why the host's inventory entry does not identify one node, given its variables."""
 
@@ -74,7 +76,19 @@ def crosses(facts: Facts, first: Release) -> tuple[bool, bool]:
     return bool(old and old.release >= first), bool(new and new.release >= first)
 
 
+def _container_footprint(found: Facts) -> Iterator[str]:
+    name = found["selection"]["name"]
+    yield "Pulls the image, and saves the running one in the state directory"
+    yield from (f"Edits the image in {path}" for path in found["edits"])
+    yield f"Replaces the container {name} in a detached process, and removes no volume"
+    yield "Gives the data to the new image's user, if that is another one"
+    yield f"Runs temporary containers, and keeps a copy of the configuration in {found['selection']['root']}"
+
+
 def package_footprint(facts: Facts) -> Iterator[str]:
+    if facts.get("fleet_runtime"):
+        yield from _container_footprint(facts["fleet_runtime"])
+        return
     found = facts.get("fleet_installation") or {}
     if not (facts.get("fleet_packages") or {}).get("old"):
         yield "Rebuilds the installed package for a rollback, unless it is staged or cached"

@@ -20,7 +20,7 @@ from .path import Path
 from .resolve import untested
 from .verdict import names
 
-_PACKAGE_MANAGERS = ("dpkg", "rpm", "archive")
+_PACKAGE_MANAGERS = ("dpkg", "rpm", "archive", "image")
 # dpkg's names for the architectures of uname and rpm.
 _ARCHITECTURES = {
     "noarch": "all",

@@ -55,6 +55,10 @@ def _steps(record: Facts) -> Iterator[str]:
     if record["package"]:
         instead = f", and no longer {record['replaces']}" if record["replaces"] else ""
         yield f"Require {record['package']} at version {record['version']}{instead}."
+    if record["image"]:
+        yield f"Set the image {record['image']} in {record['definition']}."
+    if record["data_owner"]:
+        yield f"Let the data directories belong to {record['data_owner']}, the user of that image."
     if record["held"]:
         yield "The package is held against system updates. Configuration management can override a hold."
     yield from (f"Change the pin: {pin}." for pin in record["pins"])

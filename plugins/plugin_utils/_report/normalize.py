@@ -167,7 +167,7 @@ _config = {
     "diff": text,
 }
 _handback: dict[str, Reader] = {
-    **dict.fromkeys(("package", "version", "replaces", "retired", "error"), text),
+    **dict.fromkeys(("package", "version", "replaces", "retired", "error", "image", "definition", "data_owner"), text),
     "held": flag,
     "pins": texts,
     "owners": texts,

@@ -26,7 +26,7 @@
             password: "{{ cloudant_db_admin_password or omit }}"
             interval: 0.2
             <<: &node
-              port: "{{ cloudant_db_port }}"
+              port: "{{ cloudant_db_endpoint.port }}"
               node: "{{ cloudant_db_node.name or omit }}"
               ssl: "{{ cloudant_db_ssl }}"
               validate_certs: "{{ cloudant_db_validate_certs }}"

@@ -24,7 +24,7 @@ argument_specs:
       fleet_package:
         description:
           - The package or binary archive of the target version, as a path on the controller or a URL.
-          - Or a dictionary with C(file), C(url) or C(repository), as described in M(dbfleet.upgrade.fleet_package).
+          - Or a dictionary with C(file), C(url), C(repository) or C(image), as described in M(dbfleet.upgrade.fleet_package).
           - For a mixed fleet, a dictionary with one of these forms under each of C(deb) and C(rpm).
         type: raw
       fleet_package_checksum:
@@ -39,6 +39,10 @@ argument_specs:
         default: {}
       fleet_rollback_package_checksum:
         description: The checksum of O(fleet_rollback_package).
+        type: str
+        default: ""
+      fleet_container:
+        description: The name of the server's Docker or Podman container, if the host has several, or also has the product's package.
         type: str
         default: ""
       fleet_hops:

@@ -23,6 +23,8 @@
     data_dir: "{{ influxdb_node.settings.data_dir }}"
     databases: "{{ influxdb_backup_plan.databases }}"
     shards: "{{ influxdb_backup_plan.shards }}"
+  environment:
+    DBFLEET_CONTAINER: "{{ influxdb_backup_plan.container }}"
   register: __influxdb_backup
   when: influxdb_backup_plan.data
 

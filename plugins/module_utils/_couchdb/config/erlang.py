@@ -12,6 +12,7 @@ import os
 import re
 
 from ..._host import procfs
+from ..._runtime.current import runtime
 from . import config
 
 try:
@@ -57,7 +58,8 @@ def ini_sources(arguments):
 def ini_files(etc, arguments):
     # type: (str, List[str]) -> List[str]
     """Return the ini files that a server with these arguments reads. It runs in the directory above etc."""
-    found = []
-    for path in [os.path.join(os.path.dirname(etc.rstrip("/")), one) for one in ini_sources(arguments)]:
+    layout, found = runtime().layout, []
+    home = os.path.dirname(etc.rstrip("/"))[len(layout.root) :]
+    for path in [layout.root + os.path.join(home, one) for one in ini_sources(arguments)]:
         found += [os.path.join(path, name) for name in sorted(os.listdir(path)) if name.endswith(".ini")] if os.path.isdir(path) else [path]
     return found or config.ini_files(etc)

@@ -21,6 +21,7 @@ import time
 from ... import _limits
 from ..._errors import FleetError
 from ..._host import files, links
+from ..._runtime.current import runtime
 from . import ini
 
 try:
@@ -110,6 +111,8 @@ def _caught_up(text, missed):
 def _replace(path, text, is_unchanged):
     # type: (str, str, Callable[[], bool]) -> bool
     """Write the text unless the file has changed. Return whether the path now is another file."""
+    if runtime().layout.mount_of(path).get("source") == path:  # the container would keep the replaced file
+        return _overwrite(path, text, is_unchanged)
     info, temporary = os.stat(path), path + files.NEW
     files.discard_new(path)
     try:
@@ -124,15 +127,20 @@ def _replace(path, text, is_unchanged):
     except EnvironmentError as error:
         if error.errno not in (errno.EBUSY, errno.EROFS, errno.EACCES):
             raise
-        if is_unchanged():  # the file is a mount point, or its directory is read-only
-            with links.held(path) as same, open(same, "r+b") as in_place:
-                _write(in_place, text)
-        return False
+        return _overwrite(path, text, is_unchanged)  # the file is a mount point, or its directory is read-only
     finally:
         if os.path.lexists(temporary):
             os.unlink(temporary)
     files.sync_path(os.path.dirname(path))
     return True
+
+
+def _overwrite(path, text, is_unchanged):
+    # type: (str, str, Callable[[], bool]) -> bool
+    if is_unchanged():
+        with links.held(path) as same, open(same, "r+b") as in_place:
+            _write(in_place, text)
+    return False
 
 
 def _write(target, text):

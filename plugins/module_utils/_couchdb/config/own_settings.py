@@ -15,6 +15,7 @@ import re
 
 from ..._host import files, run_state, store
 from ..._packages import package_manager
+from ..._runtime.current import runtime
 from ..api.api import api_version
 from . import config, damage, ini, live_file, marked
 
@@ -56,6 +57,13 @@ def release(text):
     return api_version({"version": text})
 
 
+def formats_path(etc, layout):
+    # type: (str, Any) -> str
+    """An image's default.d ends with the container."""
+    paths = [os.path.join(etc, name) for name in (FORMATS_FILE, FORMATS_FILE.replace("default.d", "local.d"))]
+    return str(layout.resolve(paths[0] if layout.is_mounted(paths[0]) else paths[1]))
+
+
 def rollback_versions(state_dir):
     # type: (str) -> List[str]
     """Return the versions that the node's backups can restore."""
@@ -68,12 +76,13 @@ class OwnSettings(object):
 
     def __init__(self, etc, state_dir):
         # type: (str, str) -> None
-        self.formats_file = os.path.join(etc, FORMATS_FILE)
+        self.formats_file = formats_path(etc, runtime().layout)
         self._etc = etc
         self._state_dir = state_dir
         self._record = os.path.join(state_dir, "maintenance_flag.json")
+        packaged = os.path.join(etc, "default.ini")
         self._paths = [
-            path for path in config.ini_files(etc) if path not in (self.formats_file, os.path.join(etc, "default.ini"))
+            path for path in config.ini_files(etc) if runtime().layout.resolve(path) != self.formats_file and path != packaged
         ]
 
     def has_formats(self):

@@ -11,9 +11,10 @@ __metaclass__ = type
 import json
 import os
 
-from ansible.module_utils.common.text.converters import to_bytes
+from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError
+from ..._runtime.current import runtime
 from .copies import held, named_node
 from .sync import sequence
 
@@ -31,7 +32,8 @@ class SoleShards(object):
         self._client = client
         self._name = params.get("name") or named_node(client, params)[0].name
         directory = params.get("home") and (client.config(self._name, "couchdb", "database_dir") or "data")
-        self._directory = os.path.join(to_bytes(params["home"]), to_bytes(directory)) if directory else None
+        path = directory and os.path.join(to_native(params["home"]), to_native(directory))
+        self._directory = to_bytes(runtime().layout.host_path(path)) if path else None
 
     def read(self, known):
         # type: (Dict[str, Any]) -> Dict[str, Any]

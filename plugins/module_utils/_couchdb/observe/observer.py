@@ -10,13 +10,13 @@ __metaclass__ = type
 
 import os
 import re
-import shutil
 
 from ..._errors import FleetError
 from ..._host import procfs, restart
-from ..._host.account import account_for, has_access
+from ..._host.account import has_access
 from ..._host.store import native
 from ..._packages import staging
+from ..._runtime.current import runtime
 from ..._service import rule
 from ..._service.observer import Observer, conceal, digest
 from ..api.client import LOCAL_ALIAS, connect_locally
@@ -234,7 +234,7 @@ class CouchdbObserver(CloudantObserver):
         port, process = ports.tls_port(settings), self.processes[0]
         for path in filter(None, [settings.get(("ssl", key)) for key in ports.TLS_FILES] if port else []):
             located = os.path.join(os.path.dirname(self.etc.rstrip("/")), path)
-            if port and not has_access(account_for(process["exe"], process), "r", located):
+            if port and not has_access(runtime().account(process["exe"], process), "r", located):
                 return {port: "{0}: the user {1} cannot read {2}".format(rule.FAILS, process["user"], path)}
         return {}
 
@@ -257,12 +257,7 @@ class CouchdbObserver(CloudantObserver):
             return live_file.read(os.path.join(self.params["backup_dir"], "files", inside))
         if target["defaults"] or not target["package"]:
             return native(target["defaults"] or "")
-        directory = target["package"] + ".unpacked"
-        try:
-            staging.unpack(target["package"], directory)
-            return live_file.read(os.path.join(directory, inside))
-        finally:
-            shutil.rmtree(directory, ignore_errors=True)
+        return runtime().packaged_text(target["package"], os.sep + inside, staging.unpack)
 
     def is_edit(self, difference, after):
         # type: (rule.Difference, Found) -> bool

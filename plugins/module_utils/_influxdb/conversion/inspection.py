@@ -19,6 +19,7 @@ from ..._host.paths import matches, os_path, path_text
 from ..._host.store import read_json
 from ..._http.ready import Probe
 from ..._packages.queries import read_only_manager
+from ..._runtime.current import runtime
 from ..._service.observer import digest
 from ..._swap.backup import Backup
 from ..formats import meta_file
@@ -60,7 +61,7 @@ def describe_server(params, service):
     try:
         environment = settings.next_environment(service)
         candidates = settings.config_files(environment)
-        values = settings.read(params["program"], environment, account_for(params["program"], service))
+        values = settings.read(params["program"], environment, runtime().account(params["program"], service))
         found = settings.summary(values)
     except (FleetError, EnvironmentError) as error:
         return {"msg": str(error)}
@@ -76,8 +77,8 @@ def describe_server(params, service):
     if "version" in server and process and not process.replaced and restart.is_newer(result["config_path"], process.started):
         server["pending"] = pending.of_v2(Api2(_connection(params, found)), values, environment["PWD"])
     if (server.get("version") or "").lstrip("v").startswith("2.") and not result["other_bolt"]:
-        server.update(_in_metadata(os_path(found["bolt_path"]), os_path(values["engine-path"]), params["state_dir"]))
-    return dict(result, server=server, wrote=last_writer(server, found["bolt_path"]))
+        server.update(_in_metadata(os_path(found["bolt_path"]), os_path(os.path.dirname(found["data_dir"])), params["state_dir"]))
+    return dict(result, server=server, wrote=last_writer(server, found["bolt_path"], runtime().layout.root))
 
 
 def _in_metadata(bolt_path, engine_path, state_dir):
@@ -94,8 +95,8 @@ def _in_metadata(bolt_path, engine_path, state_dir):
 def _other_bolt(pid, path):
     # type: (Any, str) -> bool
     """Return whether a running server has another bolt file open than its next start would take."""
-    opened = procfs.try_inspect(pid, "fd", procfs.descriptors) if pid else None
-    return opened is not None and os.path.realpath(os_path(path)) not in opened.values()
+    opened = runtime().descriptors(pid) if pid else {}
+    return bool(opened) and os.path.realpath(os_path(path)) not in opened.values()
 
 
 def _connection(params, found):

@@ -8,7 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..._host.account import account_for
+from ..._runtime.current import runtime
 from ..._service import listeners, rule
 from ..._service.observer import Observer, digest
 from ..clients.reader_v2 import V2Reader
@@ -49,7 +49,7 @@ class Influxdb2Observer(Observer):
         # type: () -> Dict[str, Any]
         program = self.params["program"]
         environment = settings.running_environment(self.processes[0]["pid"] if self.processes else "none")
-        return _read(program, environment, account_for(program, self.service))
+        return _read(program, environment, runtime().account(program, self.service))
 
     def _anonymous(self):
         # type: () -> Dict[str, Any]

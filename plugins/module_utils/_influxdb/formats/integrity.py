@@ -17,6 +17,7 @@ import stat
 
 from ..._host import procfs
 from ..._host.paths import list_dir, path_text
+from ..._runtime.current import runtime
 from ..api.metadata import INTERNAL
 from . import column, keys, tsm_file, wal
 from .errors import Damaged, parsing
@@ -125,9 +126,15 @@ def unopened(shard_dir):
     # type: (str) -> List[str]
     """Return the TSM files of a shard that no process of their owner has open. That search is slow, so it is repeated only after a miss."""
     paths = {os.path.realpath(os.path.join(shard_dir, name)) for name in names(shard_dir, tsm_file.SUFFIX)}
-    for pid in () if paths <= _OPEN else set(procfs.of_user(os.stat(shard_dir).st_uid)) - {os.getpid()}:
-        _OPEN.update((procfs.try_inspect(pid, "fd", procfs.descriptors) or {}).values())
+    for pid in () if paths <= _OPEN else _readers(shard_dir):
+        _OPEN.update(runtime().descriptors(pid).values())
     return sorted(paths - _OPEN)
+
+
+def _readers(shard_dir):
+    # type: (str) -> Set[int]
+    servers = {one["pid"] for one in runtime().processes("influxd")}  # root serves the files of any owner
+    return servers.union(procfs.of_user(os.stat(shard_dir).st_uid)) - {os.getpid()}
 
 
 def removed_while_open(dirs):
@@ -145,9 +152,9 @@ def _removed(dirs):
     """Return the data files that a server still has open although they are gone from disk. It closes a file before it removes it."""
     roots = tuple(os.path.realpath(dirs[part]) + os.sep for part in ("data", "wal"))
     found = []  # type: List[str]
-    for process in procfs.find("influxd"):
+    for process in runtime().processes("influxd"):
         try:
-            paths = procfs.open_files(process["pid"])
+            paths = runtime().open_files(process["pid"])
         except EnvironmentError:  # the process ended, or it belongs to someone else
             continue
         found += [path for path in paths if path.startswith(roots) and path.endswith((tsm_file.SUFFIX, ".tsi", wal.SUFFIX))]

@@ -23,6 +23,7 @@ from ..._errors import FleetError
 from ..._host import procfs
 from ..._host.paths import free_space, list_dir, os_path, path_text, status, unreadable
 from ..._host.store import native
+from ..._runtime.current import runtime
 from . import bolt
 from .series_file import SERIES, is_compacted
 
@@ -102,7 +103,7 @@ def detached_shards(pid, trees, proc="/proc"):
     """Return the open shard directories that a restart would not find: removed, moved, mounted over or no longer configured."""
     found = {os.path.realpath(os.path.join(tree.path, top)) for tree in trees for top, _is_directory in tree.tops}
     below = tuple(os.path.realpath(tree.path) + os.sep for tree in trees)  # covers files created after the scan
-    known = {os.path.dirname(path) for path in procfs.open_files(pid, proc) if os.path.splitext(path)[1] in (".tsm", ".wal")}
+    known = {os.path.dirname(path) for path in runtime().open_files(pid, proc) if os.path.splitext(path)[1] in (".tsm", ".wal")}
     return sorted(path_text(one) for one in known if not os.path.isdir(one) or not (one in found or one.startswith(below)))
 
 
@@ -110,7 +111,8 @@ def owner_ids(user, group):
     # type: (Optional[str], Optional[str]) -> Tuple[Optional[int], Optional[int]]
     """Return the expected uid and gid. None accepts any."""
     try:
-        return (pwd.getpwnam(user).pw_uid if user else None, grp.getgrnam(group).gr_gid if group else None)
+        uid = (int(user) if user.isdigit() else pwd.getpwnam(user).pw_uid) if user else None
+        return (uid, grp.getgrnam(group).gr_gid if group else None)
     except KeyError as error:
         raise FleetError(
             "Unknown user or group: {0}".format(str(error).strip("'\"")),

@@ -15,8 +15,8 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._errors import FleetError
 from ..._host import procfs, unit_environment
-from ..._host.account import account_for
 from ..._host.command import run_command
+from ..._runtime.current import runtime
 from ..._service import rule
 from ..._service.observer import Observer
 from ..api.metadata import WRITE_LIMITS_SINCE, version_tuple
@@ -109,8 +109,8 @@ class InfluxdbObserver(Observer):
 
     def _configured(self):
         # type: () -> Dict[str, Any]
-        environ = self._environment()
-        return settings.read(self.params["program"], self.params["config"], environ, account_for(self.params["program"], self.service))
+        environ, program = self._environment(), self.params["program"]
+        return settings.read(program, self.params["config"], environ, runtime().account(program, self.service))
 
     def _settings(self):
         # type: () -> Dict[str, Any]
@@ -119,7 +119,7 @@ class InfluxdbObserver(Observer):
             settings.apply_diagnostics(found["settings"], self._api.query(u"SHOW DIAGNOSTICS"))
         if self._api.version >= WRITE_LIMITS_SINCE:
             found["settings"].update(policies.write_limits(self._api))
-        self._meta_dir = found["settings"].get("[meta] dir", "")
+        self._meta_dir = runtime().layout.host_path(found["settings"].get("[meta] dir", ""))
         return found
 
     def _anonymous(self):

@@ -15,6 +15,7 @@ import re
 from ..._errors import FleetError
 from ..._host import procfs
 from ..._host.paths import list_dir
+from ..._runtime.current import runtime
 from ..._service import rule
 from ..._service.observer import concealed
 from ..server import settings
@@ -66,12 +67,14 @@ def of_v1(params):
 def _is_in_doubt(name, wanted, defaults):
     # type: (str, Dict[str, str], Dict[str, str]) -> bool
     """The newest shard has the index that the server creates, and a meta directory that is in use has files."""
+    on_host = runtime().layout.host_path
     if name == INDEX:
-        shards = [path for path in glob.glob(os.path.join(wanted["[data] dir"], "*", "*", "*")) if re.search(r"(?<!/_series)/\d+$", path)]
+        paths = glob.glob(os.path.join(on_host(wanted["[data] dir"]), "*", "*", "*"))
+        shards = [path for path in paths if re.search(r"(?<!/_series)/\d+$", path)]
         newest = sorted(shards, key=lambda path: int(os.path.basename(path)))[-1:]
         return any(os.path.isdir(os.path.join(path, "index")) != (wanted[name] == "tsi1") for path in newest)
     if name == META:
-        return not list_dir(wanted[name])
+        return not list_dir(on_host(wanted[name]))
     return bool(MATTERS.search(name)) and wanted[name] not in ("", "[]", defaults.get(name))
 
 

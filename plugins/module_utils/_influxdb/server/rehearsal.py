@@ -14,24 +14,23 @@ __metaclass__ = type
 import contextlib
 import io
 import os
-import pwd
 import re
 import shutil
-import subprocess
 import time
 
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
-from ..._host import execution, files, links, unit_environment
-from ..._host.account import Account, has_access, unit_groups
+from ..._host import execution, files, links
+from ..._host.account import has_access
 from ..._host.activity import StartProgress
-from ..._host.command import PATH, run_command
+from ..._host.command import PATH
 from ..._host.error_output import error_line
 from ..._host.job import finish, monotonic
 from ..._host.procfs import read_text
-from ..._host.start_needs import bind_error
 from ..._packages import staging
+from ..._runtime.current import runtime
+from ..._runtime.host import Limits
 from . import settings
 
 try:
@@ -61,8 +60,8 @@ PAUSE = 0.02
 
 def service_environment(params):
     # type: (Dict[str, Any]) -> Dict[str, str]
-    """Return the variables of the service's next start. Without systemd, only its environment files count."""
-    return unit_environment.at_next_start(params["service"], run_command, files=params["environment_files"])
+    """Return the variables of the service's next start."""
+    return runtime().next_variables(params["service"], params["environment_files"])
 
 
 def input_sections(most):
@@ -110,16 +109,17 @@ def _unusable_address(sandbox, config, environ):
 
     A running server keeps them although their address or directory is gone.
     """
-    printed = run_command([sandbox.command, "config", "-config", config], environ, account=sandbox)
+    printed = sandbox.run([sandbox.command, "config", "-config", config], environ)
     found = settings.parse(to_native(printed.out), "")["settings"]
     for name, host in sorted(settings.ports(found).items()):
-        error = bind_error(host)
+        error = runtime().bind_error(host)
         if error:
             return "{0} cannot be opened on {1}: {2}".format(name, host, error)
     path = directory = found.get("[http] bind-socket", "") if found.get("[http] unix-socket-enabled") == "true" else ""
-    while os.path.isabs(directory) and not os.path.isdir(directory):
+    while os.path.isabs(directory) and not has_access(sandbox, "d", directory) and directory != os.sep:
         directory = os.path.dirname(directory)
-    if os.path.isabs(directory) and not has_access(sandbox, "w", directory):
+    writer = runtime().account(sandbox.command, {}) if runtime().layout.mount_of(directory, "target") else sandbox  # it mounts read-only
+    if os.path.isabs(directory) and not has_access(writer, "w", directory):
         return "the socket {0} cannot be created, because the service's user cannot write to {1}".format(path, directory)
     return ""
 
@@ -132,21 +132,17 @@ def unpacked(package, program):
         yield program
         return
     directory = package + ".unpacked"
-    try:
+
+    def unpack():
+        # type: () -> str
         staging.unpack(package, directory, program)
-        with execution.runnable(directory + program) as path:
+        return directory + program
+
+    try:
+        with execution.runnable(runtime().program_of(package, unpack)) as path:
             yield path
     finally:
         shutil.rmtree(directory, ignore_errors=True)
-
-
-def service_account(user, service):
-    # type: (str, Optional[str]) -> Account
-    try:
-        entry = pwd.getpwnam(user)
-    except KeyError:
-        raise FleetError("There is no user {0} on this node".format(user), "the user of the service")
-    return Account(entry.pw_uid, entry.pw_gid, unit_groups(service))
 
 
 class Exited(FleetError):
@@ -160,9 +156,9 @@ class Sandbox(object):
 
     def __init__(self, program, user, service=None, directory=None):
         # type: (str, str, Optional[str], Optional[str]) -> None
-        self.command = "./" + os.path.basename(program)  # a relative path works even if the user cannot traverse the binary's parents
-        self._program = program
-        self._owner = service_account(user, service)
+        self._launcher = runtime().launcher(program, user, service)
+        self.command = self._launcher.command
+        self._owner = self._launcher.account
         self.directory = directory or execution.shared_temporary_directory("dbfleet-rehearsal-")
         self.process = None  # type: Any
         self.address = ""
@@ -183,33 +179,31 @@ class Sandbox(object):
     def copy(self, config, name="influxdb.conf"):
         # type: (str, str) -> str
         """Copy a root-owned file so that the user can read it."""
+        if self._launcher.sees(config):
+            return os.path.realpath(config)
         path = os.path.join(self.directory, name)
         files.remove_file(path)
         files.replace_file(config, path, self._owner.uid, self._owner.gid, 0o400)
         return path
 
-    def switch(self):
-        # type: () -> None
-        """Prepare a child process to run the command, as an Account does."""
-        os.chdir(os.path.dirname(self._program))
-        self._owner.switch()
+    def run(self, argv, environ=None):
+        # type: (List[str], Optional[Dict[str, str]]) -> Any
+        return self._launcher.run(self.directory, argv, environ)
 
     def start(self, config, variables, limit):
         # type: (str, Dict[str, str], int) -> str
-        """Start 1.x on empty directories, and return its startup error or "". timeout stops an orphaned server."""
+        """Start 1.x on empty directories, and return its startup error or ""."""
         environ = dict(variables, PATH=PATH, HOME=self.directory, **isolating_environment(self.directory))
-        self.launch(["timeout", "-k", "10", str(limit + 10), self.command, "-config", config], environ)
+        self.launch(["-config", config], environ, Limits(limit + 10, 0))
         try:
             return "" if self.wait(limit) else "it was not up after {0} seconds".format(limit)
         except Exited as error:
             return str(error.facts["cause"])
 
-    def launch(self, argv, environ):
-        # type: (List[str], Dict[str, str]) -> None
-        with open(os.devnull, "rb") as nothing, links.create(self.log) as output:
-            self.process = subprocess.Popen(  # pylint: disable=ansible-bad-function
-                argv, stdin=nothing, stdout=output, stderr=output, env=environ, close_fds=False, preexec_fn=self.switch
-            )
+    def launch(self, arguments, environ, limits):
+        # type: (List[str], Dict[str, str], Limits) -> None
+        with links.create(self.log) as output:
+            self.process = self._launcher.start(self.directory, [self.command] + arguments, environ, output, limits)
 
     def wait(self, timeout):
         # type: (int) -> bool

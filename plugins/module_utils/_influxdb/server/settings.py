@@ -14,7 +14,6 @@ import re
 from ansible.module_utils.common.text.converters import to_native, to_text
 
 from ..._errors import FleetError
-from ..._host.command import run_command
 from ..._service import listeners, rule
 
 try:
@@ -69,7 +68,7 @@ def read(program, config, environ, account):
     # type: (str, str, Dict[str, str], Any) -> Dict[str, Dict[str, str]]
     """Return the settings that a binary takes from a file and an environment, and its defaults."""
     inputs = ((config, environ), ("/dev/null", DIRECTORIES))
-    printed = [run_command([program, "config", "-config", path], variables, account=account) for path, variables in inputs]
+    printed = [account.run([program, "config", "-config", path], variables) for path, variables in inputs]
     if any(one.rc for one in printed):
         # Its message can quote a secret.
         name = os.path.basename(program)

@@ -12,6 +12,7 @@ import os
 
 from ..._host import procfs
 from ..._host.paths import free_space, path_text
+from ..._runtime.current import runtime
 from ..formats.shard import unless_removed
 from ..v2.queues import with_queues
 from .mirror import IMMUTABLE, RESERVE
@@ -52,10 +53,12 @@ def external_parent(data_dir, backup_dir):
     # type: (str, str) -> Optional[str]
     """Return the directory beside the data directory, if links are possible there but not in the backup directory.
 
-    It cannot be inside the data directory: the server takes every directory there for a database.
+    It cannot be inside the data directory: the server takes every directory there for a database. It is outside a container's mount if
+    possible, because entry points change the owners in there.
     """
-    mounts, beside = Mounts(), os.path.realpath(data_dir) + SNAPSHOTS_SUFFIX
-    return beside if mounts.can_link(data_dir, beside) and not mounts.can_link(data_dir, backup_dir) else None
+    mounts, real = Mounts(), os.path.realpath(data_dir)
+    places = [path + SNAPSHOTS_SUFFIX for path in (runtime().layout.mount_of(real).get("outside"), real) if path]
+    return None if mounts.can_link(data_dir, backup_dir) else next((path for path in places if mounts.can_link(data_dir, path)), None)
 
 
 def usage(top):

@@ -106,7 +106,8 @@ class Restore(DataChange):
         progress = self._progress() or self._save(free_suffix(self.dirs), "nothing")
         suffix = progress["suffix"]
         if progress["done"] == "nothing":
-            for part, live in self.dirs.items():
+            # Without a bolt file, the entry point of the official image can empty the engine directory.
+            for part, live in sorted(self.dirs.items(), key=lambda one: one[0] == "bolt"):
                 if _content(part, live):
                     move_content(part, live, live + suffix)
             self._save(suffix, "moved")

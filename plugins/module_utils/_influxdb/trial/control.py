@@ -16,6 +16,7 @@ from ..._host.files import remove_entry
 from ..._host.job import detach
 from ..._host.paths import path_text
 from ..._host.store import make_dir, read_json, replace
+from ..._runtime.current import runtime
 from ..conversion import conversion
 from ..formats.shard import unless_removed
 from ..server import rehearsal
@@ -91,7 +92,7 @@ def _plan(params, workspace):
         raise FleetError(
             "The state directory is inside {0}".format(name_list(enclosing)), remedy="choose another one", reason="unsupported"
         )
-    rehearsal.service_account(params["user"], None)
+    runtime().launcher(params["program"], params["user"], None)  # fails for an unknown user
     production = resources.process_memory(params["process"])
     available, reserve = resources.node_memory()
     if params["replace"] and not workspace.lock.is_free():

@@ -21,6 +21,7 @@ from ansible.module_utils.common.text.converters import to_text
 from ..._host import procfs
 from ..._host.job import wait_until
 from ..._host.paths import list_dir, os_path, status
+from ..._runtime.current import runtime
 from ..api.timestamps import BILLION, parse_time
 from ..formats import tombstones, tsm_file, wal
 from ..formats.errors import Damaged
@@ -75,8 +76,8 @@ def _with_other_files(api, dirs, shards, pid):
     # type: (Any, Dict[str, str], List[str], Optional[int]) -> Iterator[str]
     """Yield the shards whose open files are not those in their directories. The reported size includes tombstones only at times."""
     reported, replaced = api.shard_sizes("files"), set()  # type: Dict[str, int], Set[str]
-    for process in {pid}.union(one["pid"] for one in procfs.find("influxd")):
-        targets = (procfs.try_inspect(process, "fd", procfs.descriptors) or {}).values()
+    for process in {pid}.union(one["pid"] for one in runtime().processes("influxd")):
+        targets = runtime().descriptors(process).values()
         replaced.update(os.path.dirname(path) for path in targets if path.endswith(procfs.DELETED))
     for shard in shards:
         files = storage_files(dirs, os_path(shard))

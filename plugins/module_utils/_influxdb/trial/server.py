@@ -8,18 +8,17 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import fcntl
 import os
 import re
-import resource
 import signal
 
 from ..._errors import FleetError
-from ..._host import service_info
-from ..._host.command import PATH, run_command
+from ..._host.command import PATH
 from ..._host.files import ownership, remove_entry
 from ..._host.job import monotonic
 from ..._host.procfs import read_text
+from ..._runtime.current import runtime
+from ..._runtime.host import Limits
 from ..conversion.shards import make_owned
 from ..server import rehearsal
 from ..v2 import settings, translation
@@ -33,11 +32,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 OUT_OF_MEMORY = re.compile(
     r"out of memory|runtime: cannot allocate|failed to create new OS thread|pthread_create failed"
 )
-THREAD_STACK = 1 << 20
-"""Stacks count in full against RLIMIT_DATA, and Go uses little of the usual 8 MiB."""
-OPEN_FILES = 65536
-"""The limit in the vendor's unit."""
-
 UNLIMITED = {"MAX_SELECT_POINT": "0", "MAX_SELECT_SERIES": "0", "QUERY_TIMEOUT": "0s"}
 """The trial server must serve whatever the live one did. Before 1.0 the section is [cluster]."""
 
@@ -95,37 +89,21 @@ class Server(rehearsal.Sandbox):
 
     def begin(self):
         # type: () -> None
-        """Only root may enter the parent directories, so the server reaches its own through an inherited descriptor."""
-        descriptor = os.open(self.directory, os.O_RDONLY)
-        fcntl.fcntl(descriptor, fcntl.F_SETFD, 0)
-        arguments, environ = self._invocation("/proc/self/fd/{0}".format(descriptor))
-        self.launch([self.command] + arguments, environ)
-        os.close(descriptor)
+        with self._launcher.handed_over(self.directory) as home:
+            arguments, environ = self._invocation(home)
+            self.launch(arguments, environ, Limits(0, self._limit))
 
     def _invocation(self, home):
         # type: (str) -> Tuple[List[str], Dict[str, str]]
         """Return the arguments and the environment. home: the server's directory, as it reaches it."""
         config = self.copy(self._params["config"])
         environ = environment(rehearsal.service_environment(self._params), home, read_text(config))
-        return ["-config", os.path.join(home, os.path.basename(config))], environ
+        return ["-config", config.replace(self.directory, home, 1)], environ
 
     def stop(self):
         # type: () -> None
         self.process.kill()
         self.process.wait()
-
-    def switch(self):
-        # type: () -> None
-        with open("/proc/self/oom_score_adj", "w") as score:
-            score.write("1000")
-        hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-        try:
-            resource.setrlimit(resource.RLIMIT_NOFILE, (max(hard, OPEN_FILES),) * 2)
-        except ValueError:  # a container may not raise its hard limit
-            resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-        super(Server, self).switch()
-        for kind, limit in ((resource.RLIMIT_CORE, 0), (resource.RLIMIT_STACK, THREAD_STACK), (resource.RLIMIT_DATA, self._limit)):
-            resource.setrlimit(kind, (limit, limit))
 
     def await_start(self):
         # type: () -> Dict[str, Any]
@@ -166,7 +144,7 @@ class Server2(Server):
             self.copy(self._params["config"], "config.toml")
             found = {settings.CONFIG_PATH: os.path.join(home, "config.toml")}
         else:
-            service = service_info.service(self._params["service"], service_info.init_system(run_command), [], run_command)
+            service = runtime().service(self._params["service"])
             found = settings.next_environment(dict(service, pid=self._params["process"]))
         overrides = dict.fromkeys(NEVER, translation.NEVER)
         overrides.update(ISOLATED)

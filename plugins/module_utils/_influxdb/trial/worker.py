@@ -18,6 +18,7 @@ from ..._host.paths import path_text
 from ..._host.store import replace, write_json
 from ..._http.ready import Probe
 from ..._packages import staging
+from ..._runtime.current import runtime
 from ..conversion.conversion import RECORD, Conversion
 from ..server.rehearsal import Exited
 from ..snapshot import snapshot
@@ -64,7 +65,8 @@ class Worker(object):
         job.lower_io_priority()
         try:
             self._workspace.create_storage(self._dirs["data"])
-            with execution.runnable(self._unpack()) as binary:
+            package = self._params["package"]
+            with execution.runnable(runtime().program_of(package, self._unpack) if package else self._params["program"]) as binary:
                 self._try(binary)
         except FleetError as error:
             self._report(problem=str(error), reason=error.facts.get("reason"))
@@ -149,8 +151,6 @@ class Worker(object):
 
     def _unpack(self):
         # type: () -> str
-        if not self._params["package"]:
-            return self._params["program"]
         staging.unpack(self._params["package"], self._workspace.package, self._params["program"])
         packaged = self._workspace.package + self._params["program"]
         if not os.path.isfile(packaged):

@@ -22,7 +22,6 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError, name_list
 from ..._host import links
-from ..._host.command import run_command
 from ..._host.error_output import failure_text
 from ..._host.paths import os_path
 from ..api.metadata import INTERNAL
@@ -155,7 +154,7 @@ def run_upgrade(program, content, params):
         environ.update(HOME=sandbox.directory, INFLUXD_CONFIG_PATH=sandbox.directory, INFLUXD_BUCKET=PRIMARY_BUCKET)
         paths = ["--{0}={1}".format(name, os.path.join(sandbox.directory, name)) for name in OUTPUTS]
         argv = [sandbox.command, "upgrade", "--force", "--v1-dir", os.path.join(sandbox.directory, "v1")]
-        result = run_command(argv + paths, environ, account=sandbox)
+        result = sandbox.run(argv + paths, environ)
         if result.rc:
             raise FleetError("influxd upgrade cannot convert the metadata: " + failure_text(result))
         with links.held(os.path.join(sandbox.directory, "bolt-path")) as safe:

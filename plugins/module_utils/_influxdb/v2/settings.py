@@ -15,8 +15,8 @@ import re
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
-from ..._host import procfs, unit_environment
-from ..._host.command import run_command
+from ..._host import procfs
+from ..._runtime.current import runtime
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -57,7 +57,7 @@ def next_environment(service):
     # type: (Dict[str, Any]) -> Dict[str, str]
     """Return the same for the service's next start. A variable that the unit lacks is gone, unless a custom script may set it."""
     command = (service["exec"] or "").split()
-    stated = unit_environment.at_next_start(service["name"], run_command, files=service["environment_files"])
+    stated = runtime().next_variables(service["name"], service["environment_files"])
     if not service["pid"]:
         return _complete(stated, command, os.sep)
     now = running_environment(service["pid"])
@@ -80,13 +80,13 @@ def config_files(environment):
     """Return the files that the server looks for, in order. None need exist."""
     path = environment[CONFIG_PATH]
     is_file = path.lower().endswith(tuple(os.path.splitext(name)[1] for name in CONFIG_NAMES))
-    return [path] if is_file else [os.path.join(path, name) for name in CONFIG_NAMES]
+    return [runtime().layout.host_path(one) for one in ([path] if is_file else [os.path.join(path, name) for name in CONFIG_NAMES])]
 
 
 def read(program, environment, account):
     # type: (str, Dict[str, str], Any) -> Dict[str, str]
     """Return the settings that a binary takes from an environment and the file that it names, with absolute paths."""
-    printed = run_command([program, "print-config"], environment, account=account)
+    printed = account.run([program, "print-config"], environment)
     found = parse(to_native(printed.out))
     if printed.rc or "bolt-path" not in found:
         # Its message can quote a secret.
@@ -122,17 +122,18 @@ def summary(settings):
     if not port.isdigit():
         raise FleetError("http-bind-address is {0!r}".format(settings["http-bind-address"]), "a host and a port number")
     host = "127.0.0.1" if host in ("", "0.0.0.0", "[::]") else host
+    on_host = runtime().layout.host_path
     return {
         "http": {
             "host": host.strip("[]"),
             "port": int(port),
             "address": "{0}:{1}".format(host, port),
             "https": bool(settings.get("tls-cert") and settings.get("tls-key")),
-            "certificate": settings.get("tls-cert", ""),
-            "key": settings.get("tls-key", ""),
+            "certificate": on_host(settings.get("tls-cert", "")),
+            "key": on_host(settings.get("tls-key", "")),
         },
-        "bolt_path": settings["bolt-path"],
-        "sqlite_path": settings["sqlite-path"],
-        "data_dir": os.path.join(settings["engine-path"], "data"),
-        "wal_dir": os.path.join(settings["engine-path"], "wal"),
+        "bolt_path": on_host(settings["bolt-path"]),
+        "sqlite_path": on_host(settings["sqlite-path"]),
+        "data_dir": on_host(os.path.join(settings["engine-path"], "data")),
+        "wal_dir": on_host(os.path.join(settings["engine-path"], "wal")),
     }

@@ -18,6 +18,7 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ..._host import procfs
 from ..._host.paths import list_dir, os_path, path_text, status
+from ..._runtime.current import runtime
 from ..api.query import QueryFailed
 from ..api.timestamps import BILLION, parse_time
 from ..formats.meta_file import varint
@@ -98,7 +99,7 @@ def _damaged_logs(data_dir, shards):
     """A start reads the log of a tsi1 index up to its first invalid entry, and silently forgets the series after it."""
     indexed = [shard for shard in shards if os.path.isdir(os.path.join(data_dir, os_path(shard).split(os.sep)[0], "_series"))]
     owners = {os.path.realpath(os.path.join(data_dir, os_path(shard), "index")): shard for shard in indexed}
-    for process in procfs.find("influxd"):
+    for process in runtime().processes("influxd"):
         for path, written in _write_positions(process["pid"], ".tsl"):
             shard = owners.get(os.path.dirname(os.path.dirname(path)))
             if shard and _valid_bytes(path) < written:
@@ -107,7 +108,7 @@ def _damaged_logs(data_dir, shards):
 
 def _write_positions(pid, suffix):
     # type: (int, str) -> List[Tuple[str, int]]
-    targets = procfs.try_inspect(pid, "fd", procfs.descriptors) or {}
+    targets = runtime().descriptors(pid)
     paths = {name: procfs.original_path(target) for name, target in targets.items()}
     details = [(path, procfs.try_inspect(pid, "fdinfo/" + name, procfs.read)) for name, path in paths.items() if path.endswith(suffix)]
     return [(path, procfs.numbers(text)["pos"]) for path, text in details if text]

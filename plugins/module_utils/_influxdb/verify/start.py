@@ -29,6 +29,7 @@ from ..._host.files import remove_entry
 from ..._host.job import Lock, detach
 from ..._host.paths import os_path, status
 from ..._host.store import make_dir, replace, write_json
+from ..._runtime.current import runtime
 from ..formats import bolt, integrity, tombstones, tsm_file, wal
 from ..formats.shard import ATTEMPTS, names, unless_removed
 from ..snapshot import mirror
@@ -75,7 +76,8 @@ def _release_inherited_files():
 def _accepts_connections(address):
     # type: (Tuple[str, int]) -> bool
     try:
-        socket.create_connection(address, 1).close()
+        with runtime().network():
+            socket.create_connection(address, 1).close()
     except EnvironmentError:
         return False
     return True

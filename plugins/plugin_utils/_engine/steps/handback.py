@@ -35,7 +35,7 @@ def _installs(fleet: Fleet) -> bool:
 def check(fleet: Fleet) -> None:
     """Add the findings about the node's owners, and decide whether the run holds its package."""
     node = _node(fleet)
-    if _installs(fleet) and fleet.hold:
+    if _installs(fleet) and fleet.hold and not fleet.runtime:  # a full tag is a hold
         if obstacle := _hold_obstacle(fleet):
             message, remedy = (
                 f"fleet_hold cannot hold the package: {obstacle[0]}",
@@ -83,12 +83,25 @@ def _call(fleet: Fleet, state: str, **options: bool) -> Result:
 
 def record_baseline(fleet: Fleet) -> None:
     """A failure, as on a full disk, must not prevent a rollback."""
-    if _installs(fleet):
+    if _installs(fleet) and not fleet.runtime:
         try:
             _call(fleet, "recorded", keep=bool(fleet.recovery.get("unfinished")))
         except FleetError:
             if fleet.direction == "upgrade":
                 raise
+
+
+def _of_container(fleet: Fleet) -> Result:
+    found, selection = fleet.runtime, fleet.runtime["selection"]
+    place = ", ".join(found["edits"] or selection["files"][:1])
+    return {
+        "image": found["reference"],
+        "definition": f"your copy of {place}"
+        if place
+        else f"the task or script that creates the container {selection['name']}",
+        "data_owner": "{}:{}".format(*found["account"]) if found["account"] != found["first_account"] else "",
+        "owners": owner_names(_node(fleet)),
+    }
 
 
 def hand_back(fleet: Fleet) -> None:
@@ -97,6 +110,9 @@ def hand_back(fleet: Fleet) -> None:
     if not _installs(fleet):
         if fleet.role == "influxdb_to_enterprise" and status == "done":
             fleet.handback = {"retired": node["service"]["name"], "owners": owner_names(node)}
+        return
+    if fleet.runtime:
+        fleet.handback = _of_container(fleet)
         return
     holds = bool(fleet.hold_state) and status not in _BROKEN
     try:

@@ -11,6 +11,7 @@ import shlex
 from ansible.errors import AnsibleConnectionFailure
 
 from ....module_utils._errors import FleetError
+from ..._node import containers
 from ..._node.checks import blocker_messages, of_signatures, without_restart_advice
 from ..._node.fleet import Fleet
 from ..._node.installation import of_conffiles
@@ -24,7 +25,7 @@ from ..hook_findings import hook_failure, read_findings
 from ..packages import moves
 from ..peers import peer_findings, peer_gate, peers_to_check
 from ..products import INSTALLATIONS, inspection_options
-from . import handback
+from . import container, handback
 from .journal import announce
 from .restart import check_start
 
@@ -60,6 +61,8 @@ def connect(fleet: Fleet) -> None:
     else:
         announce(fleet, "preflight", "started")
         try:
+            if fleet.container or fleet.image:
+                containers.select(fleet)
             if fleet.path == "auto":
                 _identify(fleet)
             if fleet.direction == "upgrade" and not moves(fleet.role):
@@ -80,6 +83,14 @@ def _test_lock(fleet: Fleet) -> Result:
 def _identify(fleet: Fleet) -> None:
     found = fleet.host.call("node_info", survey=False, **_node_info_options(fleet, fleet.host.name))
     fleet.role = role_of(found, INSTALLATIONS, fleet.direction, fleet.variables["group_names"])
+    products = [found["node"], *found["others"]]
+    was_changed = found["node"]["state"].get("container") and not any(
+        one["processes"] and one["package"]["installed"] for one in products if one["service"]["name"] != "haproxy"
+    )
+    if not fleet.runtime and (was_changed or (not fleet.role and any(one["containers"] for one in products))):
+        fleet.role = ""
+        containers.select(fleet)
+        _identify(fleet)
     if not fleet.role:
         raise FleetError(
             f"No supported product was found ({', '.join(str(one['name']) for one in INSTALLATIONS)})."
@@ -98,6 +109,8 @@ def read_state(fleet: Fleet) -> None:
     """Begin the status of a node."""
     try:
         fleet.state_info = fleet.host.call("node_state_info", state_dir=fleet.state_dir, accept=fleet.accept)
+        if fleet.container:
+            containers.select(fleet)
         _identify(fleet)
     except AnsibleConnectionFailure as error:
         fleet.state_info = {"unreachable": True, "msg": str(error)}
@@ -152,6 +165,7 @@ def finish_preflight(fleet: Fleet) -> None:
     except (FleetError, AnsibleConnectionFailure) as error:  # as a finding, it reaches the plan
         fleet.findings += [inspection_finding({"msg": str(error)}, "Check what the next start needs")]
     fleet.findings = with_state(without_restart_advice(fleet.findings), fleet.state, fleet.direction)
+    container.check(fleet)
     fleet.findings += of_conffiles(fleet.unprotected_conffiles)
     fleet.findings += of_signatures(fleet.packages.values())
     handback.check(fleet)

@@ -9,9 +9,12 @@ from __future__ import annotations
 from ..._node.checks import finding
 from ..._node.fleet import Fleet
 from ..._products.registry import BY_ROLE
+from . import container
 
 
 def check_start(fleet: Fleet) -> None:
+    if fleet.direction == "status":  # which has no preflight
+        container.check(fleet)
     if not fleet.node or not _is_due(fleet):
         return
     product = BY_ROLE[fleet.role]
@@ -19,6 +22,8 @@ def check_start(fleet: Fleet) -> None:
         return
     service = fleet.variables[f"{fleet.role}_node"]["service"]
     options = {"service": service["name"], "user": service["user"], "process": service["pid"], **needs}
+    if fleet.runtime:  # its user and addresses are not the host's
+        options.update(user="root", hosts=[])
     if problems := fleet.host.call("node_start_info", **options)["problems"]:
         message = f"The next start of {service['name']} would fail, or leave something unserved: {'; '.join(problems)}"
         remedy = (

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 import posixpath
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from ....module_utils._couchdb.config import config
@@ -95,7 +95,7 @@ def edited_default_findings(result: Facts, etc: str, files: Sequence[Facts] = ()
     ]
 
 
-def needs_of(files: Sequence[Facts], etc: str) -> StartNeeds:
+def needs_of(files: Sequence[Facts], etc: str, on_host: Callable[[str], str] = str) -> StartNeeds:
     """Return what CouchDB opens when it starts. Relative paths begin at its installation, which is known only if it contains etc."""
     settings, (home, name) = effective_settings(files), posixpath.split(etc.rstrip("/"))
 
@@ -105,11 +105,14 @@ def needs_of(files: Sequence[Facts], etc: str) -> StartNeeds:
             for key in keys
             if (value := settings.get((section, key)))
         ]
-        return [posixpath.normpath(path) for path in found if path.startswith("/")]
+        return [on_host(posixpath.normpath(path)) for path in found if path.startswith("/")]
 
     log = paths("log", "file") if settings.get(("log", "writer")) == "file" else []
     needs = StartNeeds(
-        read=[*(one["path"] for one in files if one["content"]), *([f"{home}/etc/vm.args"] if name == "etc" else [])],
+        read=[
+            *(one["path"] for one in files if one["content"]),
+            *([on_host(f"{home}/etc/vm.args")] if name == "etc" else []),
+        ],
         write=[*paths("couchdb", "database_dir", "view_index_dir"), *log],
         suffixes=[".couch", ".view"],
         hosts=[_local_address(files, "chttpd")],

@@ -26,7 +26,7 @@ def footprint(facts: Facts) -> Iterator[str]:
     if facts["fleet_node"].get("package_manager") == "dpkg":
         yield "Sets the debconf answer couchdb/mode to none during the installation"
     if crosses(facts, (3, 4)) == (False, True):
-        yield "Installs default.d/00-dbfleet-rollback.ini, which keeps the formats that the old version reads"
+        yield "Installs 00-dbfleet-rollback.ini, which keeps the formats that the old version reads"
 
 
 def health(node: Facts) -> Health:
@@ -84,6 +84,7 @@ PRODUCT = Product(
     ),
     footprint=footprint,
     start_needs=lambda db: db.start_needs,
+    kept_paths=lambda db: db.kept_paths,
     installations=[
         Installation("couchdb", "couchdb", "beam.smp", "couchdb"),
         Installation("cloudant", "cloudant-dbnode", "beam.smp", "cloudant"),

@@ -30,7 +30,7 @@ class CloudantDb(ProductScope):
     flavour = Setting(text)
     package = Setting(text)
     service = Setting(text)
-    etc_dir = Setting(text)
+    server_etc_dir = Setting(text, "cloudant_db_etc_dir")
     weatherreport = Setting(text)
     traffic_is_off = Setting(flag)
     traffic_watch = Setting(int)
@@ -94,6 +94,17 @@ class CloudantDb(ProductScope):
     """The result of read_config. It holds secrets, so it is no fact and ends with the step."""
 
     @property
+    def etc_dir(self) -> str:
+        """Where the host shows the configuration directory, with all that is mounted in it."""
+        return self.fleet.layout.root + self.server_etc_dir
+
+    @property
+    def kept_paths(self) -> StartNeeds:
+        """CouchDB writes its uuid, secret and password hashes to the last ini file."""
+        data = [path for path in self.start_needs.get("write", ()) if path != self.log_file]
+        return {"write": [*data, f"{self.etc_dir}/local.d"]}
+
+    @property
     def is_couchdb(self) -> bool:
         return self.flavour == "couchdb"
 
@@ -136,7 +147,7 @@ class CloudantDb(ProductScope):
     @property
     def api_options(self) -> Facts:
         """The connection options of a module that api_client runs."""
-        return {"port": self.port, "ssl": self.ssl, **self.login_options}
+        return {"port": self.fleet.outer_port(self.port), "ssl": self.ssl, **self.login_options}
 
     @property
     def local_options(self) -> Facts:
@@ -188,8 +199,8 @@ class CloudantDb(ProductScope):
             "cloudant_config_info", etc_dir=self.etc_dir, version=self.node["running"], **checks
         )
         self.local_address = listens_at(self.config["files"])
-        self.start_needs = needs_of(self.config["files"], self.etc_dir)
-        self.log_file = setting(self.config["files"], "log", "file") or ""
+        self.start_needs = needs_of(self.config["files"], self.server_etc_dir, self.fleet.layout.host_path)
+        self.log_file = self.fleet.layout.host_path(setting(self.config["files"], "log", "file") or "")
 
     def configure(self, state: str, version: str, **options: Any) -> Result:
         """Add or remove the settings that CouchDB needs during a change."""
@@ -221,7 +232,7 @@ class CloudantDb(ProductScope):
         return {
             "state_dir": self.fleet.state_dir,
             "views": self.is_couchdb and self.check_views,
-            "home": posixpath.dirname(self.etc_dir.rstrip("/")) if self.is_couchdb else None,
+            "home": posixpath.dirname(self.server_etc_dir.rstrip("/")) if self.is_couchdb else None,
             **self.local_options,
         }
 

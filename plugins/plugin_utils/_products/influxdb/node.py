@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from ....module_utils._errors import FleetError
 from ....module_utils._influxdb.api.metadata import NAMES_KEPT_SINCE
 from ..._node.changes import swap_id, unfinished
@@ -47,7 +49,7 @@ def config_path(info: NodeInfo, packaged: str = influxdb_settings.PACKAGED_PATH)
     )
 
 
-def configured(info: InfluxNode, config: Facts, path: str) -> InfluxNode:
+def configured(info: InfluxNode, config: Facts, path: str, on_host: Callable[[str], str] = str) -> InfluxNode:
     """Add the effective settings to the result of node_info. config is a slurp result.
 
     If the file is unusable, settings is None and config_error has the reason. version is the package's, or the source version of
@@ -65,7 +67,9 @@ def configured(info: InfluxNode, config: Facts, path: str) -> InfluxNode:
     }
     try:
         known = version if parse(version) else UNKNOWN
-        node["settings"] = influxdb_settings.settings(slurp_text(config, path), info["environment"], known, path)
+        node["settings"] = influxdb_settings.settings(
+            slurp_text(config, path), info["environment"], known, path, on_host
+        )
     except FleetError as error:
         return {**node, "config_error": str(error)}
     return {**node, "directories": package_directories(node), "keeps_unit": keeps_unit(node)}

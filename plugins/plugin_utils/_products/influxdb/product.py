@@ -26,7 +26,13 @@ def storage_footprint(facts: Facts, node: Facts, shards: Facts, guard: str) -> I
         (node.get("settings") or {}).get("index_version"),
         *(one.get("index") for one in shards.get("shards", ())),
     }
-    if "tsi1" in indexes and crosses(facts, COMPACTS_SINCE)[1] and boolean(facts.get(guard, True), strict=False):
+    has_start_script = node.get("package", {}).get("manager") != "image"
+    if (
+        has_start_script
+        and "tsi1" in indexes
+        and crosses(facts, COMPACTS_SINCE)[1]
+        and boolean(facts.get(guard, True), strict=False)
+    ):
         name = node["service"]["name"]
         yield f"Installs /etc/default/{name}.dbfleet, loaded by the drop-in dbfleet-series.conf or by a line in /etc/default/{name}"
     yield "A rollback can move files to DATA_DIR.dbfleet-aside"
@@ -74,5 +80,6 @@ PRODUCT = Product(
     start_needs=lambda db: (
         {} if db.fleet.direction == "upgrade" else start_needs(db.node)
     ),  # an upgrade has a test start
+    kept_paths=lambda db: start_needs(db.node),
     installations=[Installation("influxdb", "influxdb", "influxd", "influxdb")],
 )

@@ -132,7 +132,7 @@ class InfluxDB(InfluxServer):
     def api(self) -> Facts:
         http = self.node["settings"]["http"]
         host = self.api_host or (http["host"] if self.api_delegate == self.host.name else self.host.address)
-        return {"host": host, "port": self.api_port or http["port"], "ssl": http["https"]}
+        return {"host": host, "port": self.api_port or self.fleet.outer_port(http["port"]), "ssl": http["https"]}
 
     @property
     def binary(self) -> str:
@@ -190,11 +190,12 @@ class InfluxDB(InfluxServer):
 
     def merge_options(self, dest: str | None) -> Facts:
         """Return the options of influxdb_config for the upgrade."""
+        packaged = self.candidate["conffiles"].get(PACKAGED_PATH, "")
         return {
             "path": self.node["config_path"],
             "program": self.binary,
-            "method": self.config_method,
-            "packaged": self.candidate["conffiles"][PACKAGED_PATH],
+            "method": self.config_method if packaged else "keep",
+            "packaged": packaged,
             "from_version": self.node["version"],
             "to_version": self.fleet.target_version,
             "environment": self.node["environment"],

@@ -110,11 +110,15 @@ def _from_command(command: str, environment: Mapping[str, str]) -> str:
 
 
 def settings(
-    text: str, environment: Mapping[str, str], version: str, what: str = "The configuration"
+    text: str,
+    environment: Mapping[str, str],
+    version: str,
+    what: str = "The configuration",
+    on_host: Callable[[str], str] = str,
 ) -> dict[str, Any]:
     """Return the effective settings, with addresses as a local client uses them.
 
-    text is the configuration file, and ``what`` labels it in errors.
+    text is the configuration file, and ``what`` labels it in errors. on_host translates a path.
     """
     lookup = Lookup(parse(text.removeprefix(MARK), what), environment, release(version))
     certificate = lookup.text(("http", "https-certificate"), "/etc/ssl/influxdb.pem")
@@ -123,15 +127,15 @@ def settings(
             "enabled": lookup.flag(("http", "enabled"), True),
             **reached(lookup.text(("http", "bind-address"), ":8086"), "[http] bind-address"),
             "https": lookup.flag(("http", "https-enabled"), False),
-            "certificate": certificate,
-            "key": lookup.text(("http", "https-private-key"), certificate),
+            "certificate": on_host(certificate),
+            "key": on_host(lookup.text(("http", "https-private-key"), certificate)),
             "ignores_modes": lookup.flag(("http", "https-insecure-certificate"), False),
         },
         "requires_login": lookup.flag(("http", "auth-enabled"), False),
         "rpc": reached(_rpc_bind(lookup), "bind-address"),
-        "meta_dir": lookup.text(("meta", "dir"), keys.PATHS["meta", "dir"]),
-        "data_dir": lookup.text(("data", "dir"), keys.PATHS["data", "dir"]),
-        "wal_dir": lookup.text(("data", "wal-dir"), keys.PATHS["data", "wal-dir"]),
+        "meta_dir": on_host(lookup.text(("meta", "dir"), keys.PATHS["meta", "dir"])),
+        "data_dir": on_host(lookup.text(("data", "dir"), keys.PATHS["data", "dir"])),
+        "wal_dir": on_host(lookup.text(("data", "wal-dir"), keys.PATHS["data", "wal-dir"])),
         "index_version": lookup.text(("data", "index-version"), "inmem"),
     }
 

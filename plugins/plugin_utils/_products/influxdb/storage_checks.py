@@ -153,6 +153,8 @@ def _exists(part: str) -> Callable[[InfluxNode, Target], bool]:
 def _ownership(part: str) -> Callable[[InfluxNode, Target], str | None]:
     def inspect(node: InfluxNode, target: Target) -> str | None:
         owner, user = node["owners"][part], node["service"]["user"]
+        if user == "root":  # may write anywhere
+            return None
         if int(owner["foreign"]):
             first = f", the first of them {owner['first_foreign']}" if owner.get("first_foreign") else ""
             count = plural(int(owner["foreign"]), "file")

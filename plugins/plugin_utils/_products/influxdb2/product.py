@@ -63,6 +63,7 @@ PRODUCT = Product(
     ),
     footprint=footprint,
     start_needs=lambda db: {} if db.fleet.direction == "rollback" and db.converts else start_needs(db.node),
+    kept_paths=lambda db: start_needs(db.node),
     installations=[Installation(PACKAGE, PACKAGE, "influxd", "influxdb")],
     health=health,
 )

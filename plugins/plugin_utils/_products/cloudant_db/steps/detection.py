@@ -9,7 +9,7 @@ from __future__ import annotations
 from contextlib import suppress
 from functools import partial
 
-from .....module_utils._couchdb.config.own_settings import FORMATS_FILE
+from .....module_utils._couchdb.config.own_settings import formats_path
 from .....module_utils._errors import FleetError
 from ...._node.changes import open_entry
 from ...._node.inventory import members
@@ -27,7 +27,7 @@ def resolve_address(db: CloudantDb) -> None:
     host = db.host
     db.reset()
     address = db.api_host or host.variables.get("ansible_host", host.name)
-    db.endpoint = {"host": address, "port": db.port}
+    db.endpoint = {"host": address, "port": db.fleet.outer_port(db.port)}
     # A certificate is issued for the node's name. CouchDB's ini files override this address once they are read.
     db.local_address = {"host": address if db.ssl else "127.0.0.1", "port": db.port, "ssl": db.ssl}
     group = host.variables["groups"][host.variables.get("fleet_group", "all")]
@@ -72,7 +72,10 @@ def _misreads(db: CloudantDb, reader: str, writer: str) -> bool:
         return False
     if formats.conversion_findings(reader, writer):
         return True
-    return formats.is_unreadable(reader, writer) and not db.host.stat(f"{db.etc_dir}/{FORMATS_FILE}")["stat"]["exists"]
+    return (
+        formats.is_unreadable(reader, writer)
+        and not db.host.stat(formats_path(db.etc_dir, db.fleet.layout))["stat"]["exists"]
+    )
 
 
 def predict_restart(db: CloudantDb) -> None:

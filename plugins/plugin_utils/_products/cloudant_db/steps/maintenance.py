@@ -129,7 +129,7 @@ def settle_config(db: CloudantDb, version: str) -> None:
 
 def disable_debconf(db: CloudantDb) -> None:
     """Otherwise the package's scripts reconfigure the node, or prompt forever for a cookie."""
-    if db.is_couchdb and db.fleet.node["package_manager"] != "rpm":
+    if db.is_couchdb and db.fleet.node["package_manager"] == "dpkg":
         db.debconf_mode = (_set_debconf(db, "none").get("previous") or {}).get("couchdb/mode", "")
     if not db.swap_admits:
         outage.begin(db.fleet)  # the next task takes the node out of service

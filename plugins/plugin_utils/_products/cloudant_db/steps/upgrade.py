@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from .....module_utils._errors import FleetError
+from .....module_utils._runtime.layout import is_below
 from ...._node import outage
 from ...._node.gates import fail_on, require_no_blockers
 from ...._steps.errors import reason
@@ -30,7 +31,8 @@ def back_up_files(db: CloudantDb) -> None:
     require_no_blockers(fleet, of_cluster(cluster, own_name(db.node)))
     if not db.is_couchdb and not resumes:
         require_no_blockers(fleet, traffic_findings(db.balancer_pages, db.query_balancers(), True))
-    fleet.back_up_files([db.etc_dir, *db.node["service"]["unit_files"]], None if resumes else fleet.run.id)
+    mounted = [one["source"] for one in fleet.layout.mounts if is_below(one["target"], db.server_etc_dir)]
+    fleet.back_up_files([db.etc_dir, *mounted, *db.node["service"]["unit_files"]], None if resumes else fleet.run.id)
     fleet.record_backup("configuration")
     db.record = {} if resumes else record(cluster)
 

@@ -18,6 +18,6 @@ def check_clients(db: InfluxServer, target: str, **details: Any) -> None:
     if not fleet.usage and db.node.get("server", True):
         found = db.host.attempt("node_service", state="surveyed", product=db.observer, **db.survey, **db.local_options)
         fleet.usage = found.get("usage", {})
-    url = base_url({"host": db.host.address, "port": http["port"], "ssl": http["https"]})
+    url = base_url({"host": db.host.address, "port": fleet.outer_port(http["port"]), "ssl": http["https"]})
     usage = fleet.usage or new_usage(gaps=["the server does not respond"])
     fleet.findings += Move(db.node["version"], target, url, **details).findings(usage)

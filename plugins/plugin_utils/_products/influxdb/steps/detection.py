@@ -26,13 +26,15 @@ def detect(db: InfluxDB) -> None:
         package=db.package,
         program=posixpath.basename(db.program),
         service=db.service,
-        files=[db.config_path or PACKAGED_PATH],
+        files=[fleet.layout.host_path(db.config_path or PACKAGED_PATH)],
         state_dir=fleet.state_dir,
         wait=fleet.swap_timeout,
     )
-    path = db.config_path or config_path(found["node"])
+    path = fleet.layout.host_path(db.config_path or config_path(found["node"]))
     config = found["files"].get(path, {})
-    db.node = configured(found["node"], config if "content" in config else db.host.slurp(path), path)
+    db.node = configured(
+        found["node"], config if "content" in config else db.host.slurp(path), path, fleet.layout.host_path
+    )
 
     server: Facts = {}
     shards: Facts = {}

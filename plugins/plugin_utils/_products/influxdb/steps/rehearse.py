@@ -12,6 +12,7 @@ from typing import Any
 from ansible.utils.display import Display
 
 from .....module_utils._errors import FleetError
+from ...._node import containers
 from ...._node.gates import fail_on, require_no_blockers
 from ...._node.sources import packages_of
 from ...._node.state import with_state
@@ -35,6 +36,8 @@ def select_package(db: InfluxDB) -> None:
     fleet = db.fleet
     fleet.packages = packages_of(fleet.run.packages_read["results"], fleet.request, db.host.shell(PROBE)["stdout"])
     fleet.role = role_for("influxdb", fleet.target_version)
+    if fleet.container or fleet.image:
+        containers.select(fleet)
 
 
 def _of_role(db: InfluxDB) -> InfluxDB:
@@ -71,6 +74,7 @@ def stage(db: InfluxDB) -> None:
         version=fleet.target_version,
         dest=directory,
         src=fleet.packages["new"].get("path"),
+        image=fleet.image,
         sources=["repository"],
         sha256=db.candidate.get("sha256") or None,
     )

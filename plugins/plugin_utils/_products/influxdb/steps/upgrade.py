@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from .....module_utils._runtime.current import encode
 from .....module_utils._verdict import objection
 from ...._node import outage, packages
 from ...._node.gates import fail_on
@@ -38,6 +39,7 @@ def back_up_files(db: InfluxDB) -> None:
     db.backup_plan = {
         "directory": fleet.backup_dir,
         "binary": db.binary,
+        "container": encode(fleet.runtime.get("selection")),
         "metastore": is_fresh and is_raft,
         "data": has_data,
         "databases": arguments.databases(db.node) if has_data else [],

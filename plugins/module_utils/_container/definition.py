@@ -1,0 +1,97 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The base of what defines a container, and so decides which image its next start runs."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import io
+import os
+
+from ansible.module_utils.common.text.converters import to_bytes
+
+from .._errors import FleetError
+from .._host import files
+
+try:
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def unsafe(problem, remedy):
+    # type: (str, str) -> FleetError
+    return FleetError(problem, remedy=remedy, reason="container-definition")
+
+
+def rewrite(path, text):
+    # type: (str, str) -> None
+    owner = files.ownership(path)
+    files.write_file(io.BytesIO(to_bytes(text)), path, (owner["uid"], owner["gid"], owner["mode"]))
+
+
+def require_writable(path):
+    # type: (str) -> None
+    real = os.path.realpath(path)
+    if not (os.access(real, os.W_OK) and os.access(os.path.dirname(real), os.W_OK)) or real.startswith("/run/"):
+        raise unsafe("{0} names the image, but is read-only or temporary".format(path), "define the container in a writable file")
+
+
+class Definition(object):
+    """container: the runtime. described: the engine's description. unit: the systemd unit that starts it, or ""."""
+
+    pulls = False
+    """Whether each start pulls the image."""
+
+    def __init__(self, container, described, unit=""):
+        # type: (Any, Dict[str, Any], str) -> None
+        self.container = container
+        self.engine = container.engine
+        self.described = described
+        self.unit = unit
+        self.files = []  # type: List[str]
+
+    def reference(self):
+        # type: () -> str
+        raise NotImplementedError
+
+    def image(self):
+        # type: () -> Dict[str, Any]
+        """Describe the image of the next start; {} if it has not been pulled."""
+        return dict(self.engine.inspect("image", self.reference()))
+
+    def edits(self, reference):
+        # type: (str) -> Dict[str, str]
+        """Return the text of each file that changes for another image. Raises FleetError if no edit is safe."""
+        return {}
+
+    def rehearse(self, reference):
+        # type: (str) -> None
+        """Raise FleetError if set_image() would, once the image is pulled."""
+        self.edits(reference)
+
+    def set_image(self, reference):
+        # type: (str) -> None
+        """The running container stays as it is."""
+        for path, text in sorted(self.edits(reference).items()):
+            rewrite(path, text)
+
+    def pending(self):
+        # type: () -> Tuple[List[str], List[str]]
+        """Name what a new container would have differently: what can change the server or its data, and the rest."""
+        return [], []
+
+    def stop_command(self, seconds):
+        # type: (int) -> List[str]
+        return list(self.engine.command(["stop", "-t", str(seconds), self.container.name]))
+
+    def replace(self):
+        # type: () -> None
+        """Give the stopped container the defined image, unless the start does that."""
+
+    def start_command(self):
+        # type: () -> List[str]
+        return list(self.engine.command(["start", self.container.name]))

@@ -1,0 +1,179 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Stages images for node_package. A small file stands for each, where a package would be.
+
+The running image is also saved as an archive: neither a tag nor a stopped container keeps it from every prune.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from .._errors import FleetError, name_list
+from .._host import files
+from .._host.command import PROXIES
+from .._host.store import make_dir, read_json, write_json
+from .._packages.staging import require_disk_space
+from .._runtime import view
+from .._runtime.container import SAVED
+from .._runtime.engine import image_of
+from .._runtime.launcher import ENDING, script
+from . import plain
+from .definitions import definition_of
+from .discovery import BINDING, shared_state
+from .products import in_image, version_of
+from .reference import parse
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+ARCHIVE = ".tar"
+SAVED_VIEW = "stage/view"
+
+
+def stage(container, options, check_mode):
+    # type: (Any, Dict[str, Any], bool) -> Dict[str, Any]
+    """Return the result of node_package: for its option image, or else for the version that a rollback needs."""
+    path = os.path.join(options["dest"], "{name}_{version}".format(**options) + ENDING)
+    record = before = read_json(path)
+    result = {"name": options["name"], "version": options["version"], "arch": "", "source": "image", "path": path}
+    is_current = version_of(container.engine, container.described()[1], container.selection["program"]) == options["version"]
+    if not (record or options["image"] or is_current):
+        raise FleetError("The image of {name} {version} is not staged".format(**options), reason="no-rollback-package")
+    if check_mode:
+        return dict(result, changed=not (record and container.engine.inspect("image", record["id"])))
+    make_dir(options["dest"])
+    if options["image"] and not (record and is_current):
+        record = dict(_new(container, options["image"], options["version"]), name=options["name"], version=options["version"])
+    elif is_current and not options["image"] and not (record and os.path.exists(path + ARCHIVE) and options["sources"] == ["cache"]):
+        record = dict(_current(container, path + ARCHIVE, record), name=options["name"], version=options["version"])
+    write_json(path, record, durable=True)
+    provide(container.engine, path)
+    result.update(sha256=files.digest_of(path), size=os.path.getsize(path))
+    write_json(path + ".json", result)
+    return dict(result, changed=record != before, image=record["reference"], digests=record["digests"])
+
+
+def pull(engine, reference):
+    # type: (Any, str) -> Any
+    return engine.attempt(["pull", "--quiet", reference], {name: os.environ[name] for name in PROXIES if name in os.environ})
+
+
+def _identity(image):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    """An image that was loaded from a file has only its id."""
+    digests = [parse(one).digest for one in image.get("RepoDigests") or ()]
+    return {"id": image["Id"], "digests": digests + ["sha256:" + image["Id"].rpartition(":")[2]]}
+
+
+def _new(container, given, version):
+    # type: (Any, str, str) -> Dict[str, Any]
+    """An image that is on the node serves if no registry has it."""
+    engine, definition = container.engine, definition_of(container)
+    (described, current), written = container.described(), parse(definition.reference())
+    source = str(parse(given).spelled_like(parse(image_of(described))))
+    pulled = None if source.startswith("localhost/") else pull(engine, source)
+    image = engine.inspect("image", source)
+    if not image:
+        problem = "{0} cannot be pulled: {1}".format(source, engine.error_of(pulled) if pulled else "it is not on the node")
+        raise FleetError(problem, remedy="correct fleet_package; or, as root on the node, log in to the registry or load the image")
+    found = version_of(engine, image, container.selection["program"], trusted=False)
+    if found != version:
+        raise FleetError("The image {0} has version {1}".format(source, found), version, "correct fleet_package or fleet_target_version")
+    _require_configuration(container, image, source)
+    reference = parse(given).spelled_like(written)
+    if written.digest and not reference.digest and image.get("RepoDigests"):
+        reference = reference._replace(digest=_identity(image)["digests"][0])
+    definition.rehearse(str(reference))
+    return dict(_identity(image), reference=str(reference), account=_account(container, image, current))
+
+
+def _require_configuration(container, image, source):
+    # type: (Any, Dict[str, Any], str) -> None
+    """CouchDB would start without an ini file that was built into the old image."""
+    needed = [path for path in view.copies(container.layout.root) if path.endswith(".ini")]
+    listed = in_image(container.engine, image, script(["ls"] + needed, {})).out.splitlines() if needed else []
+    missing = [path for path in needed if path not in listed]
+    if missing:
+        raise FleetError("The image {0} lacks {1}".format(source, name_list(missing)), remedy="build them into it, or mount them")
+
+
+def _account(container, image, current):
+    # type: (Any, Dict[str, Any], Dict[str, Any]) -> List[int]
+    """An entry point that starts as root chooses the server's user, and gives it the files."""
+    user = container.own_user()
+    if container.has_fixed_user() or not (user or image["Config"].get("User") or current["Config"].get("User")):
+        return list(container.invocation()["account"])
+    result = in_image(container.engine, image, "id -u; id -g", user)
+    if result.rc:
+        raise FleetError("The new image lacks the container's user: " + container.engine.error_of(result), remedy="give it as a number")
+    return [int(word) for word in result.out.split()]
+
+
+def _current(container, archive, earlier):
+    # type: (Any, str, Dict[str, Any]) -> Dict[str, Any]
+    save_container(container)
+    (described, image), definition = container.described(), definition_of(container)
+    is_known = earlier.get("id") == image["Id"]
+    if not (is_known and os.path.exists(archive)):
+        require_disk_space(os.path.dirname(archive), image["Size"])
+        files.discard_new(archive)
+        container.engine.call(["save", "--output", archive + files.NEW, image["Id"]])
+        files.sync_path(archive + files.NEW)
+        os.rename(archive + files.NEW, archive)
+    reference = earlier["reference"] if is_known else image_of(described)
+    reference = definition.reference() if definition.image().get("Id") == image["Id"] else reference
+    return dict(_identity(image), reference=reference, account=container.invocation()["account"], own=plain.own_names(described, image))
+
+
+def save_container(container):
+    # type: (Any) -> None
+    """Save what is gone once the server has stopped, or the host has restarted."""
+    if not container.server():
+        return
+    state_dir, (described, image) = container.selection["state_dir"], container.described()
+    with view.locked(os.path.dirname(os.path.join(state_dir, SAVED))):
+        bound = read_json(os.path.join(state_dir, BINDING))
+        if bound.get("name") not in (container.selection["bound"], container.name):  # by another inventory host of this run
+            raise shared_state(state_dir, bound)
+        files.mirror_entry(container.layout.root, os.path.join(state_dir, SAVED_VIEW))
+        write_json(os.path.join(state_dir, SAVED), {"container": described, "image": image, "invocation": container.invocation()}, True)
+        write_json(os.path.join(state_dir, BINDING), dict(container.selection, format=1), durable=True)
+
+
+def provide(engine, path):
+    # type: (Any, str) -> None
+    """Bring a staged image back after a prune."""
+    record = read_json(path)
+    if engine.inspect("image", record["id"]):
+        return
+    if os.path.exists(path + ARCHIVE):
+        engine.call(["load", "--input", path + ARCHIVE])
+    else:
+        pull(engine, str(parse(record["reference"])._replace(tag="", digest=record["digests"][0])))
+    if not engine.inspect("image", record["id"]):
+        raise FleetError("The staged image {0} was removed from the node".format(record["reference"]), remedy="pull or load it again")
+
+
+def reference_to(engine, record, pulls):
+    # type: (Any, Dict[str, Any], bool) -> str
+    """Return a reference that names exactly the staged image. pulls: each start asks the registry.
+
+    A tag may have moved or been pruned, and a loaded image has no digest.
+    """
+    wanted = parse(record["reference"])
+    if wanted.digest and not engine.inspect("image", str(wanted)):
+        pull(engine, str(wanted))
+    if engine.inspect("image", str(wanted)).get("Id") == record["id"] and not (pulls and wanted.is_moving):
+        return str(wanted)
+    wanted = wanted._replace(digest="")
+    if wanted.is_moving:
+        wanted = wanted._replace(tag=record["version"] + "-alpine" * ("alpine" in wanted.tag))
+    engine.call(["tag", record["id"], str(wanted)])
+    return str(wanted)

@@ -1,0 +1,107 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Collects the result of node_container."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import time
+
+from .._errors import FleetError
+from .._host import files
+from .._host.run_state import wait_for_swap
+from .._host.store import make_dir, read_json
+from .._runtime import view
+from .._runtime.container import Container
+from .._runtime.engine import labels, name_of, pid_of
+from . import compose, discovery, losses, mounts, surroundings, unit
+from .definitions import definition_of
+from .images import SAVED_VIEW
+from .manager import defined_version
+from .products import PRODUCTS, package_name, version_of
+from .reference import parse
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def inspect(params):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    if os.geteuid():
+        raise FleetError("The module does not run as root, and cannot inspect containers", remedy="set become: true")
+    wait_for_swap(params["state_dir"], params["wait"], time.sleep)
+    engine, described, program, others = discovery.find(params["name"] or None, params["programs"], params["state_dir"])
+    result = surroundings.network(described, others, PRODUCTS[program].port)
+    container = _select(engine, described, program, params["state_dir"])
+    image = container.described()[1]
+    version = version_of(engine, image, program)
+    result.update(running=version, obstacle="", reference="", edits=[], pending=[], pending_others=[], edited=[], changing={})
+    container.selection.update(package=package_name(program, version), version=version, files=[])
+    try:
+        _add_definition(container, params, result)
+    except FleetError as error:
+        result["obstacle"] = str(error)
+    if params["survey"] and container.server():
+        result.update(edited=losses.edited_files(container, described, image), changing=losses.erlang_identity(container, described))
+    container.selection["updaters"] = surroundings.updaters(described, others)
+    result.update(dependents=surroundings.dependents(described, others))
+    result.update(account=container.invocation()["account"], command=engine.command([]))
+    return dict(result, selection=container.selection, changed=False)
+
+
+def _select(engine, described, program, state_dir):
+    # type: (Any, Dict[str, Any], str, str) -> Container
+    """A stopped unit does not show which container it starts."""
+    name, bound = name_of(described), read_json(os.path.join(state_dir, discovery.BINDING))
+    started_by = "" if compose.LABEL + "config-hash" in labels(described) else unit.find(described)
+    started_by = started_by or ("" if pid_of(described) else bound.get("unit", ""))
+    container = Container(
+        {
+            "engine": engine.name,
+            "name": name,
+            "bound": bound.get("name"),
+            "program": program,
+            "configuration": PRODUCTS[program].configuration,
+            "mounts": mounts.describe(engine, described),
+            "root": os.path.join(view.DIRECTORY, name),
+            "state_dir": state_dir,
+            "unit": started_by,
+            "enabled": surroundings.starts_at_boot(engine.name, described, started_by),
+        }
+    )
+    if not (container.server() or container.saved()):
+        remedy = "start it. If it fails since its image was changed, see {0} logs, and return to the image that last served"
+        raise FleetError("No server runs in the container " + name, remedy=remedy.format(engine.name), reason="service-not-running")
+    if not os.path.isdir(container.layout.root) and container.saved():
+        make_dir(view.DIRECTORY)
+        files.mirror_entry(os.path.join(state_dir, SAVED_VIEW), container.layout.root)
+    return container
+
+
+def _add_definition(container, params, result):
+    # type: (Container, Dict[str, Any], Dict[str, Any]) -> None
+    definition = definition_of(container)
+    result["reference"], version = definition.reference(), defined_version(definition)
+    container.selection.update(files=definition.files, version=version or result["running"])
+    if params["survey"]:
+        result["pending"], result["pending_others"] = definition.pending()
+        written = parse(result["reference"])
+        result["pending"] += [] if version else ["the image {0}".format(written)]
+        if params["image"]:
+            result["edits"] = sorted(definition.edits(str(parse(params["image"]).spelled_like(written))))
+
+
+def bound_version(state_dir):
+    # type: (str) -> str
+    """Return the defined version of the container that a state directory belongs to, or ""."""
+    bound = read_json(os.path.join(state_dir, discovery.BINDING))
+    try:
+        return defined_version(definition_of(Container(bound))) if bound and Container(bound).saved() else ""
+    except FleetError:
+        return ""

@@ -1,0 +1,59 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""References to images, such as influxdb:2.9.1."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import re
+
+TAG = r"\w[\w.-]{0,127}"
+DIGEST = r"sha256:[0-9a-f]{64}"
+REPOSITORY = r"(?:[A-Za-z0-9][\w.-]*(?::\d+)?/)?[a-z0-9][a-z0-9._/-]*"
+_FORM = re.compile(r"({0})(?::({1}))?(?:@({2}))?\Z".format(REPOSITORY, TAG, DIGEST))
+_MOVING = re.compile(r"(latest|alpine|stable|v?\d+(\.\d+)?(-[a-z]\w*)*)?\Z")
+
+
+class Reference(collections.namedtuple("Reference", ["repository", "tag", "digest"])):
+    def __str__(self):
+        # type: () -> str
+        return str(self.repository + (self.tag and ":" + self.tag) + (self.digest and "@" + self.digest))
+
+    @property
+    def version(self):
+        # type: () -> str
+        """The full version in the tag, or ""."""
+        return "".join(re.findall(r"^v?(\d+\.\d+\.\d+)(?:$|[-_.])", self.tag))
+
+    @property
+    def is_moving(self):
+        # type: () -> bool
+        """Whether a registry gives this name to later versions too."""
+        return not self.digest and bool(_MOVING.match(self.tag))
+
+    def shares_repository(self, other):
+        # type: (Reference) -> bool
+        """Engines complete a short name with a registry."""
+        short, full = sorted((re.sub(r"(^|/)library/", r"\1", one.repository) for one in (self, other)), key=len)
+        return bool(re.match(r"(([^/]*[.:][^/]*|localhost)/)?" + re.escape(short) + r"\Z", full))
+
+    def spelled_like(self, other):
+        # type: (Reference) -> Reference
+        """A short name means the repository that is in use."""
+        is_short = self.shares_repository(other) and len(self.repository) <= len(other.repository)
+        return self._replace(repository=other.repository) if is_short else self
+
+
+def is_valid(text):
+    # type: (str) -> bool
+    return bool(_FORM.match(text))
+
+
+def parse(text):
+    # type: (str) -> Reference
+    found = _FORM.match(text)
+    return Reference(*(found.groups("") if found else (text, "", "")))

@@ -1,0 +1,180 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The runtime of a server that is installed on the host: its processes, accounts, paths, network and programs."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import contextlib
+import fcntl
+import functools
+import os
+import pwd
+import resource
+import shutil
+import subprocess
+
+from .._errors import FleetError
+from .._host import procfs, service_info, unit_environment
+from .._host.account import Account, account_for, unit_groups
+from .._host.command import run_command
+from .._host.start_needs import bind_error
+from .layout import Layout
+
+try:
+    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+THREAD_STACK = 1 << 20
+"""Stacks count in full against RLIMIT_DATA, and Go uses little of the usual 8 MiB."""
+OPEN_FILES = 65536
+"""The limit in InfluxDB's unit."""
+Limits = collections.namedtuple("Limits", ["seconds", "memory"])
+"""The time after which an orphaned test server ends, and its bytes of memory. 0 is no limit."""
+
+
+class Host(object):
+    """Paths in arguments and results are the host's."""
+
+    def __init__(self):
+        # type: () -> None
+        self.layout = Layout()
+        self.selection = {}  # type: Dict[str, Any]
+
+    def processes(self, program):
+        # type: (str) -> List[Dict[str, Any]]
+        return procfs.find(program)
+
+    def descriptors(self, pid):
+        # type: (Any) -> Dict[str, str]
+        """Return the target of each descriptor of a process; none if it has exited."""
+        return {name: self._seen_by(pid, path) for name, path in (procfs.try_inspect(pid, "fd", procfs.descriptors) or {}).items()}
+
+    def open_files(self, pid, proc="/proc"):
+        # type: (int, str) -> List[str]
+        return [self._seen_by(pid, path) for path in procfs.open_files(pid, proc)]
+
+    def _seen_by(self, pid, path):
+        # type: (int, str) -> str
+        return path
+
+    def service(self, name):
+        # type: (str) -> Dict[str, Any]
+        return service_info.service(name, service_info.init_system(run_command), [], run_command)
+
+    def next_variables(self, service, files):
+        # type: (str, List[str]) -> Dict[str, str]
+        """Return the environment of the server's next start. Without systemd, only the files count."""
+        return unit_environment.at_next_start(service, run_command, files=files)
+
+    def output(self, since):
+        # type: (float) -> Optional[List[str]]
+        """Return the server's last lines of output, or None if the runtime does not keep them."""
+        return None  # noqa: RET501 (mypy wants the value)
+
+    @contextlib.contextmanager
+    def network(self):
+        # type: () -> Iterator[None]
+        """Sockets that this thread creates in the context belong to the server's network."""
+        yield
+
+    def bind_error(self, host):
+        # type: (str) -> str
+        """Return why the server's next start cannot listen on an address, or ""."""
+        return bind_error(host)
+
+    def account(self, program, service):
+        # type: (str, Dict[str, Any]) -> Any
+        """Return an object whose run() runs a command as the server's user."""
+        return account_for(program, service)
+
+    def tool(self, directory):
+        # type: (str) -> Callable[..., Any]
+        """Return a function like run_command() for the installed version's programs, which may write to a directory."""
+        return run_command
+
+    def launcher(self, program, user, service):
+        # type: (str, str, Optional[str]) -> Any
+        """program: an installed one, or a result of program_of()."""
+        return Launcher(program, user, service)
+
+    def program_of(self, package, unpack):
+        # type: (str, Callable[[], str]) -> str
+        """Return a staged version's program. unpack() returns its path after unpacking the package."""
+        return unpack()
+
+    def packaged_text(self, package, path, unpack):
+        # type: (str, str, Callable[[str, str], None]) -> str
+        """Return a file as a staged version has it. unpack(package, directory) is the package format's."""
+        directory = package + ".unpacked"
+        try:
+            unpack(package, directory)
+            return procfs.read_text(directory + path)
+        finally:
+            shutil.rmtree(directory, ignore_errors=True)
+
+
+class Launcher(object):
+    """Runs a version's program as the server's user, with a directory of its own."""
+
+    def __init__(self, program, user, service):
+        # type: (str, str, Optional[str]) -> None
+        try:
+            entry = pwd.getpwnam(user)
+        except KeyError:
+            raise FleetError("There is no user {0} on this node".format(user), "the user of the service")
+        self.account = Account(entry.pw_uid, entry.pw_gid, unit_groups(service))
+        self.command = "./" + os.path.basename(program)  # a relative path works even if the user cannot traverse the binary's parents
+        self._program = program
+
+    def switch(self):
+        # type: () -> None
+        """Prepare a child process to run the command, as an Account does."""
+        os.chdir(os.path.dirname(self._program))
+        self.account.switch()
+
+    def sees(self, path):
+        # type: (str) -> bool
+        """Return whether the program must read a configuration file in its place, and not a copy."""
+        return False
+
+    @contextlib.contextmanager
+    def handed_over(self, directory):
+        # type: (str) -> Iterator[str]
+        """Yield the path at which a program that starts now can use a directory. Only root may enter its parents."""
+        descriptor = os.open(directory, os.O_RDONLY)
+        fcntl.fcntl(descriptor, fcntl.F_SETFD, 0)
+        yield "/proc/self/fd/{0}".format(descriptor)
+        os.close(descriptor)
+
+    def run(self, directory, argv, environ=None):
+        # type: (str, List[str], Optional[Dict[str, str]]) -> Any
+        return run_command(argv, environ, account=self)
+
+    def start(self, directory, argv, environ, output, limits):
+        # type: (str, List[str], Dict[str, str], Any, Limits) -> Any
+        """Return the process."""
+        lifetime = ["timeout", "-k", "10", str(limits.seconds)] if limits.seconds else []
+        with open(os.devnull, "rb") as nothing:
+            return subprocess.Popen(  # pylint: disable=ansible-bad-function
+                lifetime + argv, stdin=nothing, stdout=output, stderr=output, env=environ, close_fds=False,
+                preexec_fn=functools.partial(self._confine, limits.memory) if limits.memory else self.switch
+            )
+
+    def _confine(self, memory):
+        # type: (int) -> None
+        with open("/proc/self/oom_score_adj", "w") as score:
+            score.write("1000")
+        hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        try:
+            resource.setrlimit(resource.RLIMIT_NOFILE, (max(hard, OPEN_FILES),) * 2)
+        except ValueError:  # a container may not raise its hard limit
+            resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+        self.switch()
+        for kind, limit in ((resource.RLIMIT_CORE, 0), (resource.RLIMIT_STACK, THREAD_STACK), (resource.RLIMIT_DATA, memory)):
+            resource.setrlimit(kind, (limit, limit))

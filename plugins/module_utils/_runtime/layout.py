@@ -1,0 +1,65 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Translates paths between a server and its host."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import posixpath
+
+try:
+    from typing import Any, Dict, Sequence  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def is_below(path, top):
+    # type: (str, str) -> bool
+    return (path + "/").startswith(top.rstrip("/") + "/")
+
+
+class Layout(object):
+    """mounts: each has a source on the host and a target in the container. root: the view, which has the container's other files.
+
+    Without either, the server runs on the host.
+    """
+
+    def __init__(self, mounts=(), root=""):
+        # type: (Sequence[Dict[str, Any]], str) -> None
+        self.mounts = mounts
+        self.root = root
+
+    def mount_of(self, path, side="source"):
+        # type: (str, str) -> Dict[str, Any]
+        """Return the innermost mount that has a path, or {}."""
+        found = sorted((one for one in self.mounts if is_below(path, one[side])), key=lambda one: len(one[side]))
+        return found[-1] if found else {}
+
+    def host_path(self, path):
+        # type: (str) -> str
+        if not (self.root and path.startswith("/")):
+            return path
+        path = posixpath.normpath(path)
+        mount = self.mount_of(path, "target")
+        return mount["source"] + path[len(mount["target"]) :] if mount else self.root + path
+
+    def server_path(self, path):
+        # type: (str) -> str
+        """The reverse of host_path(). Any other text stays as it is."""
+        if self.root and is_below(path, self.root):
+            return path[len(self.root) :]
+        mount = self.mount_of(path)
+        return mount["target"] + path[len(mount["source"]) :] if mount else path
+
+    def resolve(self, path):
+        # type: (str) -> str
+        """Return the source of a mounted path in the view."""
+        return self.host_path(self.server_path(path)) if is_below(path, self.root) else path
+
+    def is_mounted(self, path):
+        # type: (str) -> bool
+        """Return whether a host path is outside the container's own file system."""
+        return not self.root or not is_below(self.resolve(path), self.root)

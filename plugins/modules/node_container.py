@@ -1,0 +1,135 @@
+#!/usr/bin/python
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: node_container
+short_description: (internal) Find and describe the container of a server
+version_added: 0.3.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Finds the Docker or Podman container, what defines it, and what a new one would lose. No value of its environment is returned.
+  - Keeps a private copy of the container's configuration files in C(/run/dbfleet), also in check mode.
+extends_documentation_fragment:
+  - dbfleet.upgrade.node
+  - dbfleet.upgrade.node.state_dir
+options:
+  name:
+    description: The container. By default, the one that the state directory belongs to, or else the only one with a server.
+    type: str
+  programs:
+    description: The servers to look for.
+    type: list
+    elements: str
+    choices: [beam.smp, influxd]
+    default: [beam.smp, influxd]
+  image:
+    description: Check that the definition can be changed to this image. It is not pulled.
+    type: str
+  survey:
+    description: Whether to look for pending edits, and for files that were edited in the container.
+    type: bool
+    default: true
+  wait:
+    description: Seconds to wait for a running swap.
+    type: int
+    default: 0
+attributes:
+  check_mode:
+    support: full
+    description: The server and its definition are not changed.
+  diff_mode:
+    support: none
+    description: There is no change to show.
+"""
+
+EXAMPLES = r"""
+- name: Describe the container
+  dbfleet.upgrade.node_container:
+    name: influxdb
+"""
+
+RETURN = r"""
+selection:
+  description: As Base64-encoded JSON in the variable C(DBFLEET_CONTAINER), it directs the other modules to this container.
+  returned: success
+  type: dict
+running:
+  description: The version of the container's image.
+  returned: success
+  type: str
+reference:
+  description: The image that the definition names.
+  returned: success
+  type: str
+obstacle:
+  description: Why the definition cannot be changed, or empty.
+  returned: success
+  type: str
+edits:
+  description: The files that O(image) would change.
+  returned: success
+  type: list
+pending:
+  description: The variables, mounts, ports and commands that a new container would have differently.
+  returned: success
+  type: list
+pending_others:
+  description: Other pending edits.
+  returned: success
+  type: list
+edited:
+  description: The configuration files that were edited inside the container.
+  returned: success
+  type: list
+changing:
+  description: Whether a new container would have another Erlang C(name) and C(cookie).
+  returned: success
+  type: dict
+dependents:
+  description: The containers that are tied to this one's id.
+  returned: success
+  type: list
+ports:
+  description: The published TCP ports, by the container's.
+  returned: success
+  type: dict
+address:
+  description: The container's address, if the usual port of the API is not published.
+  returned: success
+  type: str
+account:
+  description: The server's uid and gid.
+  returned: success
+  type: list
+command:
+  description: The engine's command.
+  returned: success
+  type: list
+reason:
+  description: The id of the finding.
+  returned: failure
+  type: str
+"""
+
+from ..module_utils._container.inspection import inspect
+from ..module_utils._container.products import PRODUCTS
+from ..module_utils._errors import run_module
+
+ARGUMENTS = {
+    "name": {"type": "str"},
+    "programs": {"type": "list", "elements": "str", "choices": sorted(PRODUCTS), "default": sorted(PRODUCTS)},
+    "image": {"type": "str"},
+    "survey": {"type": "bool", "default": True},
+    "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
+    "wait": {"type": "int", "default": 0},
+}
+
+if __name__ == "__main__":
+    run_module(lambda params, _check_mode: inspect(params), ARGUMENTS)

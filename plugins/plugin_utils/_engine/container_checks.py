@@ -1,0 +1,105 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Findings about a container. found is the result of node_container."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from ...module_utils._container.reference import parse
+from ...module_utils._errors import name_list, split_remedy
+from ...module_utils._runtime.layout import Layout, is_below
+from .._node.checks import finding, some
+from .._node.containers import image_required
+from .._node.product import StartNeeds
+from .._records import Facts, Finding
+
+
+def without_package(node: Facts) -> list[Finding]:
+    """Return the finding for a host that has its server only in a container."""
+    if not node.get("containers") or node["package"]["installed"] or node["processes"] or node["resume"]:
+        return []
+    return [finding("image-required", "error", *split_remedy(image_required(" or ".join(node["containers"]))))]
+
+
+def with_container_paths(findings: Sequence[Finding], found: Facts) -> list[Finding]:
+    """Write the paths of the view as docker cp takes them."""
+    names = found["selection"]["root"] + "/", found["selection"]["name"] + ":/"
+    return [
+        {**one, "message": one["message"].replace(*names), "remedy": one["remedy"].replace(*names)} for one in findings
+    ]
+
+
+def of_container(found: Facts, kept: StartNeeds, is_clustered: bool) -> list[Finding]:
+    """kept: the host paths of what the server writes and reads."""
+    obstacle = [finding("container-definition", "error", *split_remedy(found["obstacle"]))] if found["obstacle"] else []
+    return [*_storage(found, kept), *obstacle, *_pending(found), *_identity(found, is_clustered), *_owners(found)]
+
+
+def _storage(found: Facts, kept: StartNeeds) -> Iterator[Finding]:
+    selection = found["selection"]
+    layout, problems = Layout(selection["mounts"], selection["root"]), {}
+    for path in map(layout.resolve, [*kept.get("write", ()), *kept.get("read", ())]):
+        mount, is_written = layout.mount_of(path), path in map(layout.resolve, kept.get("write", ()))
+        problem = mount["problem"] if mount else "the container's own file system, which ends with it"
+        problem = problem or ("" if mount["is_writable"] else "a read-only mount")
+        if problem and (is_written or "anonymous" in problem):
+            problems[mount["target"] if mount else layout.server_path(path)] = problem
+    copy = f"{selection['engine']} cp -a {selection['name']}:"
+    for path, problem in problems.items():
+        remedy = (
+            f"do not stop or remove the container yet. Stop its clients, run {copy}{path} DIRECTORY, recreate the container from the"
+            f" same image with that directory mounted at {path}, and check the data"
+        )
+        yield finding("container-storage", "error", f"{path} is in {problem}", remedy)
+    if edited := [path for path in found["edited"] if not any(is_below(path, top) for top in problems)]:
+        remedy = (
+            f"copy each file out ({copy}{edited[0]} .), and recreate the container from the same image with it mounted. If the entry"
+            " point writes them at each start, add container-edited to fleet_accept"
+        )
+        yield finding(
+            "container-edited", "blocker", f"A new container would lose the changes to {some(edited)}", remedy
+        )
+
+
+def _pending(found: Facts) -> Iterator[Finding]:
+    if edits := found["pending"] or found["pending_others"]:
+        message = f"The definition has edits that the container lacks, and a new one would apply: {name_list(edits)}"
+        remedy = f"undo them, or apply them with the image of {found['running']} and check the server"
+        if found["pending"]:
+            yield finding("container-pending", "error", message, remedy + ". Variables from a shell belong in .env")
+        else:
+            yield finding(
+                "container-pending", "blocker", message, remedy + "; or add container-pending to fleet_accept"
+            )
+    if found["dependents"]:
+        message = (
+            f"These containers share its network or are linked to it, and would lose it: {some(found['dependents'])}"
+        )
+        remedy = "connect them through a user-defined network; or add container-dependents to fleet_accept, and recreate them afterwards"
+        yield finding("container-dependents", "blocker", message, remedy)
+
+
+def _identity(found: Facts, is_clustered: bool) -> Iterator[Finding]:
+    if found["changing"].get("name"):
+        message = "The Erlang node name has the container's id, so a new container would not find its shards"
+        yield finding(
+            "container-identity", "error", message, "recreate the container with its present host name as --hostname"
+        )
+    if found["changing"].get("cookie") and is_clustered:
+        message = "The Erlang cookie exists only in the container, so a new one could not join the cluster"
+        remedy = "recreate the container with the content of /opt/couchdb/.erlang.cookie as COUCHDB_ERLANG_COOKIE"
+        yield finding("container-identity", "error", message, remedy)
+
+
+def _owners(found: Facts) -> Iterator[Finding]:
+    if found["reference"] and parse(found["reference"]).is_moving:
+        who = " or ".join(name for name, _source in found["selection"]["updaters"]) or "the next pull"
+        message = (
+            f"{found['reference']} is a moving tag, so {who} can change the version without a backup or verification"
+        )
+        yield finding(
+            "image-moving", "warning", message, "name the full version, as an upgrade with this collection does"
+        )

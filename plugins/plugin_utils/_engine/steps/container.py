@@ -1,0 +1,54 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Directs a node's run to the container of its server."""
+
+from __future__ import annotations
+
+from ....module_utils._errors import FleetError
+from ..._node.checks import blocking_findings
+from ..._node.fleet import Fleet
+from ..._products.registry import BY_ROLE
+from .. import container_checks as checks
+
+
+def check(fleet: Fleet) -> None:
+    """Add the findings about the container to those of its product."""
+    node = fleet.variables.get(f"{fleet.role}_node", {}) if fleet.node else {}
+    if not node:
+        return
+    if not fleet.runtime:
+        fleet.findings = checks.without_package(node) or fleet.findings
+        return
+    fleet.findings = checks.with_container_paths(fleet.findings, fleet.runtime)
+    if fleet.recovery.get("unfinished"):  # it must be able to end
+        return
+    product = BY_ROLE[fleet.role]
+    is_clustered = len(node.get("nodes", ())) > 1
+    found = checks.of_container(fleet.runtime, product.kept_paths(product.scope(fleet.host)), is_clustered)
+    if fleet.direction == "status":
+        found = [one for one in found if one["id"] not in ("container-definition", "container-dependents")]
+    elif not (
+        fleet.recovery.get("last") if fleet.direction == "rollback" else not fleet.is_at_target(fleet.node["version"])
+    ):
+        found = [{**one, "severity": "warning"} if blocking_findings([one], []) else one for one in found]
+    # Without the data on the host, the product's checks only show symptoms.
+    is_cause = any((one["id"], one["severity"]) == ("container-storage", "error") for one in found)
+    fleet.findings = found + ([] if is_cause else fleet.findings)
+
+
+def require_same_image(fleet: Fleet) -> None:
+    """A tag can differ between mirrors, and move between two pulls."""
+    own, hostvars = fleet.new_package.get("digests"), fleet.host.hostvars
+    for name in fleet.run.planned if own else ():
+        other = (hostvars[name].get("fleet_new_package") or {}).get("digests")
+        if (
+            other
+            and hostvars[name]["fleet_packages"]["new"]["image"] == fleet.image
+            and not set(other).intersection(own or ())
+        ):
+            raise FleetError(
+                f"{fleet.image} is {fleet.new_package['digests'][0]} here, but {other[0]} on {name}",
+                remedy=f"give the one that you want as {fleet.image}@DIGEST, or load the same image on all nodes",
+            )
