@@ -1,6 +1,7 @@
 ---
 release_summary: Upgrades that last on hosts that configuration management or automatic updates also manage.
 minor_changes:
+  - InfluxDB 1.x, InfluxDB 2.x and CouchDB 3.x can be upgraded in Docker and Podman containers, with ``fleet_package.image`` and ``fleet_container``.
   - The playbooks ``couchdb``, ``couchdb_to_new_cluster`` and ``haproxy`` use the groups ``couchdb``, ``couchdb_new`` and ``haproxy``.
   - A playbook fails instead of doing nothing because of ``--tags``, ``--skip-tags``, ``--start-at-task`` or an empty host selection. So do a role
     and an entry point that are called outside their playbook.

@@ -64,6 +64,46 @@ config-unprotected:
   action: >-
     Mark the files as edited, as the finding describes. If configuration management writes a file, add the blank line there too. On rpm hosts,
     change a symbolic link to another spelling of its target, such as `/srv/./influxdb.conf`. An upgrade with the collection needs none of this.
+container-ambiguous:
+  severity: error
+  meaning: Several containers have a server, or the state directory belongs to another one.
+  action: Set `fleet_container`, and give each its own `fleet_state_dir`.
+container-definition:
+  severity: error
+  meaning: The image cannot be changed safely in what defines the container.
+  action: Follow the remedy in the message.
+container-dependents:
+  severity: blocker
+  meaning: Other containers are linked to this one, or share its network namespace.
+  action: Use a network; or accept the finding, and recreate them afterwards.
+container-edited:
+  severity: blocker
+  meaning: A configuration file was changed inside the container.
+  action: Copy it out, and mount it.
+container-identity:
+  severity: error
+  meaning: A new container would give CouchDB another node name or cookie.
+  action: Set the host name or `COUCHDB_ERLANG_COOKIE`.
+container-none:
+  severity: error
+  meaning: An image or a container was given, but no such container has the server.
+  action: Start it, correct `fleet_container`, or give a package.
+container-path:
+  severity: error
+  meaning: The versions cannot be changed in a container, as from InfluxDB 1.x to 2.x.
+  action: Stay within the major version, or move the data to a server from a package.
+container-pending:
+  severity: [error, blocker]
+  meaning: The container's definition has edits that a new container would apply.
+  action: Undo them, or apply them with the running image.
+container-storage:
+  severity: error
+  meaning: Data or settings are not in a lasting mount on a local disk.
+  action: Copy them into a named volume or a bind mount before any stop.
+container-unsupported:
+  severity: error
+  meaning: The container is rootless, belongs to an orchestrator, or has an unsupported product.
+  action: Take a backup, and change the image with that system.
 data-diverged:
   severity: error
   meaning: InfluxDB 1.x has run after the conversion to 2.x. A warning if 2.x is installed again.
@@ -106,6 +146,14 @@ host-managed:
   severity: info
   meaning: Configuration management, automatic updates, a pin or a watchdog can change the package, its settings or its service.
   action: Pause it for the run if needed, and give it the changes that the result lists.
+image-moving:
+  severity: warning
+  meaning: The tag also names later versions, so a pull can upgrade the server unchecked.
+  action: Name the full version.
+image-required:
+  severity: error
+  meaning: A package was given for a server in a container.
+  action: Set `fleet_package.image`.
 jobs-stopped:
   severity: blocker
   meaning: A continuous query, subscription or replication job runs before the change and not after it.

@@ -48,12 +48,10 @@ def _storage(found: Facts, kept: StartNeeds) -> Iterator[Finding]:
         if problem and (is_written or "anonymous" in problem):
             problems[mount["target"] if mount else layout.server_path(path)] = problem
     copy = f"{selection['engine']} cp -a {selection['name']}:"
-    for path, problem in problems.items():
-        remedy = (
-            f"do not stop or remove the container yet. Stop its clients, run {copy}{path} DIRECTORY, recreate the container from the"
-            f" same image with that directory mounted at {path}, and check the data"
-        )
-        yield finding("container-storage", "error", f"{path} is in {problem}", remedy)
+    for problem in dict.fromkeys(problems.values()):
+        paths = [path for path in problems if problems[path] == problem]
+        remedy = 'do not stop or remove the container yet. Follow "Moving data into a mount" in docs/containers.md'
+        yield finding("container-storage", "error", f"The server keeps {name_list(paths)} in {problem}", remedy)
     if edited := [path for path in found["edited"] if not any(is_below(path, top) for top in problems)]:
         remedy = (
             f"copy each file out ({copy}{edited[0]} .), and recreate the container from the same image with it mounted. If the entry"

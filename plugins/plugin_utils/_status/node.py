@@ -71,7 +71,9 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
     is_known = bool(account.get("running")) and account["is_sound"] and not failure.get("msg")
     pending = kept.get("unfinished")
     hops = route(product, version, "influxdb" if role == "influxdb2" and version.startswith("1.") else role)
-    can_convert = product == "influxdb" and (hops[-1][1] if hops else version).startswith("1.")
+    can_convert = (
+        product == "influxdb" and (hops[-1][1] if hops else version).startswith("1.") and not facts.get("fleet_runtime")
+    )
     return Status(
         name=facts["inventory_hostname"],
         cluster=str(summary.get("cluster") or facts.get("fleet_cluster") or facts["inventory_hostname"]),
