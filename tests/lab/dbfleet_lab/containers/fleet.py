@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from dbfleet_lab.cache import Cache
-from dbfleet_lab.containers import artifacts, hardening, inventory, keys
+from dbfleet_lab.containers import artifacts, engines, hardening, inventory, kernel, keys
 from dbfleet_lab.containers.images import IMAGES
 from dbfleet_lab.containers.node import BARE, Node
 from dbfleet_lab.containers.podman import Podman
@@ -21,6 +21,8 @@ from dbfleet_lab.provisioning.interface import Database, Fleet, FleetSpec, Produ
 from dbfleet_lab.shell import LabError
 
 NAME = re.compile(r"[a-z][a-z0-9-]{0,30}")
+KERNEL = "kernel.json"
+"""The machine's kernel settings before a privileged fleet started."""
 
 
 @dataclass(frozen=True)
@@ -35,6 +37,9 @@ class Fleets:
         _check_name(spec.name)
         _check_name(spec.prefix)
         database.check(spec)
+        privileged = any(IMAGES[image].privileged for image in spec.images)
+        if privileged:
+            engines.require_allowed()
         products = database.products(spec)
         for product in products:
             images = {node.image for node in product.nodes(spec)}
@@ -45,7 +50,10 @@ class Fleets:
             folder = self.cache.part("fleets") / spec.name
             folder.mkdir(exist_ok=True)
             self.podman.ensure_network()
+            if privileged:
+                engines.record_kernel(self.podman, folder / KERNEL)
             fleet = self._boot(spec, products, folder)
+            kernel.require_unchanged(folder / KERNEL)
             self.podman.pin_bridge_address()
             if spec.version == BARE:
                 _show_bare(fleet)
@@ -99,7 +107,9 @@ class Fleets:
 
     def _remove(self, name: str) -> None:
         self.podman.remove([found["Names"][0] for found in self.podman.containers(fleet=name)])
-        shutil.rmtree(self.cache.root / "fleets" / name, ignore_errors=True)
+        folder = self.cache.root / "fleets" / name
+        kernel.require_unchanged(folder / KERNEL)
+        shutil.rmtree(folder, ignore_errors=True)
 
 
 def _show_bare(fleet: Fleet) -> None:

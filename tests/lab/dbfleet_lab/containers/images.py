@@ -42,6 +42,8 @@ class Image:
     """The image that this one extends."""
     common: tuple[str, ...] = ()
     """Shared recipes, applied before its own."""
+    privileged: bool = False
+    """Whether its nodes run container engines. Such an image is built only on request."""
 
     @property
     def recipes(self) -> list[Path]:
@@ -86,7 +88,8 @@ class Image:
         if self.python != "/usr/bin/python3":
             return []
         custom = RECIPES / "sitecustomize.py"
-        return [f"{cache.part('bytecode')}:/var/cache/dbfleet-lab", f"{custom}:/etc/python3.11/{custom.name}:ro"]
+        python = "python3.13" if self.suite == "trixie" else "python3.11"
+        return [f"{cache.part('bytecode')}:/var/cache/dbfleet-lab", f"{custom}:/etc/{python}/{custom.name}:ro"]
 
     def tree(self, cache: Cache) -> Path:
         """The root file system as a tar file, kept so that an image lost by a prune is back in seconds."""
@@ -125,5 +128,8 @@ IMAGES = {
         replace(DEBIAN12, name="rhel8", packages="rpm", base=DEBIAN12, common=("rpm",)),
         OLDHOST,
         replace(OLDHOST, name="centos6", packages="rpm", base=OLDHOST, common=("rpm",)),
+        # Privileged Debian 12 hosts left cgroup hierarchies attached to the machine's kernel.
+        replace(DEBIAN12, name="engines", suite="trixie", privileged=True),
     )
 }
+UNPRIVILEGED = tuple(name for name, image in IMAGES.items() if not image.privileged)

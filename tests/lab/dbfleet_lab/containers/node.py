@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from dbfleet_lab.containers import engines
 from dbfleet_lab.containers.images import IMAGES, Image
 from dbfleet_lab.containers.podman import LABEL, NETWORK, Podman
 from dbfleet_lab.packaging import couch_packages, vendor_packages
@@ -95,6 +96,10 @@ class Node:
         image = self.kind.with_packages(podman, [*vendor_packages.dependencies(self.product), *self.needs])
         shared = self.kind.bytecode(podman.cache) if self.quick else []
         libraries = couch_packages.volumes(podman.cache) if self.product == "couchdb" else []
+        if self.kind.privileged:
+            start = [*engines.options(podman.cache), image, engines.INIT]
+        else:
+            start = [f"--systemd={'always' if self.kind.systemd else 'false'}", image, "/sbin/init"]
         podman.run(
             *["run", "--detach", "--name", self.container, "--hostname", self.hostname, "--network", NETWORK],
             # With --rm, podman uses a volatile mount, so that nothing waits for the host's disk.
@@ -103,7 +108,7 @@ class Node:
             *["--label", f"{LABEL}=1", *(f"--label={LABEL}.{key}={value}" for key, value in labels.items())],
             *(f"--cap-add={capability}" for capability in self.capabilities),
             *(f"--volume={volume}" for volume in shared + libraries),
-            *[f"--systemd={'always' if self.kind.systemd else 'false'}", image, "/sbin/init"],
+            *start,
         )
         if shared:
             # Python writes bytecode on first use, which would look like a change made by the first run.
@@ -111,6 +116,8 @@ class Node:
         podman.write(self.container, "/root/.ssh/authorized_keys", public_key.read_text(encoding="ascii"))
         booted = replace(self, address=podman.address(self.container))
         _wait_for_ssh(booted.address)
+        if self.kind.privileged:
+            self.run(podman, *engines.READY)
         return booted
 
     def run(self, podman: Podman, *command: str) -> str:

@@ -28,7 +28,7 @@ class Podman:
     cache: Cache
 
     def argv(self, *arguments: str) -> list[str]:
-        return as_root(["podman", *arguments], self._environment())
+        return as_root(["podman", *arguments], self.environment())
 
     def run(self, *arguments: str, stdin: str | None = None, check: bool = True) -> subprocess.CompletedProcess[str]:
         return run(self.argv(*arguments), stdin=stdin, check=check)
@@ -83,7 +83,7 @@ class Podman:
             f"podman cannot run a container here.\nWith its own settings: {errors[0]}\nWith {OWN_SETTINGS}: {errors[1]}"
         )
 
-    def _environment(self) -> Mapping[str, str]:
+    def environment(self) -> Mapping[str, str]:
         return _environment(bool(self._memory().get("own_settings")))
 
     @property

@@ -78,7 +78,7 @@ class CouchDB(Clustered):
     """Clusters of real CouchDB."""
 
     name = erlang_user = "couchdb"
-    images = ("debian12", "rhel8")
+    images = ("debian12", "rhel8", "engines")
     versions = couch_packages.RELEASES
     default = versions[0]
 
