@@ -304,7 +304,7 @@ def test_processes_of_a_service(tmp_path, pid, cgroup, mine):
 
 
 def test_state_of_a_node_never_touched(tmp_path):
-    expected = dict(dict.fromkeys(["lock", "swap", "installation", "join", "journal"]), exists=False, backups=[], unproved=[])
+    expected = dict(dict.fromkeys(["container", "lock", "swap", "installation", "join", "journal"]), exists=False, backups=[], unproved=[])
     assert run_state.state(str(tmp_path / "none")) == dict(expected, service_unverified=False, changes=[], open={})
 
 
@@ -330,6 +330,7 @@ def test_state_reports_what_is_there(tmp_path):
         "changes": [{"id": "s1", "phase": "begun", "run": None, "stopped": False}],
         "open": {},
         "exists": True,
+        "container": None,
         "lock": {"run_id": "r1"},
         "swap": {"id": "s1", "state": "failed", "step": "start", "finished": True, "outcome": None, "running": False},
         "installation": None,

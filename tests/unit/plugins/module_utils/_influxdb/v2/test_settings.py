@@ -11,8 +11,10 @@ import pytest
 from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import Account
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import settings
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime import host
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.v2.stores import response
 
 PATHS = {"bolt-path": "/b", "sqlite-path": "/s", "engine-path": "/e"}
@@ -25,7 +27,7 @@ def start(monkeypatch, tmpdir):
     def environment(arguments=(), running=(), stated="", command="/usr/bin/influxd", pid=7):
         monkeypatch.setattr(settings.procfs, "inspect", lambda _pid, name, _read: {"environ": dict(running), "cwd": "/home"}[name])
         monkeypatch.setattr(settings.procfs, "command_line", lambda _pid: ["influxd"] + list(arguments))
-        monkeypatch.setattr(settings, "run_command", lambda _argv: Result(127, "", ""))
+        monkeypatch.setattr(host, "run_command", lambda _argv: Result(127, "", ""))
         tmpdir.join("default").write(stated)
         return settings.next_environment({"name": "influxdb", "exec": command, "pid": pid, "environment_files": [str(tmpdir / "default")]})
 
@@ -89,8 +91,8 @@ def test_printed_values_are_unquoted(printed, value):
 
 
 def read(monkeypatch, result):
-    monkeypatch.setattr(settings, "run_command", lambda argv, environment, account: result)
-    return settings.read("influxd", {"PWD": "/home"}, None)
+    monkeypatch.setattr(Account, "run", lambda *_arguments: result)
+    return settings.read("influxd", {"PWD": "/home"}, Account(0, 0, []))
 
 
 def test_the_binary_decides_between_variables_and_file_and_its_paths_become_absolute(monkeypatch):

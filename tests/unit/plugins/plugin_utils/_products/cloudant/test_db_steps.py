@@ -346,7 +346,12 @@ def test_a_changed_or_stopped_node_retains_its_baselines(response, unverified, s
 
 @pytest.mark.parametrize(
     ("manager", "previous", "values"),
-    [("deb", {"couchdb/mode": "clustered"}, ["none", "clustered"]), ("deb", None, ["none"]), ("rpm", None, [])],
+    [
+        ("dpkg", {"couchdb/mode": "clustered"}, ["none", "clustered"]),
+        ("dpkg", None, ["none"]),
+        ("rpm", None, []),
+        ("image", None, []),
+    ],
 )
 def test_debconf_is_disabled_and_gets_its_previous_mode_back(manager, previous, values):
     db, modules = node({"debconf": {"previous": previous}}, fleet_node={"package_manager": manager})

@@ -1,0 +1,229 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Containers that a changed tag would break, and those that must be refused. Real servers in Docker and Podman."""
+
+from __future__ import annotations
+
+import json
+
+import engines
+import pytest
+from engines import HOSTS, SECRET, Hosts, compose, docker_run, podman_run, quadlet
+from influxdb2_fleet import NODE, findings, verified
+from test_containers import VERSIONS, contents, succeeded
+
+from dbfleet_lab.shell import wait_until
+
+pytestmark = engines.needs_engines
+
+OLD, NEW = "influxdb:1.8.10", "influxdb:1.12.4"
+QUIET = f"-e INFLUXDB_REPORTING_DISABLED=true -e MY_PASSWORD={SECRET}"
+DATA = "-v data:/var/lib/influxdb"
+PROJECT = """\
+services:
+  db:
+    image: influxdb:${TAG}
+    container_name: db
+    env_file: db.env
+    volumes: [./data:/var/lib/influxdb]
+"""
+
+
+class Small(Hosts):
+    """A host whose container db has one point."""
+
+    engine = "docker"
+
+    def target(self):
+        return {"fleet_package": {"image": NEW}}
+
+    def influx(self, statement, node=NODE):
+        return self.sh(node, f"{self.engine} exec db influx -database d -format csv -execute '{statement}' || true")
+
+    def begin(self, script, node=NODE):
+        self.sh(node, script)
+        wait_until("it responds", lambda: "Version" in self.influx("CREATE DATABASE d; SHOW DIAGNOSTICS", node))
+        self.influx("INSERT m v=7 1", node)
+
+    def project(self, text=PROJECT, tag="1.8.10"):
+        self.begin(
+            f"mkdir -p /srv/p && cd /srv/p && echo 'TAG={tag} # ours' > .env && echo '{text}' > compose.yml"
+            f" && printf 'INFLUXDB_REPORTING_DISABLED=true\\nMY_PASSWORD={SECRET}$$x\\n' > db.env && docker compose up -d"
+        )
+
+    def inspect(self):
+        return json.loads(self.sh(NODE, f"{self.engine} inspect db"))[0]
+
+    def serves(self, image):
+        assert image.partition(":")[2] in self.influx("SHOW DIAGNOSTICS")
+        assert "m,1,7" in self.influx("SELECT v FROM m")
+
+    def refuses(self, *words, **variables):
+        process, run = self.inspect()["State"]["Pid"], self.run(**variables)
+        assert run.code and all(word in " ".join(run.text.split()) for word in words), run.text
+        assert SECRET not in run.text and self.inspect()["State"]["Pid"] == process
+
+
+@pytest.fixture
+def one(fleet):
+    return fleet(*HOSTS, kind=Small)
+
+
+def test_refusals_of_plain_containers(one):
+    for options, words in (
+        ("--rm", ["container-storage", "anonymous volume"]),
+        ("--tmpfs /var/lib/influxdb", ["container-storage"]),
+        (f"{DATA} -e INFLUXDB_DATA_WAL_DIR=/wal", ["container-storage", "/wal in the container's own"]),
+        (f"{DATA} -l com.docker.swarm.service.name=db", ["container-unsupported", "Swarm"]),
+    ):
+        one.begin(f"docker rm -f db; sleep 1; docker run -d --name db {QUIET} {options} {OLD}")
+        one.refuses(*words)
+    one.begin(f"docker rm -f db; docker run -d --name db {QUIET} {DATA} {OLD}")
+    one.refuses("container-path", fleet_package={"image": "influxdb:2.7.12"})
+    one.refuses("cannot be pulled", fleet_package={"image": "influxdb:1.11.99"})
+    one.sh(NODE, f"docker tag {OLD} localhost/mine:1.12.4")
+    one.refuses("has version 1.8.10", fleet_package={"image": "localhost/mine:1.12.4"})
+    one.refuses("image-required", fleet_package={"repository": "influxdb"}, fleet_target_version="1.12.4")
+    one.sh(NODE, "docker exec db sh -c 'echo [http] >> /etc/influxdb/influxdb.conf'")
+    one.sh(NODE, f"docker run -d --name other --link db {QUIET} {OLD}; sleep 2")
+    one.refuses("container-ambiguous", "db, other")
+    one.refuses("container-edited", "container-dependents", fleet_container="db")
+
+
+def test_the_manual_moves_data_out_of_an_anonymous_volume(one):
+    one.begin(f"docker run -d --rm --name db {QUIET} {OLD}")
+    one.sh(
+        NODE,
+        "docker pause db; cp -a /proc/$(docker inspect -f '{{.State.Pid}}' db)/root/var/lib/influxdb /srv/i; docker unpause db",
+    )
+    one.sh(
+        NODE,
+        f"docker rm -f db; sleep 1; docker run -d --rm --name db {QUIET} -v /srv/i:/var/lib/influxdb {OLD}; sleep 3",
+    )
+    verified(succeeded(one.run()))
+    one.serves(NEW)
+
+
+def test_refusals_of_compose(one):
+    one.project()
+    one.sh(NODE, "cd /srv/p; echo MY_PASSWORD=other >> db.env; sed -i s,./data,./empty, compose.yml")
+    one.refuses("container-pending", "the variable MY_PASSWORD, the mount at /var/lib/influxdb")
+    one.project(PROJECT + "  backup:\n    image: influxdb:${TAG}\n    command: sleep 999\n")
+    one.refuses("container-definition", "backup")
+    one.sh(NODE, "mv /srv/p/compose.yml /srv/p/gone")
+    one.refuses("container-definition", "lacks /srv/p/compose.yml")
+
+
+def test_a_moving_tag_that_was_pulled(one):
+    """The next up would upgrade it unchecked. No port is published."""
+    one.sh(NODE, f"docker pull {OLD} && docker tag {OLD} influxdb:1 && docker rmi {OLD}")
+    one.project(tag="1")
+    assert "moving tag" in one.run(playbook="status").text
+    one.sh(NODE, f"docker pull {NEW} && docker tag {NEW} influxdb:1")
+    assert {"image-moving", "package-mismatch"} <= set(findings(verified(succeeded(one.run()))))
+    assert one.sh(NODE, "cat /srv/p/.env") == "TAG=1.12.4 # ours"
+    one.sh(NODE, "systemctl stop docker-registry; docker system prune -af")
+    verified(succeeded(one.roll_back()))
+    one.sh(NODE, "cd /srv/p; docker compose up -d")
+    one.serves(OLD)
+
+
+@pytest.mark.parametrize("engine", ["docker", "podman"])
+def test_a_container_keeps_its_own_settings(one, engine):
+    """Its shell passes no signal on, and its files have several owners."""
+    one.engine = engine
+    one.begin(
+        f"cd /srv; mkdir -m 700 d; echo 'A=b c' > vars; {engine} network create --subnet 10.200.0.0/24 n; {engine} network create m;"
+        f" {engine} run -dit --name=db {QUIET} --env-file vars -v ./d:/var/lib/influxdb -v /extra --network n --ip 10.200.0.9"
+        " --network-alias tsdb -p 127.0.0.1:9086:8086 -p 8089:8089/udp -h mine --cap-drop MKNOD -l team=a --health-cmd true"
+        f" --restart on-failure:3 {OLD} sh -c 'influxd; true'; rm vars; {engine} network connect m db"
+    )
+    one.sh(NODE, f"chown -R 77:78 /srv/d/data/d; {engine} exec db touch /extra/file")
+    for run, image, owners in ((one.run, NEW, "1500 1500 1500"), (one.roll_back, OLD, "0 0 77")):
+        assert "was killed" not in json.dumps(verified(succeeded(run())).report)
+        one.serves(image)
+        found = one.inspect()
+        assert {"A=b c", f"MY_PASSWORD={SECRET}", f"INFLUXDB_VERSION={image[9:]}"} <= set(found["Config"]["Env"])
+        assert (found["Config"]["Hostname"], found["Config"]["Labels"]["team"]) == ("mine", "a")
+        networks = found["NetworkSettings"]["Networks"]
+        assert (set(networks), networks["n"]["IPAddress"]) == ({"m", "n"}, "10.200.0.9") and "tsdb" in networks["n"][
+            "Aliases"
+        ]
+        assert one.sh(NODE, f"{engine} exec db ls /extra; {engine} ps -aq | wc -l").split() == ["file", "1"]
+        assert one.sh(NODE, "echo $(stat -c %u /srv/d /srv/d/meta /srv/d/data/d)") == owners
+
+
+def test_files_that_the_new_user_cannot_read(one):
+    one.begin(
+        f"docker run --rm {OLD} influxd config > /srv/i.conf; chmod 600 /srv/i.conf;"
+        f" docker run -d --name db {QUIET} {DATA} -v /srv/i.conf:/etc/influxdb/influxdb.conf:ro {OLD}"
+    )
+    one.refuses("permission denied")
+    one.sh(NODE, "chmod 644 /srv/i.conf")
+    rehearsal = one.run(playbook="rehearse")
+    assert rehearsal.code == 0, rehearsal.text
+    assert one.sh(NODE, "find /var/lib/docker/volumes/data ! -uid 0; docker ps -aq | wc -l") == "1"
+    verified(succeeded(one.run(influxdb_backup="portable")))
+    one.serves(NEW)
+
+
+def test_a_file_that_was_deleted_under_the_server(fleet):
+    one = engines.influxdb(fleet, *VERSIONS["v1"], docker_run)
+    one.inside(NODE, "sh", "-c", "rm $(find /var/lib/influxdb/data/telemetry -name '*.tsm' | head -1)")
+    run = one.run()
+    assert run.code and "deleted while the server has it open" in " ".join(run.text.split()), run.text
+
+
+@pytest.mark.parametrize("define", [compose, podman_run, quadlet])
+def test_an_entry_point_that_fails_is_rolled_back(fleet, define):
+    one = engines.influxdb(fleet, *VERSIONS["v1"], define)
+    engine, definitions = one.definition.engine, one.definitions()
+    fails = "printf '#!/bin/sh\\necho error: cannot use $BACKUP_PASSWORD; exit 1\\n' > /entrypoint.sh"
+    one.sh(
+        NODE, f"{engine} create --name b {NEW} && {fails} && chmod 755 /entrypoint.sh && {engine} cp /entrypoint.sh b:/"
+    )
+    one.sh(NODE, f"{engine} commit b localhost/bad:1.12.4 && {engine} rm b")
+    run = one.run(fleet_package={"image": "localhost/bad:1.12.4"})
+    assert run.statuses() == {NODE: "rolled_back"} and "cannot use ***" in run.text, run.text
+    assert SECRET not in run.text and one.definitions() == definitions
+    one.require("1.8.10")
+    assert not one.inside(NODE, "find", "/var/lib/influxdb", "-uid", "1500")
+
+
+def test_a_tag_that_was_set_back_by_hand(fleet):
+    """2.7 does not start on the metadata of 2.9."""
+    one = engines.influxdb(fleet, *VERSIONS["v2"], compose)
+    verified(succeeded(one.run()))
+    assert not one.inside(NODE, "find", "/var/lib/influxdb2", "-name", "*dbfleet*")
+    one.sh(NODE, f"sed -i s/2.9.1/2.7.12/ {one.definition.file} && {one.definition.again}; rm -r /run/dbfleet")
+    assert one.run(playbook="cleanup", fleet_hosts="all").code
+    succeeded(one.roll_back())
+    one.require("2.7.12")
+
+
+def test_nodes_with_different_images_are_refused(fleet):
+    one = fleet(*HOSTS, "--nodes", "2", kind=Small)
+    for node in one.hosts:
+        one.begin(f"docker run -d --name db {QUIET} {DATA} {OLD}", node)
+    one.sh(
+        NODE, f"docker create --name b {NEW} && docker commit b {NEW} && docker rm b && systemctl stop docker-registry"
+    )
+    one.refuses("here, but sha256:")
+
+
+def test_a_single_couchdb(fleet):
+    one = engines.couchdb(fleet, "3.3.1", "3.5.*", quadlet, nodes=1)
+    node, file = next(iter(one.hosts)), one.definition.file
+    one.sh(node, f"cp {file} /srv/saved; sed -i /local.d/d {file}; {one.definition.again}")
+    one.wait()
+    assert "local.d" in findings(one.run(), node)["container-storage"]
+    single = "Volume=/srv/zz.ini:/opt/couchdb/etc/local.d/zz.ini"
+    one.sh(node, f"touch /srv/zz.ini; sed '/^Image/a {single}' /srv/saved > {file}; {one.definition.again}")
+    one.wait()
+    for number, (run, version) in enumerate(((one.run, one.new), (one.roll_back, "3.3.1"))):
+        one.set(node, "couchdb", "max_dbs_open", f"77{number}")
+        before = contents(one)
+        succeeded(run())
+        assert (one.versions(), one.up(), contents(one)) == ([version], ["ok"], before)
