@@ -143,14 +143,17 @@ class Fleet:
     def address(self, node: str) -> str:
         return self.hosts[node]["ansible_host"]
 
+    def target(self) -> dict[str, Any]:
+        """Return the variables that name the default target."""
+        version, package = self.release
+        return {"fleet_target_version": version, "fleet_package": {"file": str(packages() / package)}}
+
     def start(self, *options: str, playbook: str = "", **extra: Any) -> Run:
         """Start a playbook, by default an upgrade to the default target version. As in the manual, a rollback has no target."""
         self.count += 1
         reports = self.folder / f"reports-{self.count}"
-        version, package = self.release
-        target = {"fleet_target_version": version, "fleet_package": {"file": str(packages() / package)}}
         settings = {
-            **({} if playbook in ("rollback", "recover") else target),
+            **({} if playbook in ("rollback", "recover") else self.target()),
             "fleet_report_dir": str(reports),
             "fleet_cache_dir": str(self.folder / "cache"),
             **self.variables,

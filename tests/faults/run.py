@@ -18,7 +18,7 @@ sys.path.insert(0, str(HERE.parent / "tools"))
 import common  # noqa: E402  (the path above is needed first)
 import venvs  # noqa: E402
 
-SETTINGS = ("CORE", "DBFLEET_LAB_PACKAGES", "SEEDS", "CHANGES", "HISTORY")
+SETTINGS = ("CORE", "DBFLEET_LAB_PACKAGES", "DBFLEET_LAB_ENGINES", "DBFLEET_LAB_IMAGES", "SEEDS", "CHANGES", "HISTORY")
 """The environment variables that change what a test proves."""
 
 

@@ -1,0 +1,165 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Upgrades, rollbacks and kills of real servers in Docker and Podman."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from subprocess import Popen
+from typing import Any
+
+import engines
+import pytest
+from conftest import Fleet, Run
+from engines import SECRET, CouchHosts, Define, InfluxHost, compose, docker_run, podman_run, quadlet, unit
+from influxdb2_fleet import NODE, verified
+from test_resume import frozen_swap, kill_swap, wait_for_workers
+
+from dbfleet_lab.clients.couch_load import FAILED, Load
+from dbfleet_lab.clients.couchdb_api import Couch
+from dbfleet_lab.clients.influxdb2_api import metadata
+from dbfleet_lab.datasets.couch_fixture import ADMIN, DATABASES
+from dbfleet_lab.shell import LabError, wait_until
+
+pytestmark = engines.needs_engines
+
+VERSIONS = {"v1": ("1.8.10", "1.12.4"), "v2": ("2.7.12", "2.9.1")}
+
+
+def succeeded(run: Run) -> Run:
+    """Require that the run changed every node, and that it revealed no secret."""
+    assert run.code == 0, run.text
+    assert set(run.statuses().values()) == {"done"}, run.text
+    for file in (run.output, *run.reports.rglob("*")):
+        assert file.is_dir() or SECRET.encode() not in file.read_bytes(), file
+    return run
+
+
+def lasts(one: InfluxHost, version: str) -> None:
+    """Require the version and the data, before and after the owner's next action."""
+    one.require(version)
+    assert not one.sh(NODE, "ls /var/lib/dbfleet/lock 2>/dev/null || true")
+    one.owner_acts()
+    one.require(version)
+
+
+@pytest.mark.parametrize(
+    ("major", "define", "mount"),
+    [
+        ("v1", compose, "volume"),
+        ("v1", podman_run, "bind"),
+        ("v1", unit, "bind"),
+        ("v2", docker_run, "bind"),
+        ("v2", quadlet, "volume"),
+    ],
+)
+def test_influxdb_up_and_back(fleet: Callable[..., Fleet], major: str, define: Define, mount: str) -> None:
+    old, new = VERSIONS[major]
+    one = engines.influxdb(fleet, old, new, define, bind=mount == "bind")
+    definitions, resources = one.definitions(), major == "v2" and metadata(one.client())
+    for run, version in ((one.run, new), (one.roll_back, old)):
+        with one.load():
+            verified(succeeded(run()))
+        lasts(one, version)
+        assert not resources or metadata(one.client()) == resources
+    assert one.definitions() == definitions
+
+
+@pytest.mark.parametrize(
+    ("step", "major", "define"),
+    [
+        ("snapshot", "v1", compose),
+        ("stop", "v2", quadlet),
+        ("install", "v1", docker_run),
+        ("data", "v1", unit),
+        ("start", "v1", podman_run),
+        ("ready", "v2", compose),
+    ],
+)
+def test_a_run_resumes_its_killed_swap(fleet: Callable[..., Fleet], step: str, major: str, define: Define) -> None:
+    one = engines.influxdb(fleet, *VERSIONS[major], define)
+    frozen = frozen_swap(one, step)
+    with one.load():
+        run = one.start()
+        wait_for_freeze(frozen, run)
+        kill_swap(one, frozen, step)
+        succeeded(run.wait())
+    lasts(one, one.new)
+
+
+@pytest.mark.parametrize(
+    ("step", "major", "define"),
+    [("install", "v1", compose), ("copy_keep", "v1", quadlet), ("start", "v1", docker_run), ("stay", "v2", unit)],
+)
+def test_recover_after_a_kill(fleet: Callable[..., Fleet], step: str, major: str, define: Define) -> None:
+    """The controller is killed too."""
+    one = engines.influxdb(fleet, *VERSIONS[major], define)
+    definitions = one.definitions()
+    if step == "copy_keep":  # makes the step slow enough to catch
+        one.inside(NODE, "sh", "-c", "head -c 50M /dev/zero > /var/lib/influxdb/meta/large")
+    frozen = frozen_swap(one, step)
+    with one.load():
+        run = one.start()
+        wait_for_freeze(frozen, run)
+        run.kill()
+        kill_swap(one, frozen, step)
+        wait_for_workers(one)
+        verified(succeeded(one.run(playbook="recover")))
+    lasts(one, one.server.version)
+    assert one.definitions() == definitions
+
+
+def wait_for_freeze(frozen: Popen[str], run: Run) -> None:
+    wait_until("the swap is suspended", lambda: frozen.poll() is not None or run.process.poll() is not None)
+    assert run.process.poll() is None, run.text
+
+
+@dataclass(frozen=True)
+class Balanced(Couch):
+    """Sends each request to the first node that passes the health check, as a load balancer would."""
+
+    nodes: tuple[Couch, ...] = ()
+
+    def _call(self, *arguments: Any, **options: Any) -> Any:
+        for node in self.nodes:
+            try:
+                healthy = node.up().get("status") == "ok"
+            except FAILED:
+                continue
+            if healthy:
+                return node._call(*arguments, **options)
+        raise LabError("no node is healthy")
+
+
+def contents(cluster: CouchHosts) -> list[Any]:
+    """Return each node's identity, a setting made at run time, and the fixture's documents."""
+    settings = (("couchdb", "uuid"), ("chttpd_auth", "secret"), ("couchdb", "max_dbs_open"))
+    return [
+        (
+            [couch.get("_node", "_local", "_config", *setting) for setting in settings],
+            [couch.post(one.name, "_all_docs", body={"include_docs": True})["rows"] for one in DATABASES],
+            [couch.get(one.name, "_security") for one in DATABASES],
+        )
+        for couch in cluster.couches()
+    ]
+
+
+def test_couchdb_cluster_up_and_back(fleet: Callable[..., Fleet]) -> None:
+    cluster = engines.couchdb(fleet, "3.3.1", "3.5.*")
+    for node in cluster.hosts:
+        cluster.set(node, "couchdb", "max_dbs_open", "777")
+    definitions, before, loads = cluster.definitions(), contents(cluster), []
+    for run, version in ((cluster.run, cluster.new), (cluster.roll_back, "3.3.1")):
+        with Load(Balanced("", ADMIN, nodes=tuple(cluster.couches())), interval=0.5) as load:
+            succeeded(run())
+        loads.append(load)
+        assert load.writes and not load.failures and not load.stale
+        assert cluster.versions() == [version] * 3
+        cluster.owner_acts()
+        cluster.wait()
+        assert (cluster.versions(), cluster.up(), cluster.left_behind()) == ([version] * 3, ["ok"] * 3, "")
+        assert [lost for one in loads for lost in one.lost(cluster.couches())] == []
+        assert contents(cluster) == before
+    assert cluster.definitions() == definitions
