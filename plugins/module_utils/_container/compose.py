@@ -82,7 +82,7 @@ class Compose(Definition):
     def _program(self):
         # type: () -> List[str]
         for argv in (["docker-compose"], ["docker", "compose"])[:: -1 if self.engine.name == "docker" else 1]:
-            if re.match(r"v?([2-9]|\d\d)\.", run_command(argv + ["version", "--short"], self._environ).out):
+            if re.match(r"v?([2-9]|\d\d)\.|dev", run_command(argv + ["version", "--short"], self._environ).out):
                 return argv
         raise unsafe("Compose made the container, but root has no Compose 2 or later", "install the Compose plugin of Docker")
 

@@ -54,8 +54,8 @@ class Engine(object):
 
     def command(self, arguments):
         # type: (List[str]) -> List[str]
-        """Return a command line that brings its own environment."""
-        return with_environment(self.environ, [self.name] + arguments)
+        """Return a command line that brings its own environment, and mixes no warnings into its output."""
+        return with_environment(self.environ, [self.name, "--log-level=error"] + arguments)
 
     def error_of(self, result):
         # type: (Result) -> str

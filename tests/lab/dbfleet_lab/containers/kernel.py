@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import stat
 from contextlib import suppress
@@ -23,7 +24,7 @@ NOT_SETTINGS = re.compile(
 def settings() -> dict[str, str]:
     """Return the writable sysctls, the binfmt handlers, the cgroup hierarchies and their top-level units."""
     found = {}
-    for file in Path("/proc/sys").rglob("*"):
+    for file in (Path(top, name) for top, _directories, names in os.walk("/proc/sys") for name in names):
         with suppress(OSError):
             if not NOT_SETTINGS.fullmatch(str(file)) and file.stat().st_mode & stat.S_IWUSR:
                 found[str(file)] = file.read_text(encoding="ascii", errors="replace").strip()
