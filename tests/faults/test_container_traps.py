@@ -182,9 +182,10 @@ def test_an_entry_point_that_fails_is_rolled_back(fleet, define):
     engine, definitions = one.definition.engine, one.definitions()
     fails = "printf '#!/bin/sh\\necho error: cannot use $BACKUP_PASSWORD; exit 1\\n' > /entrypoint.sh"
     one.sh(
-        NODE, f"{engine} create --name b {NEW} && {fails} && chmod 755 /entrypoint.sh && {engine} cp /entrypoint.sh b:/"
+        NODE,
+        f"{engine} create --name base {NEW} && {fails} && chmod 755 /entrypoint.sh && {engine} cp /entrypoint.sh base:/",
     )
-    one.sh(NODE, f"{engine} commit b localhost/bad:1.12.4 && {engine} rm b")
+    one.sh(NODE, f"{engine} commit base localhost/bad:1.12.4 && {engine} rm base")
     run = one.run(fleet_package={"image": "localhost/bad:1.12.4"})
     assert run.statuses() == {NODE: "rolled_back"} and "cannot use ***" in run.text, run.text
     assert SECRET not in run.text and one.definitions() == definitions
@@ -208,7 +209,8 @@ def test_nodes_with_different_images_are_refused(fleet):
     for node in one.hosts:
         one.begin(f"docker run -d --name db {QUIET} {DATA} {OLD}", node)
     one.sh(
-        NODE, f"docker create --name b {NEW} && docker commit b {NEW} && docker rm b && systemctl stop docker-registry"
+        NODE,
+        f"docker create --name base {NEW} && docker commit base {NEW} && docker rm base && systemctl stop docker-registry",
     )
     one.refuses("here, but sha256:")
 

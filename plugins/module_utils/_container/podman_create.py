@@ -84,3 +84,7 @@ def create(engine, model, config, name, reference):
     # type: (Any, Dict[str, Any], Dict[str, Any], str, str) -> None
     options, environ, command = arguments(model, config, engine.call(["run", "--help"]))
     engine.call(["create", "--name", name] + options + [reference] + command, environ)
+    then, now = (one["NetworkSettings"].get("Networks") or {} for one in (model, engine.inspect("container", name)))
+    for network in sorted(set(then).difference(now, ["podman"])):  # connected later
+        aliases = ["--alias=" + one for one in then[network].get("Aliases") or () if one != model["Id"][:12]]
+        engine.call(["network", "connect"] + aliases + [network, name])

@@ -14,11 +14,12 @@ import errno
 import functools
 import os
 import socket
+import time
 
 from .._errors import FleetError
 from .._host import procfs
 from .._host.command import run_command
-from .._host.job import monotonic
+from .._host.job import monotonic, wait_until
 from .._host.service_info import NO_SERVICE
 from .._host.store import native, read_json
 from . import view
@@ -35,6 +36,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 SAVED = "stage/container.json"
 """In the state directory: the container and its server as they last ran. A stopped container may not exist."""
 LOOKUP_PAUSE = 0.5
+LOOP_SECONDS = 5
 LOG_LINES = 50000
 
 
@@ -86,9 +88,12 @@ class Container(Host):
             return self._server
         self._server, candidates = None, named(self.selection["program"])
         if candidates and (candidates != self._lookup[0] or monotonic() > self._lookup[1]):
-            self._namespace = namespace(pid_of(self.inspect()))
+            described = self.inspect()
+            self._namespace = namespace(pid_of(described))
             own = filter(None, [procfs.process(pid) for pid in candidates if self._has(pid)])
             self._server = next(iter(sorted(own, key=lambda one: one.ticks)), None)
+            if self._server and described.get("RestartCount") and _exits_soon(self._server):
+                self._server = None
             self._lookup = candidates, monotonic() + LOOKUP_PAUSE
         try:
             if self._server:
@@ -210,6 +215,12 @@ class Container(Host):
     def packaged_text(self, package, path, unpack):
         # type: (str, str, Callable[[str, str], None]) -> str
         return str(ImageLauncher(self, read_json(package)).run("", ["cat", path]).out)
+
+
+def _exits_soon(process):
+    # type: (procfs.Process) -> bool
+    """A server in a restart loop is down, although it has a process at times."""
+    return bool(wait_until(lambda: not procfs.alive(process), process.started + LOOP_SECONDS - time.time()))
 
 
 def _enter(stream):

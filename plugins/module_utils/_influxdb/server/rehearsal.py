@@ -93,7 +93,8 @@ def rehearse(params, unit):
     with unpacked(params["package"], params["program"]) as program, Sandbox(program, params["user"], params["service"]) as sandbox:
         config = sandbox.copy(params["staged_config"]) if params["staged_config"] else params["config"]
         begun = monotonic()
-        problem = sandbox.start(config, unit, params["timeout"]) or _unusable_address(sandbox, config, unit)
+        problem = sandbox.denied(params["config"]) or sandbox.start(config, unit, params["timeout"])
+        problem = problem or _unusable_address(sandbox, config, unit)
         return {
             "changed": False,
             "starts": not problem,
@@ -185,6 +186,12 @@ class Sandbox(object):
         files.remove_file(path)
         files.replace_file(config, path, self._owner.uid, self._owner.gid, 0o400)
         return path
+
+    def denied(self, config):
+        # type: (str) -> str
+        """A staged file gets the owner and mode of the mounted one that it replaces, and another image can have another user."""
+        is_denied = runtime().layout.mount_of(config) and not has_access(self, "r", config)
+        return "{0}: permission denied for its user, {1}:{2}".format(config, *self._owner) if is_denied else ""
 
     def run(self, argv, environ=None):
         # type: (List[str], Optional[Dict[str, str]]) -> Any

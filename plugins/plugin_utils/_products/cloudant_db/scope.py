@@ -55,6 +55,7 @@ class CloudantDb(ProductScope):
     local_address = Fact[Result]({})  # the same as the node itself reaches it
     log_file = Fact("")
     start_needs = Fact[StartNeeds]({})
+    kept_paths = Fact[StartNeeds]({})
     cluster_hosts = Fact[list[str]]([])  # this node first
     unnamed_hosts = Fact[list[str]]([])  # those whose Erlang name must be read from vm.args
     configured_name = Fact("")  # this node's, if it was read
@@ -97,12 +98,6 @@ class CloudantDb(ProductScope):
     def etc_dir(self) -> str:
         """Where the host shows the configuration directory, with all that is mounted in it."""
         return self.fleet.layout.root + self.server_etc_dir
-
-    @property
-    def kept_paths(self) -> StartNeeds:
-        """CouchDB writes its uuid, secret and password hashes to the last ini file."""
-        data = [path for path in self.start_needs.get("write", ()) if path != self.log_file]
-        return {"write": [*data, f"{self.etc_dir}/local.d"]}
 
     @property
     def is_couchdb(self) -> bool:
@@ -201,6 +196,10 @@ class CloudantDb(ProductScope):
         self.local_address = listens_at(self.config["files"])
         self.start_needs = needs_of(self.config["files"], self.server_etc_dir, self.fleet.layout.host_path)
         self.log_file = self.fleet.layout.host_path(setting(self.config["files"], "log", "file") or "")
+        data = [path for path in self.start_needs["write"] if path != self.log_file]
+        self.kept_paths = {
+            "write": [*data, f"{self.etc_dir}/local.d"]
+        }  # the last ini file gets the uuid and the secret
 
     def configure(self, state: str, version: str, **options: Any) -> Result:
         """Add or remove the settings that CouchDB needs during a change."""

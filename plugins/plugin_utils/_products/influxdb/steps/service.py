@@ -67,7 +67,13 @@ def test_start(db: InfluxDB) -> None:
     version = fleet.target_version if upgrades else fleet.plan_node["from"]
     package = (fleet.new_package if upgrades else fleet.old_package)["path"]
     if not has_raft(version):
-        started = db.host.call("influxdb_rehearsal", **db.unit_options, package=package, staged_config=db.staged_config)
+        started = db.host.call(
+            "influxdb_rehearsal",
+            **db.unit_options,
+            package=package,
+            config=db.node["config_path"],
+            staged_config=db.staged_config,
+        )
         if not started.get("starts", True) or (upgrades and rehearsed(started)):
             raise FleetError(
                 f"{version} does not start with this node's configuration (tested on empty directories): {rehearsed(started)}",
