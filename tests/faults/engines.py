@@ -198,7 +198,7 @@ class CouchHosts(Hosts, Cluster):
 
 
 def influxdb(
-    fleet: Callable[..., Any], old: str, new: str, define: Define, *options: str, bind: bool = False
+    fleet: Callable[..., Any], old: str, new: str, define: Define, *options: str, bind: bool = False, size: str = "tiny"
 ) -> InfluxHost:
     """Start a host with InfluxDB on named volumes or bind mounts. The options are those of `lab up`."""
     old, new = available("influxdb", old), available("influxdb", new)
@@ -214,7 +214,7 @@ def influxdb(
     one.deploy(NODE, Server("influxdb", old, (8086,), volumes, {**environment, "BACKUP_PASSWORD": SECRET}), define)
     with closing(one.client()) as client:
         client.wait(START)
-        one.models = {NODE: production.load(client, flush=one.flush)}
+        one.models = {NODE: production.load(client, size, flush=one.flush)}
         if not is_v1:
             influxdb2_fixture.add_extras(client)
     return one

@@ -142,7 +142,7 @@ def contents(cluster: CouchHosts) -> list[Any]:
             [couch.post(one.name, "_all_docs", body={"include_docs": True})["rows"] for one in DATABASES],
             [couch.get(one.name, "_security") for one in DATABASES],
         )
-        for couch in cluster.couches()
+        for couch in cluster.couches(list(cluster.hosts))
     ]
 
 

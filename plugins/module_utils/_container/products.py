@@ -25,7 +25,7 @@ Product = collections.namedtuple("Product", ["name", "port", "configuration", "v
 """configuration: its directories. variable and command give an image's version."""
 PRODUCTS = {
     "influxd": Product("influxdb", 8086, ["/etc/influxdb", "/etc/influxdb2", "/etc/defaults"], "INFLUXDB_VERSION", "influxd version"),
-    "beam.smp": Product("couchdb", 5984, ["/opt/couchdb/etc"], "COUCHDB_VERSION", "cut -d ' ' -f 2 /opt/couchdb/releases/start_erl.data"),
+    "beam.smp": Product("couchdb", 5984, ["/opt/couchdb/etc"], "COUCHDB_VERSION", "grep -h vsn /opt/couchdb/lib/couch-*/ebin/couch.app"),
 }
 """By the server's program."""
 _VERSION = re.compile(r"\d+\.\d+\.\d+(?:-c\d[\d.]*|[-~]?rc\d+)?")

@@ -1,0 +1,94 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.action.fleet_package import _image
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.container_checks import of_container
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps.container import require_same_image
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import containers
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
+
+MOUNT = {"source": "/srv", "target": "/data", "is_writable": True, "problem": ""}
+SELECTION = {
+    "name": "db",
+    "engine": "docker",
+    "root": "/run/v",
+    "mounts": [MOUNT],
+    "updaters": [],
+    "package": "influxdb",
+}
+FOUND = {
+    **{key: [] for key in ("pending", "pending_others", "edited", "dependents")},
+    "selection": SELECTION,
+    "running": "1.8.10",
+    "reference": "influxdb:1.8.10",
+    "obstacle": "",
+    "changing": {},
+    "account": [0, 0],
+}
+PACKAGES = {"new": {"image": "influxdb:1.12.4"}, "old": {}}
+
+
+@pytest.mark.parametrize(
+    ("changes", "written", "expected"),
+    [
+        ({}, "/srv/wal", ""),
+        ({}, "/run/v/data/wal", ""),
+        ({"edited": ["/wal/x"]}, "/run/v/wal", "container-storage error"),
+        ({"selection": {**SELECTION, "mounts": [{**MOUNT, "is_writable": False}]}}, "/srv", "container-storage error"),
+        ({"edited": ["/etc/a"]}, "/srv", "container-edited blocker"),
+        ({"pending": ["the user"]}, "/srv", "container-pending error"),
+        ({"pending_others": ["more"]}, "/srv", "container-pending blocker"),
+        ({"changing": {"name": True}}, "/srv", "container-identity error"),
+        ({"changing": {"cookie": True}}, "/srv", "container-identity error"),
+        ({"reference": "influxdb"}, "/srv", "image-moving warning"),
+    ],
+)
+def test_findings(changes, written, expected):
+    found = of_container({**FOUND, **changes}, {"write": [written], "read": ["/run/v/etc/a"]}, True)
+    assert ", ".join(f"{one['id']} {one['severity']}" for one in found) == expected
+
+
+@pytest.mark.parametrize(
+    ("variables", "reason"),
+    [
+        ({"fleet_target_version": "2.7.12"}, "container-path"),
+        ({"fleet_packages": {"new": {}, "old": {}}}, "image-required"),
+        ({"fleet_role": "influxdb_enterprise"}, "container-unsupported"),
+    ],
+)
+def test_what_a_container_cannot_do_is_refused(variables, reason):
+    fleet, _modules = scripted(Fleet, {"node_container": FOUND}, **{"fleet_packages": PACKAGES, **variables})
+    with pytest.raises(FleetError) as error:
+        containers.select(fleet)
+    assert error.value.facts["reason"] == reason
+
+
+def test_the_fleet_needs_one_digest():
+    def node(*digests):
+        return {"fleet_packages": PACKAGES, "fleet_new_package": {"digests": digests}}
+
+    others = {"b": node("list", "arm64"), "c": node("rebuilt")}
+    fleet, _modules = scripted(Fleet, run={"fleet_planned": ["a", "b", "c"]}, others=others, **node("list", "amd64"))
+    with pytest.raises(FleetError, match="is list here, but rebuilt on c"):
+        require_same_image(fleet)
+
+
+@pytest.mark.parametrize(
+    ("image", "target", "error"),
+    [
+        ("--privileged", "", "not a valid"),
+        ("influxdb:2.9", "2.9.1", "moving tag"),
+        ("a:prod", "", "does not show"),
+        ("a:2.9.1", "2.9.0", "is 2.9.1"),
+    ],
+)
+def test_bad_images_are_refused_on_the_controller(image, target, error):
+    with pytest.raises(FleetError, match=error):
+        _image(image, target)
