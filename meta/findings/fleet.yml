@@ -88,6 +88,10 @@ container-none:
   severity: error
   meaning: An image or a container was given, but no such container has the server.
   action: Start it, correct `fleet_container`, or give a package.
+container-owner:
+  severity: blocker
+  meaning: The new image's user cannot write to a mounted directory, such as one for logs or backups.
+  action: Change its owner, or accept the finding if nothing writes there.
 container-path:
   severity: error
   meaning: The versions cannot be changed in a container, as from InfluxDB 1.x to 2.x.
@@ -154,6 +158,10 @@ image-required:
   severity: error
   meaning: A package was given for a server in a container.
   action: Set `fleet_package.image`.
+image-start:
+  severity: blocker
+  meaning: The new image's entry point fails with the container's settings, and the running image's does not.
+  action: Correct the settings, and apply them with the running image.
 jobs-stopped:
   severity: blocker
   meaning: A continuous query, subscription or replication job runs before the change and not after it.

@@ -179,7 +179,7 @@ class ActionModule(Action):
         if container := self.task_vars.get("fleet_runtime"):
             selection = container["selection"]
             program, path = selection["program"], Layout(selection["mounts"], selection["root"]).server_path(path)
-            prefix = shlex.join([*container["command"], "exec", selection["name"]]) + " "
+            prefix = shlex.join(container["command"]) + " "
         return self.shell(prefix + command([program, "config", "-config", path], quiet))
 
     def _run_config(self, program: str, path: str, expected: str, remedy: str, quiet: bool = False) -> str:

@@ -16,6 +16,7 @@ author:
 description:
   - Finds the Docker or Podman container, what defines it, and what a new one would lose. No value of its environment is returned.
   - Keeps a private copy of the container's configuration files in C(/run/dbfleet), also in check mode.
+  - Loads the saved image if the server is down and its own image is gone.
 extends_documentation_fragment:
   - dbfleet.upgrade.node
   - dbfleet.upgrade.node.state_dir
@@ -109,7 +110,7 @@ account:
   returned: success
   type: list
 command:
-  description: The engine's command.
+  description: The words before a command that is to run in the container's image.
   returned: success
   type: list
 reason:
@@ -132,4 +133,4 @@ ARGUMENTS = {
 }
 
 if __name__ == "__main__":
-    run_module(lambda params, _check_mode: inspect(params), ARGUMENTS)
+    run_module(inspect, ARGUMENTS)

@@ -107,6 +107,20 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+account:
+  description: The uid and gid of the image's server.
+  returned: for a container
+  type: list
+  elements: int
+start_problem:
+  description: Why the image's entry point does not start the server, or empty.
+  returned: for a new image
+  type: str
+unwritable:
+  description: The mounted directories that only the running image's user can write to.
+  returned: for a new image
+  type: list
+  elements: str
 image:
   description: The reference that the container's definition gets.
   returned: for a container

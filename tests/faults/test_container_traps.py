@@ -96,7 +96,7 @@ def test_the_manual_moves_data_out_of_an_anonymous_volume(one):
     one.begin(f"docker run -d --rm --name db {QUIET} {OLD}")
     one.sh(
         NODE,
-        "docker pause db; cp -a /proc/$(docker inspect -f '{{.State.Pid}}' db)/root/var/lib/influxdb /srv/i; docker unpause db",
+        "docker pause db; cp -aT /proc/$(docker inspect -f '{{.State.Pid}}' db)/root/var/lib/influxdb /srv/i; docker unpause db",
     )
     one.sh(
         NODE,
@@ -160,11 +160,11 @@ def test_files_that_the_new_user_cannot_read(one):
         f"docker run --rm {OLD} influxd config > /srv/i.conf; chmod 600 /srv/i.conf;"
         f" docker run -d --name db {QUIET} {DATA} -v /srv/i.conf:/etc/influxdb/influxdb.conf:ro {OLD}"
     )
-    one.refuses("permission denied")
+    one.refuses("permission denied", "chown 1500 /srv/i.conf")
     one.sh(NODE, "chmod 644 /srv/i.conf")
     rehearsal = one.run(playbook="rehearse")
     assert rehearsal.code == 0, rehearsal.text
-    assert one.sh(NODE, "find /var/lib/docker/volumes/data ! -uid 0; docker ps -aq | wc -l") == "1"
+    assert one.sh(NODE, "find /var/lib/docker/volumes/data -uid 1500; docker ps -aq | wc -l") == "1"
     verified(succeeded(one.run(influxdb_backup="portable")))
     one.serves(NEW)
 
@@ -187,6 +187,8 @@ def test_an_entry_point_that_fails_is_rolled_back(fleet, define):
     )
     one.sh(NODE, f"{engine} commit base localhost/bad:1.12.4 && {engine} rm base")
     run = one.run(fleet_package={"image": "localhost/bad:1.12.4"})
+    assert run.statuses() == {NODE: "refused"} and "cannot use ***" in findings(run)["image-start"], run.text
+    run = one.run(fleet_package={"image": "localhost/bad:1.12.4"}, fleet_accept=["image-start"])
     assert run.statuses() == {NODE: "rolled_back"} and "cannot use ***" in run.text, run.text
     assert SECRET not in run.text and one.definitions() == definitions
     one.require("1.8.10")
@@ -202,6 +204,16 @@ def test_a_tag_that_was_set_back_by_hand(fleet):
     assert one.run(playbook="cleanup", fleet_hosts="all").code
     succeeded(one.roll_back())
     one.require("2.7.12")
+
+
+def test_a_rollback_after_a_prune_of_the_stopped_server(fleet):
+    one = engines.influxdb(fleet, *VERSIONS["v2"], quadlet)
+    verified(succeeded(one.run()))
+    one.sh(NODE, "systemctl stop influxdb docker-registry; podman system prune -af; rm -r /run/dbfleet")
+    succeeded(one.roll_back())
+    one.require("2.7.12")
+    assert one.run(playbook="cleanup", fleet_hosts="all").code == 0
+    assert not one.sh(NODE, f"ls /run/dbfleet; grep -rl {SECRET} /var/lib/dbfleet || true")
 
 
 def test_nodes_with_different_images_are_refused(fleet):

@@ -14,6 +14,7 @@ import os
 import stat
 from collections import Counter
 
+from .._container.inspection import remove_view
 from .._errors import FleetError
 from .._host import change_record, journal
 from .._host.command import run_command
@@ -97,6 +98,7 @@ def _clean(state_dir, params, check_mode):
     if removable and not check_mode:
         _record(state_dir, changes, directories, intact)
         _remove(removable, backups)
+        remove_view(state_dir)
     return result
 
 

@@ -8,13 +8,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import glob
-import os
 
 from .._host import procfs
-from .._host.store import read_json
 from .._runtime.engine import labels
-from .._runtime.launcher import ENDING
 from . import compose, plain, unit
 from .definition import unsafe
 
@@ -22,12 +18,6 @@ try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
-
-
-def staged(container):
-    # type: (Any) -> List[Dict[str, Any]]
-    """Return the records of the staged images."""
-    return [read_json(path) for path in sorted(glob.glob(os.path.join(container.selection["state_dir"], "stage", "*" + ENDING)))]
 
 
 def definition_of(container):
@@ -39,7 +29,7 @@ def definition_of(container):
     paths = unit.files_of(name) if name else []
     text = "".join(procfs.read_text(path) for path in paths)
     if unit.CREATES.search(text):
-        return unit.Unit(container, described, name, paths, [one["reference"] for one in staged(container)])
+        return unit.Unit(container, described, name, paths, [one["reference"] for one in container.staged()])
     if name and (described["Id"] in text or container.engine.name + " start" not in text):
         raise unsafe("{0} starts the container in a way that cannot be changed safely".format(name), plain.REMEDY)
-    return plain.Plain(container, described, name, staged(container))
+    return plain.Plain(container, described, name, container.staged())

@@ -22,7 +22,7 @@ from .._runtime import view
 from .._runtime.container import SAVED
 from .._runtime.engine import image_of
 from .._runtime.launcher import ENDING, script
-from . import plain
+from . import entry_test, ownership, plain
 from .definitions import definition_of
 from .discovery import BINDING, shared_state
 from .products import in_image, version_of
@@ -57,7 +57,11 @@ def stage(container, options, check_mode):
     provide(container.engine, path)
     result.update(sha256=files.digest_of(path), size=os.path.getsize(path))
     write_json(path + ".json", result)
-    return dict(result, changed=record != before, image=record["reference"], digests=record["digests"])
+    if options["image"] and not is_current:
+        image, account = container.engine.inspect("image", record["id"]), record["account"]
+        result["start_problem"] = entry_test.problem(container, image, account, path + ".test")
+        result["unwritable"] = ownership.unwritable(container.layout, container.invocation()["account"], account)
+    return dict(result, changed=record != before, account=record["account"], image=record["reference"], digests=record["digests"])
 
 
 def pull(engine, reference):

@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import glob
 import os
 import time
 
@@ -18,9 +19,10 @@ from .._host.store import make_dir, read_json
 from .._runtime import view
 from .._runtime.container import Container
 from .._runtime.engine import labels, name_of, pid_of
+from .._runtime.launcher import ENDING, ImageLauncher
 from . import compose, discovery, losses, mounts, surroundings, unit
 from .definitions import definition_of
-from .images import SAVED_VIEW
+from .images import ARCHIVE, SAVED_VIEW, provide
 from .manager import defined_version
 from .products import PRODUCTS, package_name, version_of
 from .reference import parse
@@ -31,8 +33,8 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-def inspect(params):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
+def inspect(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
     if os.geteuid():
         raise FleetError("The module does not run as root, and cannot inspect containers", remedy="set become: true")
     wait_for_swap(params["state_dir"], params["wait"], time.sleep)
@@ -40,6 +42,9 @@ def inspect(params):
     result = surroundings.network(described, others, PRODUCTS[program].port)
     container = _select(engine, described, program, params["state_dir"])
     image = container.described()[1]
+    if not (container.server() or check_mode or engine.inspect("image", image["Id"])):  # pruned while it had no container
+        for archive in glob.glob(os.path.join(params["state_dir"], "stage", "*" + ENDING + ARCHIVE)):
+            provide(engine, archive[: -len(ARCHIVE)])
     version = version_of(engine, image, program)
     result.update(running=version, obstacle="", reference="", edits=[], pending=[], pending_others=[], edited=[], changing={})
     container.selection.update(package=package_name(program, version), version=version, files=[])
@@ -51,7 +56,7 @@ def inspect(params):
         result.update(edited=losses.edited_files(container, described, image), changing=losses.erlang_identity(container, described))
     container.selection["updaters"] = surroundings.updaters(described, others)
     result.update(dependents=surroundings.dependents(described, others))
-    result.update(account=container.invocation()["account"], command=engine.command([]))
+    result.update(account=container.invocation()["account"], command=ImageLauncher(container).prefix())
     return dict(result, selection=container.selection, changed=False)
 
 
@@ -105,3 +110,10 @@ def bound_version(state_dir):
         return defined_version(definition_of(Container(bound))) if bound and Container(bound).saved() else ""
     except FleetError:
         return ""
+
+
+def remove_view(state_dir):
+    # type: (str) -> None
+    name = read_json(os.path.join(state_dir, discovery.BINDING)).get("name")
+    if name:
+        files.remove_entry(os.path.join(view.DIRECTORY, name))

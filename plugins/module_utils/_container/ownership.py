@@ -9,7 +9,6 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
-import stat
 
 from .._host import links
 from .._host.store import read_json, write_json
@@ -18,6 +17,9 @@ try:
     from typing import Any, Iterator, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+FIRST_LOGIN_UID = 1000
+"""The directory around the data is the server's home, unless it is a person's."""
 
 
 class Ownership(object):
@@ -31,12 +33,13 @@ class Ownership(object):
 
     def _entries(self):
         # type: () -> Iterator[Tuple[str, str, List[int]]]
-        """Yield a safe path, the name and the owner of each file, and of the parents in the mount that others cannot enter."""
+        """Yield a safe path, the name and the owner of each file, and of the parents in the mount that the server needs."""
         for directory in self._directories:
             top, parent = self._layout.mount_of(directory)["source"], directory
             while parent != top:
                 parent = os.path.dirname(parent)
-                if not os.stat(parent).st_mode & stat.S_IXOTH:
+                info = os.stat(parent)
+                if not info.st_mode & stat.S_IXOTH or (parent == os.path.dirname(directory) and info.st_uid < FIRST_LOGIN_UID):
                     yield parent, parent, _owner(parent)
             with links.inside(links.resolve(directory)) as safe:
                 for path in links.tree(safe):
@@ -59,6 +62,19 @@ class Ownership(object):
         for path, name, owner in self._entries() if saved else ():
             if owner == saved["new"]:
                 os.lchown(path, *saved["others"].get(name, saved["old"]))
+
+
+def unwritable(layout, old, new):
+    # type: (Any, List[int], List[int]) -> List[str]
+    """Return the mounted directories that only the old account can write to."""
+
+    def can_write(account, path):
+        # type: (List[int], str) -> bool
+        uid, gid = _owner(path)
+        return not account[0] or bool(os.stat(path).st_mode & (0o200 if uid == account[0] else 0o020 if gid == account[1] else 0o002))
+
+    paths = [one["source"] for one in layout.mounts if one["is_writable"] and not one["problem"] and os.path.isdir(one["source"])]
+    return [path for path in paths if can_write(old, path) and not can_write(new, path)]
 
 
 def _owner(path):

@@ -82,7 +82,9 @@ def _option(name, value, mounts):
 
 def create(engine, model, config, name, reference):
     # type: (Any, Dict[str, Any], Dict[str, Any], str, str) -> None
-    options, environ, command = arguments(model, config, engine.call(["run", "--help"]))
+    pod = engine.inspect("container", model["Dependencies"][0]) if model.get("Pod") and model.get("Dependencies") else {"Mounts": []}
+    own = [one for one in model["Mounts"] if one["Source"] not in [inherited["Source"] for inherited in pod["Mounts"]]]
+    options, environ, command = arguments(dict(model, Mounts=own), config, engine.call(["run", "--help"]))
     engine.call(["create", "--name", name] + options + [reference] + command, environ)
     then, now = (one["NetworkSettings"].get("Networks") or {} for one in (model, engine.inspect("container", name)))
     for network in sorted(set(then).difference(now, ["podman"])):  # connected later

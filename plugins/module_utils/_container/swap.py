@@ -12,7 +12,6 @@ import functools
 import os
 
 from .._host.store import read_json
-from .definitions import staged
 from .manager import ImageManager
 from .ownership import Ownership
 from .service import EngineService, Processes, UnitService
@@ -49,7 +48,7 @@ def parts(container, parameters, log):
         # type: () -> Callable[[], None]
         """Every start gets it, also after a restored snapshot and after a failed rollback."""
         image, old = packages.definition.image().get("Id"), read_json(parameters["rollback_package"]["path"])
-        new = [one for one in staged(container) if one["id"] == image != old["id"]]
+        new = [one for one in container.staged() if one["id"] == image != old["id"]]
         ownership = Ownership(container.layout, [] if container.has_fixed_user() else parameters["folders"], record)
         return functools.partial(ownership.give, old["account"], new[0]["account"]) if new else ownership.give_back
 

@@ -12,6 +12,7 @@ import contextlib
 import ctypes
 import errno
 import functools
+import glob
 import os
 import socket
 import time
@@ -37,6 +38,7 @@ SAVED = "stage/container.json"
 """In the state directory: the container and its server as they last ran. A stopped container may not exist."""
 LOOKUP_PAUSE = 0.5
 LOOP_SECONDS = 5
+ENGINE_FAILED = 125
 LOG_LINES = 50000
 
 
@@ -72,6 +74,11 @@ class Container(Host):
     def saved(self):
         # type: () -> Dict[str, Any]
         return read_json(os.path.join(self.selection["state_dir"], SAVED))
+
+    def staged(self):
+        # type: () -> List[Dict[str, Any]]
+        """Return the records of the staged images."""
+        return [read_json(path) for path in sorted(glob.glob(os.path.join(self.selection["state_dir"], "stage", "*" + ENDING)))]
 
     def described(self):
         # type: () -> Tuple[Dict[str, Any], Dict[str, Any]]
@@ -186,7 +193,9 @@ class Container(Host):
         invocation = self.invocation()
         shell = [self.name, "env", "-i", "PATH=" + invocation["environ"].get("PATH", os.defpath), "sh"]
         text = script([self.layout.server_path(word) for word in argv], environ or {})
-        return self.engine.attempt(["exec", "--interactive", "--user", "{0}:{1}".format(*invocation["account"])] + shell, data=text)
+        result = self.engine.attempt(["exec", "--interactive", "--user", "{0}:{1}".format(*invocation["account"])] + shell, data=text)
+        # Podman cannot enter a Quadlet whose cgroups v1 systemd has tidied.
+        return ImageLauncher(self).run("", argv, environ) if result.rc >= ENGINE_FAILED else result
 
     def tool(self, directory):
         # type: (str) -> Callable[..., Any]

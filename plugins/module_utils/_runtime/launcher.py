@@ -35,7 +35,7 @@ from .host import THREAD_STACK, Limits
 from .layout import is_below
 
 try:
-    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -68,6 +68,9 @@ class ImageLauncher(object):
         self._container = container
         self._described, self._current = container.described()
         self._image = (image or {}).get("id") or self._current["Id"]
+        if not (image or container.server()):  # after a prune, another version must read the settings
+            known = [self._image] + [one["id"] for one in container.staged()]
+            self._image = next((one for one in known if container.engine.inspect("image", one)), self._image)
         uid, gid = (image or container.invocation())["account"]
         self.account = Account(uid, gid, self._described["HostConfig"].get("GroupAdd") or [])
         self.command = container.selection["program"]
@@ -106,27 +109,27 @@ class ImageLauncher(object):
         options += ["--group-add={0}".format(group) for group in self.account.groups]
         return TEMPORARY + options + ["--volume=" + ":".join(one) for one in mounts] + [self._image]
 
-    def _script(self, argv, environ):
-        # type: (List[str], Dict[str, str]) -> str
+    def _invocation(self, argv, environ):
+        # type: (List[str], Dict[str, str]) -> Tuple[List[str], Dict[str, str]]
         """Each image brings its own variables."""
         defaults = variables(self._current)
         own = {name: value for name, value in environ.items() if defaults.get(name) != value or self._image == self._current["Id"]}
-        return script([self._container.layout.server_path(word) for word in argv], own)
+        return [self._container.layout.server_path(word) for word in argv], own
+
+    def prefix(self):
+        # type: () -> List[str]
+        """Return the words before a command that needs no input and no network."""
+        arguments = [word for word in self._arguments("") if not word.startswith(("--interactive", "--network"))]
+        return list(self._container.engine.command(arguments[:-1] + ["--network=none", self._image, "-c", 'exec "$@"', "sh"]))
 
     def run(self, directory, argv, environ=None):
         # type: (str, List[str], Optional[Dict[str, str]]) -> Any
-        return self._container.engine.attempt(self._arguments(directory), data=self._script(argv, environ or {}))
+        return self._container.engine.attempt(self._arguments(directory), data=script(*self._invocation(argv, environ or {})))
 
     def start(self, directory, argv, environ, output, limits):
         # type: (str, List[str], Dict[str, str], Any, Limits) -> Process
-        mark, engine = uuid.uuid4().hex, self._container.engine
-        text = "ulimit -n $(ulimit -Hn); ulimit -c 0\n"
-        if limits.memory:
-            text += "ulimit -s {0}; ulimit -d {1}\n".format(THREAD_STACK >> 10, limits.memory >> 10)
-        client = subprocess.Popen(  # pylint: disable=ansible-bad-function
-            engine.command(self._arguments(directory)), bufsize=0, stdin=subprocess.PIPE, stdout=output, stderr=output, env={}
-        )
-        return Process(client, SUPERVISED.format(text + self._script(argv, dict(environ, **{MARK: mark}))), mark)
+        argv, environ = self._invocation(argv, environ)
+        return start_supervised(self._container.engine, self._arguments(directory), argv, environ, output, limits.memory)
 
     def run_tool(self, directory, argv, stall_timeout=None):
         # type: (str, List[str], Optional[float]) -> Result
@@ -141,6 +144,18 @@ class ImageLauncher(object):
             process.wait()
             output.seek(0)
             return Result(TIMED_OUT if code is None else code, "", to_text(output.read()))
+
+
+def start_supervised(engine, arguments, argv, environ, output, memory=0):
+    # type: (Any, List[str], List[str], Dict[str, str], Any, int) -> Process
+    """arguments: those of the engine for a temporary container."""
+    mark, text = uuid.uuid4().hex, "ulimit -n $(ulimit -Hn); ulimit -c 0\n"
+    if memory:
+        text += "ulimit -s {0}; ulimit -d {1}\n".format(THREAD_STACK >> 10, memory >> 10)
+    client = subprocess.Popen(  # pylint: disable=ansible-bad-function
+        engine.command(arguments), bufsize=0, stdin=subprocess.PIPE, stdout=output, stderr=output, env={}
+    )
+    return Process(client, SUPERVISED.format(text + script(argv, dict(environ, **{MARK: mark}))), mark)
 
 
 class Process(object):

@@ -80,7 +80,7 @@ def _title(plan: Plan) -> str:
     # In a rollback, a node with nothing to undo has its current version as its target.
     targeted = [node for node in plan.nodes if plan.direction == FORWARD or node.backup_id]
     target = f" to {target_versions(targeted)}" if targeted else ""
-    found = [node.package for node in plan.nodes if node.package]
+    found = [node.package for node in plan.nodes if node.package and node.package.name]  # an image has none
     packages = dict.fromkeys(f"{one.name} {one.version}".rstrip() for one in found)
     given = f", package {' and '.join(packages)}" if packages else ""
     return textwrap.shorten(f"Plan: {what}{target}{given}", WIDTH)

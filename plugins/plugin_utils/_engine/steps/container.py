@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from ....module_utils._errors import FleetError
+from ..._node import containers
 from ..._node.checks import blocking_findings
 from ..._node.fleet import Fleet
 from ..._products.registry import BY_ROLE
@@ -36,6 +37,13 @@ def check(fleet: Fleet) -> None:
     # Without the data on the host, the product's checks only show symptoms.
     is_cause = any((one["id"], one["severity"]) == ("container-storage", "error") for one in found)
     fleet.findings = found + ([] if is_cause else fleet.findings)
+
+
+def check_image(fleet: Fleet) -> None:
+    if fleet.runtime and not fleet.recovery.get("unfinished"):
+        product = BY_ROLE[fleet.role]
+        fleet.findings += containers.image_findings(fleet, product.kept_paths(product.scope(fleet.host)))
+    require_same_image(fleet)
 
 
 def require_same_image(fleet: Fleet) -> None:

@@ -14,7 +14,7 @@ from ..._node.state import adopts
 from ..._steps.errors import reason
 from ..._steps.scope import flag, text
 from .. import waves
-from .container import require_same_image
+from .container import check_image
 from .handback import hand_back
 from .journal import announce
 
@@ -39,8 +39,8 @@ def lock(fleet: Fleet) -> None:
 
 def finish_stage(fleet: Fleet) -> None:
     if fleet.plan_node["state"] == "upgrade":
+        check_image(fleet)
         fail_on(". ".join(blocker_messages(fleet.findings, fleet.accept)))
-        require_same_image(fleet)
         announce(fleet, "stage", "ok", fleet.staged_detail)
     elif adopts(fleet):
         fleet.host.call(

@@ -24,6 +24,7 @@ from ...._steps.scope import Role, flag
 from ...influxdb2.scope import PACKAGE, InfluxDB2
 from ...influxdb2.steps.stage import stage_rehearsal
 from ..scope import InfluxDB
+from ..start import start_needs
 from ..trial import trial_lines, trial_outcome, trial_refusal, trial_report
 from ..trial_queries import input_findings
 from .detection import read_repository_package
@@ -78,6 +79,7 @@ def stage(db: InfluxDB) -> None:
         sources=["repository"],
         sha256=db.candidate.get("sha256") or None,
     )
+    require_no_blockers(fleet, list(containers.image_findings(fleet, start_needs(db.node))))
     if isinstance(db, InfluxDB2):
         stage_rehearsal(db, f"{directory}/influxdb.conf")
     else:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from .....module_utils._errors import FleetError
+from ...._node.containers import access_remedy
 from ...._records import Change, Facts
 from ..node import has_raft
 from ..preflight import rehearsed
@@ -77,7 +78,7 @@ def test_start(db: InfluxDB) -> None:
         if not started.get("starts", True) or (upgrades and rehearsed(started)):
             raise FleetError(
                 f"{version} does not start with this node's configuration (tested on empty directories): {rehearsed(started)}",
-                remedy="fix this error and run again",
+                remedy=access_remedy(fleet, rehearsed(started)) or "fix this error and run again",
             )
     if db.node["server"]:
         announce_changes(

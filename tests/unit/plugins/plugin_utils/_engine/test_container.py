@@ -92,3 +92,18 @@ def test_the_fleet_needs_one_digest():
 def test_bad_images_are_refused_on_the_controller(image, target, error):
     with pytest.raises(FleetError, match=error):
         _image(image, target)
+
+
+def test_what_the_new_user_cannot_open_is_named_by_its_host_path():
+    mounts = [MOUNT, {**MOUNT, "source": "/logs", "target": "/log"}, {**MOUNT, "source": "/tls", "target": "/etc/ssl"}]
+    staged = {
+        "name": "influxdb",
+        "account": [1500, 1500],
+        "unwritable": ["/srv", "/logs", "/tls"],
+        "start_problem": "/etc/ssl/k: permission denied",
+    }
+    fleet, _modules = scripted(
+        Fleet, fleet_new_package=staged, fleet_runtime={**FOUND, "selection": {"mounts": mounts, "root": "/run/v"}}
+    )
+    start, owner = containers.image_findings(fleet, {"write": ["/srv/wal"]})
+    assert start["remedy"].endswith("chown 1500 /tls/k") and "chown -R 1500:1500 /logs;" in owner["remedy"]
