@@ -13,6 +13,7 @@ import os
 from .._errors import FleetError
 from .._host import procfs
 from .._host.store import read_json
+from .._packages.conffiles import staged
 from .._runtime.container import SAVED, named, namespace
 from .._runtime.engine import Engine, labels, name_of, pid_of, variables
 from .._runtime.launcher import MARK
@@ -36,9 +37,12 @@ def find(name, programs, state_dir):
     # type: (Optional[str], List[str], str) -> Tuple[Engine, Dict[str, Any], str, List[Dict[str, Any]]]
     """Return the engine, the container, its server's program, and the engine's other containers."""
     bound = read_json(os.path.join(state_dir, BINDING))
+    if bound and bound["program"] not in programs:
+        raise shared_state(state_dir, bound)
     listed = [(engine, one) for engine in _engines(name, bound) for one in engine.containers() if MARK not in labels(one)]
     servers = {pid: program for program in programs for pid in named(program) if _is_contained_server(pid, program)}
     running = {namespace(pid): program for pid, program in servers.items()}
+    running.pop(None, None)  # it has just exited
     found = [(engine, one, running.get(namespace(pid_of(one))) or _program_of(one, programs)) for engine, one in listed]
     found = [one for one in found if one[2] and name in (None, name_of(one[1]))]
     serving = [one for one in found if namespace(pid_of(one[1])) in running]
@@ -54,6 +58,8 @@ def find(name, programs, state_dir):
         raise FleetError(problem, remedy="set fleet_container, and give each its own fleet_state_dir", reason="container-ambiguous")
     engine, container, program = chosen[0]
     _refuse_managed(container)
+    if any(one["source"] != "image" and one["name"].startswith(PRODUCTS[program].name) for one in staged(os.path.join(state_dir, "stage"))):
+        raise shared_state(state_dir, {})
     return engine, container, program, [one for owner, one in listed if owner.name == engine.name and one is not container]
 
 
@@ -99,7 +105,7 @@ def _bound_one(found, name, bound, state_dir):
 
 def shared_state(state_dir, bound):
     # type: (str, Dict[str, Any]) -> FleetError
-    problem = "{0} holds the state of the container {1}".format(state_dir, bound["name"])
+    problem = "{0} holds the state of {1}".format(state_dir, "the container " + bound["name"] if bound else "a server from a package")
     return FleetError(problem, remedy="give each server its own fleet_state_dir", reason="container-ambiguous")
 
 

@@ -25,6 +25,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+DERIVED_MAC = "02:42:"
+"""Docker derives such an address from the IP address, which can change. Any other may be the operator's."""
+
 
 def create(engine, model, config, name, reference):
     # type: (Any, Dict[str, Any], Dict[str, Any], str, str) -> None
@@ -59,6 +62,8 @@ def _with_volumes(model):
 def _endpoint(model, network):
     # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
     found = {key: network[key] for key in ("IPAMConfig", "Links", "DriverOpts", "GwPriority") if network.get(key)}
+    if not (network.get("MacAddress") or DERIVED_MAC).startswith(DERIVED_MAC):
+        found["MacAddress"] = network["MacAddress"]
     return dict(found, Aliases=[one for one in network.get("Aliases") or () if one != model["Id"][:12]])
 
 

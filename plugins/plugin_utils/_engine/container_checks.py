@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from ...module_utils._container.discovery import shared_state
 from ...module_utils._container.reference import parse
 from ...module_utils._errors import name_list, split_remedy
 from ...module_utils._runtime.layout import Layout, is_below
@@ -22,6 +23,16 @@ def without_package(node: Facts) -> list[Finding]:
     if not node.get("containers") or node["package"]["installed"] or node["processes"] or node["resume"]:
         return []
     return [finding("image-required", "error", *split_remedy(image_required(" or ".join(node["containers"]))))]
+
+
+def of_state(node: Facts, state_dir: str) -> list[Finding]:
+    """The change of a package would replace a container's backup."""
+    name = node.get("state", {}).get("container")
+    return (
+        [finding("container-ambiguous", "error", *split_remedy(shared_state(state_dir, {"name": name})))]
+        if name
+        else []
+    )
 
 
 def with_container_paths(findings: Sequence[Finding], found: Facts) -> list[Finding]:

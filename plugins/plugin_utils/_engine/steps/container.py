@@ -21,6 +21,12 @@ def check(fleet: Fleet) -> None:
         return
     if not fleet.runtime:
         fleet.findings = checks.without_package(node) or fleet.findings
+        if (
+            fleet.direction == "upgrade"
+            and fleet.role in containers.PROGRAMS
+            and not fleet.has_finding("image-required")
+        ):
+            fleet.findings += checks.of_state(node, fleet.state_dir)
         return
     fleet.findings = checks.with_container_paths(fleet.findings, fleet.runtime)
     if fleet.recovery.get("unfinished"):  # it must be able to end
@@ -48,15 +54,16 @@ def check_image(fleet: Fleet) -> None:
 
 def require_same_image(fleet: Fleet) -> None:
     """A tag can differ between mirrors, and move between two pulls."""
-    own, hostvars = fleet.new_package.get("digests"), fleet.host.hostvars
-    for name in fleet.run.planned if own else ():
-        other = (hostvars[name].get("fleet_new_package") or {}).get("digests")
-        if (
-            other
-            and hostvars[name]["fleet_packages"]["new"]["image"] == fleet.image
-            and not set(other).intersection(own or ())
-        ):
-            raise FleetError(
-                f"{fleet.image} is {fleet.new_package['digests'][0]} here, but {other[0]} on {name}",
-                remedy=f"give the one that you want as {fleet.image}@DIGEST, or load the same image on all nodes",
-            )
+    if not (own := fleet.new_package.get("digests")):
+        return
+    hosts = (fleet.host.hostvars[name] for name in fleet.run.planned)
+    first = next(
+        one
+        for one in hosts
+        if one.get("fleet_new_package") and one["fleet_packages"]["new"].get("image") == fleet.image
+    )
+    if not set(own).intersection(other := first["fleet_new_package"]["digests"]):
+        raise FleetError(
+            f"{fleet.image} is {own[0]} here, but {other[0]} on {first['inventory_hostname']}",
+            remedy=f"give the one that you want as {fleet.image}@DIGEST, or load the same image on all nodes",
+        )

@@ -179,3 +179,18 @@ def test_owners_return_also_after_a_repeated_change(tmpdir):
     assert [one.stat().uid for one in (data, data / "odd", data / "later", outside)] == [1500, 1500, 1500, 0]
     ownership.give_back()
     assert [one.stat().uid for one in (data, data / "odd", data / "later")] == [0, 7, 0]
+
+
+@pytest.mark.parametrize(
+    "name,text",
+    [("container.json", '{"name": "couch", "program": "beam.smp"}'), ("stage/a.deb.json", '{"name": "influxdb2", "source": "file"}')],
+)
+def test_the_state_of_another_server_is_refused(monkeypatch, tmpdir, name, text):
+    engine = Store()
+    engine.name, engine.containers = "docker", lambda: [dict(container(), State={"Running": False})]
+    monkeypatch.setattr(discovery, "_engines", lambda *_arguments: [engine])
+    assert discovery.find("db", ["influxd"], str(tmpdir))[2] == "influxd"
+    tmpdir.ensure("stage/a.deb")
+    tmpdir.join(name).write(text)
+    with pytest.raises(FleetError, match="its own fleet_state_dir"):
+        discovery.find("db", ["influxd"], str(tmpdir))

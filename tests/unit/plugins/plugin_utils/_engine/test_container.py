@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.action.fleet_package import _image
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.container_checks import of_container
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps.container import require_same_image
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps.container import check, require_same_image
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import containers
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
@@ -75,7 +75,11 @@ def test_the_fleet_needs_one_digest():
         return {"fleet_packages": PACKAGES, "fleet_new_package": {"digests": digests}}
 
     others = {"b": node("list", "arm64"), "c": node("rebuilt")}
-    fleet, _modules = scripted(Fleet, run={"fleet_planned": ["a", "b", "c"]}, others=others, **node("list", "amd64"))
+    same, fleet = (
+        scripted(Fleet, run={"fleet_planned": [first, "a"]}, others=others, **node("list", "amd64"))[0]
+        for first in "bc"
+    )
+    require_same_image(same)
     with pytest.raises(FleetError, match="is list here, but rebuilt on c"):
         require_same_image(fleet)
 
@@ -107,3 +111,10 @@ def test_what_the_new_user_cannot_open_is_named_by_its_host_path():
     )
     start, owner = containers.image_findings(fleet, {"write": ["/srv/wal"]})
     assert start["remedy"].endswith("chown 1500 /tls/k") and "chown -R 1500:1500 /logs;" in owner["remedy"]
+
+
+def test_a_package_does_not_use_the_state_of_a_container():
+    node = {"state": {"container": "db"}}
+    fleet, _modules = scripted(Fleet, fleet_role="influxdb", fleet_node={"version": "1.8.10"}, influxdb_node=node)
+    check(fleet)
+    assert [one["id"] for one in fleet.findings] == ["container-ambiguous"]
