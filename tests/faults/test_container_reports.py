@@ -216,8 +216,8 @@ def test_a_reported_setup_is_upgraded(fleet, report):
     one.shell(report.setup.replace("\n        ", "\n"))
     inspect = report.engine + " inspect -f '{{.State.Pid}}' db"
     process, run = one.shell(inspect), one.run()
-    if run.code and report.refusal:
-        assert one.shell(inspect) == process, run.text
+    if report.refusal:
+        assert run.code and one.shell(inspect) == process, run.text
         assert report.refusal in run.text and SECRET not in run.text, run.text
         one.shell(report.remedy)
         one.serves()

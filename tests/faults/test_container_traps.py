@@ -210,6 +210,7 @@ def test_a_rollback_after_a_prune_of_the_stopped_server(fleet):
     one = engines.influxdb(fleet, *VERSIONS["v2"], quadlet)
     verified(succeeded(one.run()))
     one.sh(NODE, "systemctl stop influxdb docker-registry; podman system prune -af; rm -r /run/dbfleet")
+    assert one.run(playbook="cleanup", fleet_hosts="all").code
     succeeded(one.roll_back())
     one.require("2.7.12")
     assert one.run(playbook="cleanup", fleet_hosts="all").code == 0

@@ -111,6 +111,20 @@ def test_recover_after_a_kill(fleet: Callable[..., Fleet], step: str, major: str
     assert one.definitions() == definitions
 
 
+@pytest.mark.parametrize(("step", "major", "define"), [("start", "v1", compose), ("stop", "v2", quadlet)])
+def test_the_host_crashes(fleet: Callable[..., Fleet], step: str, major: str, define: Define) -> None:
+    """It crashes during the swap, and again after the run that finishes it."""
+    one = engines.influxdb(fleet, *VERSIONS[major], define, "--restartable")
+    frozen, run = frozen_swap(one, step), one.start()
+    wait_for_freeze(frozen, run)
+    run.kill()
+    one.host().crash()
+    wait_for_workers(one)
+    succeeded(one.run(fleet_accept=["verification-partial"] if step == "stop" else []))
+    one.host().crash()
+    one.require(one.new)
+
+
 def wait_for_freeze(frozen: Popen[str], run: Run) -> None:
     wait_until("the swap is suspended", lambda: frozen.poll() is not None or run.process.poll() is not None)
     assert run.process.poll() is None, run.text

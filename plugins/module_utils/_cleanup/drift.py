@@ -10,7 +10,6 @@ __metaclass__ = type
 
 import os
 
-from .._container.inspection import bound_version
 from .._host import run_state
 from .._host.paths import matches, os_path
 from .._host.store import read_json
@@ -19,6 +18,7 @@ from .._influxdb.snapshot import snapshot
 from .._node_state import FINDINGS, Evidence, state_of
 from .._packages import installed
 from .._release import number
+from . import container
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
@@ -35,7 +35,10 @@ def find(state_dir, run):
         backups = [os.path.join(state_dir, "backup", one["id"]) for one in changes if one["id"] in state["backups"]]
         if not backups or (product == "influxdb" and (state["join"] or {}).get("phase") == "joined"):
             continue
-        found = state_of(Evidence(bound_version(state_dir) or _installed(backups, run), "", None, "", False, changes, state["backups"]))
+        defined, is_down = container.state(state_dir) if product != "haproxy" else ("", False)
+        if is_down:
+            yield "service-not-running", "The container is not running, and may need its saved image", "start it, or roll back"
+        found = state_of(Evidence(defined or _installed(backups, run), "", None, "", False, changes, state["backups"]))
         if found.name in ("downgraded", "diverged"):  # an archive install has no package, and so looks removed
             yield FINDINGS[found.name], found.message, found.remedy
         for taken in [one for one in snapshot.finished(backups[-1])[-1:] if _is_only_copy(one.manifest)]:

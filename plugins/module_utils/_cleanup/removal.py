@@ -14,7 +14,6 @@ import os
 import stat
 from collections import Counter
 
-from .._container.inspection import remove_view
 from .._errors import FleetError
 from .._host import change_record, journal
 from .._host.command import run_command
@@ -25,6 +24,7 @@ from .._host.paths import list_dir, os_path, path_text
 from .._host.store import make_dir, read_json, write_json
 from .._influxdb.trial.workspace import Workspace
 from . import blockers, drift, in_use, leftovers
+from .container import remove_view
 
 try:
     from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)

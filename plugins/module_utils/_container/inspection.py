@@ -100,20 +100,3 @@ def _add_definition(container, params, result):
         result["pending"] += [] if version else ["the image {0}".format(written)]
         if params["image"]:
             result["edits"] = sorted(definition.edits(str(parse(params["image"]).spelled_like(written))))
-
-
-def bound_version(state_dir):
-    # type: (str) -> str
-    """Return the defined version of the container that a state directory belongs to, or ""."""
-    bound = read_json(os.path.join(state_dir, discovery.BINDING))
-    try:
-        return defined_version(definition_of(Container(bound))) if bound and Container(bound).saved() else ""
-    except FleetError:
-        return ""
-
-
-def remove_view(state_dir):
-    # type: (str) -> None
-    name = read_json(os.path.join(state_dir, discovery.BINDING)).get("name")
-    if name:
-        files.remove_entry(os.path.join(view.DIRECTORY, name))

@@ -197,12 +197,19 @@ class Client(DatabaseApi):
         self.request("POST", url_path(database, "_sync_shards"))
         return True
 
+    def node_versions(self):
+        # type: () -> Dict[str, Any]
+        """The request also asks Clouseau, which crashes the I/O queue of a node without a name."""
+        if self.api() >= (3, 4) and "nonode@nohost" in self.membership()["all_nodes"]:
+            return {}
+        return dict(self.find(url_path("_node", "_local", "_versions")) or {})
+
     def javascript_engine(self):
         # type: () -> Optional[str]
         """Return the engine, such as "spidermonkey 91" or "quickjs". 3.0 and 3.1 do not report it."""
         if self.api() < NODE_VERSIONS:
             return "spidermonkey 1.8.5" if self.api() < (3, 0) else None
-        engine = (self.find(url_path("_node", "_local", "_versions")) or {}).get("javascript_engine", {})
+        engine = self.node_versions().get("javascript_engine", {})
         return "{name} {version}".format(**engine) if engine.get("name") == "spidermonkey" else engine.get("name")
 
     def node_local(self, method, node, segments, query="", body=None):

@@ -146,7 +146,5 @@ def _engine(client):
         return "spidermonkey 1.8.5"
     if client.api() < (3, 2):
         return "unknown"
-    if client.api() >= (3, 4) and "nonode@nohost" in client.membership()["all_nodes"]:  # the request would crash its I/O queue
-        return "unknown"
-    engine = (client.find("/_node/_local/_versions") or {}).get("javascript_engine") or {"name": "unknown"}
+    engine = client.node_versions().get("javascript_engine") or {"name": "unknown"}
     return " ".join(engine[key] for key in ("name", "version") if key in engine)
