@@ -18,7 +18,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-DROPPED = ("detach", "detach-keys", "sig-proxy", "rmi", "replace", "pull", "name", "cidfile", "env", "env-file", "env-host", "env-merge")
+DROPPED = ("detach", "detach-keys", "sig-proxy", "rmi", "replace", "pull", "creds", "name", "cidfile")
+"""Options that concern only that one command."""
+VARIABLES = ("env", "env-file", "env-host", "env-merge")
 OF_PODMAN = re.compile(r"(HOME|PATH|TMPDIR|LC_ALL|CONTAINER_\w+|XDG_\w+|LD_\w+|GO[A-Z]+)$")
 """These variables would affect Podman itself, and are no secrets. It takes the values of all others from its environment."""
 _OPTION = re.compile(r"(?m)^ +(?:-(\w), )?--([\w-]+)( \S)?")
@@ -61,7 +63,7 @@ def arguments(model, config, usage):
     own = {name: value for name, value in own.items() if name not in added}
     environ = {name: value for name, value in own.items() if not (OF_PODMAN.match(name) or SETTINGS.match(name))}
     mounts = {one["Destination"]: one for one in model["Mounts"]}
-    found = [word for name, value in options if name not in DROPPED for word in _option(name, value, mounts)]
+    found = [word for name, value in options if name not in DROPPED + VARIABLES for word in _option(name, value, mounts)]
     found += [word for name in sorted(own) for word in ("--env", name if name in environ else name + "=" + own[name])]
     found += ["--volume={Name}:{Destination}".format(**one) for one in mounts.values() if ANONYMOUS.match(one.get("Name", ""))]
     return found, environ, command
