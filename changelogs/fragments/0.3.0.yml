@@ -30,6 +30,8 @@ minor_changes:
   - InfluxDB - an error no longer hides the findings about the data, and ``--check`` tests the old version before a rollback.
     A conversion to 2.x and its rollback have an estimate, and ``start-prevented`` names the tasks with which 2.x would not start.
 bugfixes:
+  - cloudant_db - CouchDB 3.5 without an Erlang node name is no longer sent a request that crashes its I/O queue.
+  - influxdb - a server that runs as root is not refused because of the owners of its files.
   - The playbooks ``rollback``, ``recover`` and ``status`` no longer mistake a data node that was installed from an archive for InfluxDB 2.
   - A rollback of CouchDB no longer reports ``settings-unsupported`` for a setting that the old version reads, such as ``require_valid_user_except_for_up``.
   - On SUSE, a package from a repository is no longer refused because it is locked, or because it depends on ``shadow-utils``.

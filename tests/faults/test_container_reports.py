@@ -227,5 +227,5 @@ def test_a_reported_setup_is_upgraded(fleet, report):
     one.shell(report.check)
     if report.before_rollback:
         one.shell(report.before_rollback)
-        succeeded(one.roll_back())
+        succeeded(one.roll_back(**VARIABLES[one.new]))
         one.serves("2.7.12")

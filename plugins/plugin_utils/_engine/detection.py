@@ -109,6 +109,15 @@ def role_of(seen: Facts, products: Sequence[Facts], direction: str = "", groups:
     return next((str(role) for role in roles if role and not (direction == "status" and moves(role))), "")
 
 
+def is_in_container(seen: Facts, role: str) -> bool:
+    """Return whether to look for a container. role is that of the host's packages: one that is stopped may be a leftover."""
+    products, state = [seen["node"], *seen["others"]], seen["node"]["state"]
+    if not state.get("container"):
+        return not role and any(one["containers"] for one in products)
+    serving = [one["service"]["name"] for one in products if one["processes"] and one["package"]["installed"]]
+    return set(serving) <= {"haproxy"} and _role_of_change(state) != "cloudant_lb"
+
+
 def _role_of_change(state: Facts) -> str:
     """Return the role of an unfinished change, or "". A change is named PATH-FROM-TO."""
     changes = [state.get("swap") or {}, state.get("installation") or {}]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Directs a node's run to the container of its server."""
+"""Checks a server's container in preflight, and its new image after staging."""
 
 from __future__ import annotations
 
@@ -36,13 +36,17 @@ def check(fleet: Fleet) -> None:
     found = checks.of_container(fleet.runtime, product.kept_paths(product.scope(fleet.host)), is_clustered)
     if fleet.direction == "status":
         found = [one for one in found if one["id"] not in ("container-definition", "container-dependents")]
-    elif not (
-        fleet.recovery.get("last") if fleet.direction == "rollback" else not fleet.is_at_target(fleet.node["version"])
-    ):
+    elif not _has_change(fleet):
         found = [{**one, "severity": "warning"} if blocking_findings([one], []) else one for one in found]
     # Without the data on the host, the product's checks only show symptoms.
     is_cause = any((one["id"], one["severity"]) == ("container-storage", "error") for one in found)
     fleet.findings = found + ([] if is_cause else fleet.findings)
+
+
+def _has_change(fleet: Fleet) -> bool:
+    if fleet.direction == "upgrade":
+        return not fleet.is_at_target(fleet.node["version"])
+    return fleet.direction == "rollback" and bool(fleet.recovery.get("last"))
 
 
 def check_image(fleet: Fleet) -> None:

@@ -20,7 +20,7 @@ from ..._node.state import with_state
 from ..._plan.resolve import role_for
 from ..._records import Result
 from ..._steps.errors import hook_reason, inspection_finding, reason
-from ..detection import detected, machine, role_of
+from ..detection import detected, is_in_container, machine, role_of
 from ..hook_findings import hook_failure, read_findings
 from ..packages import moves
 from ..peers import peer_findings, peer_gate, peers_to_check
@@ -83,11 +83,7 @@ def _test_lock(fleet: Fleet) -> Result:
 def _identify(fleet: Fleet) -> None:
     found = fleet.host.call("node_info", survey=False, **_node_info_options(fleet, fleet.host.name))
     fleet.role = role_of(found, INSTALLATIONS, fleet.direction, fleet.variables["group_names"])
-    products = [found["node"], *found["others"]]
-    was_changed = found["node"]["state"].get("container") and not any(
-        one["processes"] and one["package"]["installed"] for one in products if one["service"]["name"] != "haproxy"
-    )
-    if not fleet.runtime and (was_changed or (not fleet.role and any(one["containers"] for one in products))):
+    if not fleet.runtime and is_in_container(found, fleet.role):
         fleet.role = ""
         containers.select(fleet)
         _identify(fleet)
