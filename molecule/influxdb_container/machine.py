@@ -78,6 +78,7 @@ def create() -> None:
     wait_until(f"podman listens; see {log.name}", SOCKET.exists, 120)
     variables = {
         "ansible_connection": "local",
+        "ansible_host": "127.0.0.1",
         "ansible_become": os.geteuid() != 0,
         "ansible_python_interpreter": str(SITE / "python"),
         "fleet_state_dir": str(SITE / "state"),
