@@ -156,7 +156,7 @@ def destroy() -> None:
     for kind, label in (("volume", project), ("network", project), ("image", f"{NAME}=1")):
         if found := set(PODMAN.run(kind, "ls", "--quiet", f"--filter=label={label}").stdout.split()):
             PODMAN.run(kind, "rm", "--force", *found)
-    run(as_root(["rm", "-rf", "--one-file-system", str(SITE)]))
+    run(as_root(["rm", "-rf", "--one-file-system", str(SITE), f"/run/dbfleet/{NAME}-influxdb-1"]))
 
 
 COMMANDS = {function.__name__: function for function in (create, serve, deploy, record, destroy)}

@@ -50,6 +50,7 @@ def measure(start, size, repeat):
     target = {"fleet_target_version": NEW, "fleet_package": str(next(packages().glob(f"influxdb_{NEW}*.deb")))}
     for _round in range(repeat):
         seconds, run = downtime(container, container.run)
+        print(", ".join(f"{one['name']} {one['seconds']:.2f}" for one in run.nodes[NODE]["swap"]["steps"]), flush=True)
         verified(container.roll_back())
         row = seconds, by_hand(container), verification(run), verification(package.run(**target))
         verified(package.roll_back())

@@ -115,13 +115,16 @@ def test_recover_after_a_kill(fleet: Callable[..., Fleet], step: str, major: str
 def test_the_host_crashes(fleet: Callable[..., Fleet], step: str, major: str, define: Define) -> None:
     """It crashes during the swap, and again after the run that finishes it."""
     one = engines.influxdb(fleet, *VERSIONS[major], define, "--restartable")
+    host = one.host()
+    host.pin_address()
+    one.sh(NODE, "ip route del default || true")
     frozen, run = frozen_swap(one, step), one.start()
     wait_for_freeze(frozen, run)
     run.kill()
-    one.host().crash()
+    host.crash()
     wait_for_workers(one)
     succeeded(one.run(fleet_accept=["verification-partial"] if step == "stop" else []))
-    one.host().crash()
+    host.crash()
     one.require(one.new)
 
 

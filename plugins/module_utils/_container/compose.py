@@ -64,6 +64,7 @@ class Compose(Definition):
         self._sources = ["--file=" + path for path in given] + ["--env-file=" + path for path in environments]
         self.files = _with_included(given + (environments or self._paths(".env")))
         self._known = ([], {})  # type: Tuple[List[str], Dict[str, Any]]
+        self._replaced_with = ""
         self._choose_home()
 
     def _paths(self, text):
@@ -190,13 +191,16 @@ class Compose(Definition):
     def stop_command(self, seconds):
         # type: (int) -> List[str]
         """Compose creates the new container before it stops the old one."""
-        if self.image() and self._is_outdated():
+        self._replaced_with = self.reference() if self.image() and self._is_outdated() else ""
+        if self._replaced_with:
             return self._up("--no-start", "--force-recreate", "--timeout", str(seconds))
         return super(Compose, self).stop_command(seconds)
 
     def replace(self):
         # type: () -> None
-        result = run_command(self._up("--no-start", "--force-recreate")) if self._is_outdated() else None
+        is_due = self._replaced_with != self.reference() and self._is_outdated()  # asking the engine is downtime
+        self._replaced_with = ""
+        result = run_command(self._up("--no-start", "--force-recreate")) if is_due else None
         if result and result.rc:
             raise FleetError("Compose could not replace the container: " + self.engine.error_of(result))
 

@@ -33,36 +33,52 @@ class Ownership(object):
         self._record = record
 
     def _entries(self):
-        # type: () -> Iterator[Tuple[str, str, List[int]]]
-        """Yield a safe path, the name and the owner of each file, and of the parents in the mount that the server needs."""
+        # type: () -> Iterator[Tuple[str, List[int]]]
+        """Yield a safe path and the owner of each file, and of the parents in the mount that the server needs."""
         for directory in self._directories:
             top, parent = self._layout.mount_of(directory)["source"], directory
             while parent != top:
                 parent = os.path.dirname(parent)
                 info = os.stat(parent)
                 if not info.st_mode & stat.S_IXOTH or (parent == os.path.dirname(directory) and info.st_uid < FIRST_LOGIN_UID):
-                    yield parent, parent, _owner(parent)
+                    yield parent, _owner(parent)
             with links.inside(links.resolve(directory)) as safe:
                 for path in links.tree(safe):
-                    yield path, os.path.join(os.readlink(os.path.dirname(path)), os.path.basename(path)), _owner(path)
+                    yield path, _owner(path)
+
+    def prepare(self, old, new):
+        # type: (List[int], List[int]) -> None
+        """Write the record while the server runs. If it removes a file meanwhile, give() does that."""
+        try:
+            self._save(old, new)
+        except EnvironmentError:
+            return
+
+    def _save(self, old, new):
+        # type: (List[int], List[int]) -> bool
+        if not os.path.exists(self._record) and old != new and new[0]:
+            others = {_name(path): owner for path, owner in self._entries() if owner != old}
+            write_json(self._record, {"old": old, "new": new, "others": others}, durable=True)
+        return os.path.exists(self._record)
 
     def give(self, old, new):
         # type: (List[int], List[int]) -> None
-        if not os.path.exists(self._record):
-            if old == new or not new[0]:
-                return
-            others = {name: owner for _path, name, owner in self._entries() if owner != old}
-            write_json(self._record, {"old": old, "new": new, "others": others}, durable=True)
-        for path, _name, owner in self._entries():
+        for path, owner in self._entries() if self._save(old, new) else ():
             if owner != new:
                 os.lchown(path, *new)
 
     def give_back(self):
         # type: () -> None
         saved = read_json(self._record)
-        for path, name, owner in self._entries() if saved else ():
+        for path, owner in self._entries() if saved else ():
             if owner == saved["new"]:
-                os.lchown(path, *saved["others"].get(name, saved["old"]))
+                os.lchown(path, *saved["others"].get(_name(path), saved["old"]))
+
+
+def _name(path):
+    # type: (str) -> str
+    directory, name = os.path.split(path)
+    return os.path.join(os.readlink(directory), name) if directory.startswith(links.DESCRIPTORS) else path
 
 
 def unwritable(layout, old, new):

@@ -102,7 +102,9 @@ class EngineService(_Common, Sysv):
 
     def state(self):
         # type: () -> State
-        return self._container_state()
+        """The engine's client would take the CPU from a starting server."""
+        server = self._container.server()
+        return State(True, False, False, server.pid, False) if server else self._container_state()._replace(pid=0)
 
     def stop(self):
         # type: () -> None

@@ -50,7 +50,10 @@ def parts(container, parameters, log):
         image, old = packages.definition.image().get("Id"), read_json(parameters["rollback_package"]["path"])
         new = [one for one in container.staged() if one["id"] == image != old["id"]]
         ownership = Ownership(container.layout, [] if container.has_fixed_user() else parameters["folders"], record)
-        return functools.partial(ownership.give, old["account"], new[0]["account"]) if new else ownership.give_back
+        if not new:
+            return ownership.give_back
+        ownership.prepare(old["account"], new[0]["account"])
+        return functools.partial(ownership.give, old["account"], new[0]["account"])
 
     unit = container.selection["unit"]
     service = (UnitService if unit else EngineService)(unit or parameters["service"], container, packages, log, owner_change)
