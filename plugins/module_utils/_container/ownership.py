@@ -32,15 +32,16 @@ class Ownership(object):
         self._directories = list(filter(os.path.isdir, directories))
         self._record = record
 
-    def _entries(self):
-        # type: () -> Iterator[Tuple[str, List[int]]]
-        """Yield a safe path and the owner of each file, and of the parents in the mount that the server needs."""
+    def _entries(self, all_parents=True):
+        # type: (bool) -> Iterator[Tuple[str, List[int]]]
+        """Yield a safe path and the owner of each file, and of its parents in the mount: all, or those that the server needs."""
         for directory in self._directories:
             top, parent = self._layout.mount_of(directory)["source"], directory
             while parent != top:
                 parent = os.path.dirname(parent)
                 info = os.stat(parent)
-                if not info.st_mode & stat.S_IXOTH or (parent == os.path.dirname(directory) and info.st_uid < FIRST_LOGIN_UID):
+                is_home = parent == os.path.dirname(directory) and info.st_uid < FIRST_LOGIN_UID
+                if all_parents or is_home or not info.st_mode & stat.S_IXOTH:
                     yield parent, _owner(parent)
             with links.inside(links.resolve(directory)) as safe:
                 for path in links.tree(safe):
@@ -63,7 +64,7 @@ class Ownership(object):
 
     def give(self, old, new):
         # type: (List[int], List[int]) -> None
-        for path, owner in self._entries() if self._save(old, new) else ():
+        for path, owner in self._entries(all_parents=False) if self._save(old, new) else ():
             if owner != new:
                 os.lchown(path, *new)
 

@@ -178,7 +178,7 @@ def test_owners_return_also_after_a_repeated_change(tmpdir):
         ownership.give([0, 0], [1500, 1500])
     assert [one.stat().uid for one in (data, data / "odd", data / "later", outside)] == [1500, 1500, 1500, 0]
     ownership.give_back()
-    assert [one.stat().uid for one in (data, data / "odd", data / "later")] == [0, 7, 0]
+    assert [one.stat().uid for one in (data, data / "odd", data / "later", data.dirpath())] == [0, 7, 0, 0]
 
 
 @pytest.mark.parametrize(
