@@ -254,8 +254,10 @@ class Rebalance(object):
         pool = ThreadPool(self._params["copies"])
         try:
             copying = pool.map_async(copy, steps, chunksize=1)
-            while not copying.ready():
+            is_done = False
+            while not is_done:
                 copying.wait(PROGRESS_INTERVAL)
+                is_done = copying.ready()
                 self._report()
             copying.get()
         finally:
