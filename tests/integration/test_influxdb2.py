@@ -13,6 +13,7 @@ import pytest
 from change import Change
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import Account
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import snapshots
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import bolt, integrity
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.meta_file import encode
@@ -257,7 +258,7 @@ def test_the_settings_are_those_of_flags_then_variables_then_the_file(tmp_path):
     )
     variables = {"INFLUXD_BOLT_PATH": "/variable", "INFLUXD_ENGINE_PATH": "/variable"}
     environment = settings._complete(variables, ["influxd", "--bolt-path", "/flag"], str(tmp_path))
-    found = settings.read(str(Influxd2(tmp_path).binary), environment, None)
+    found = settings.read(str(Influxd2(tmp_path).binary), environment, Account(0, 0, []))
     assert [found[key] for key in ("bolt-path", "engine-path", "tls-cert")] == [
         "/flag",
         "/variable",

@@ -11,6 +11,7 @@ from contextlib import closing
 import pytest
 from test_influxdb2 import Change2
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import Account
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import losses, snapshots
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import settings, startup, store, translation
 from dbfleet_lab.clients import influxdb2_api as api
@@ -101,7 +102,9 @@ def test_2_x_has_every_translated_setting_and_hides_protected_metrics(tmp_path, 
     old |= dict.fromkeys(("[http] auth-enabled", "[http] ping-auth-enabled"), "true")
     old |= {"[flux-controller] query-concurrency": "2", "[flux-controller] query-queue-size": "3"}
     server.config = translation.translate(old, {})
-    assert {*server.config, *translation.COUNTERPARTS.values()} <= set(settings.defaults(str(server.binary), None))
+    assert {*server.config, *translation.COUNTERPARTS.values()} <= set(
+        settings.defaults(str(server.binary), Account(0, 0, []))
+    )
     with server:
         assert status(server, None, "/metrics") == 403
 

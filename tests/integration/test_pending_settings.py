@@ -10,6 +10,7 @@ from urllib.request import urlopen
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import Account
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe import pending
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import settings
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2.api2 import Api2
@@ -51,7 +52,9 @@ def test_2x_names_the_settings_that_differ(tmp_path, version):
 
         def differs(line):
             server.config_file.write_text(f"{server.config_file.read_text()}{line}\n")
-            wanted = settings.read(str(server.binary), settings.running_environment(server.process.pid), None)
+            wanted = settings.read(
+                str(server.binary), settings.running_environment(server.process.pid), Account(0, 0, [])
+            )
             return pending.of_v2(
                 Api2({**OPTIONS, "url": server.url, "token": server.token, "bolt_path": ""}), wanted, "/"
             )

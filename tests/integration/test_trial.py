@@ -20,9 +20,9 @@ from trial import USER, Trial, until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._cleanup.removal import clean
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import read_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.server.rehearsal import Sandbox
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control, resources, supervisor
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.server import Server
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime.host import Launcher
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.datasets import production
@@ -143,7 +143,7 @@ def test_each_guard_alone_enforces_the_memory_limit(trial, monkeypatch, guard):
     if guard == "kernel":
         monkeypatch.setattr(resources, "process_memory", lambda _pid: 0)
     else:
-        monkeypatch.setattr(Server, "switch", Sandbox.switch)
+        monkeypatch.setattr(Launcher, "_confine", lambda self, _memory: self.switch())
     limit = 24 if guard == "kernel" else 1
     assert trial.run(memory_limit=limit)["problem"] == f"The trial server reached its memory limit of {limit} MiB."
 

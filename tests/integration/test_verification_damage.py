@@ -36,10 +36,17 @@ class Victim:
         self.time = self.rng.choice(model.times(self.rng.randrange(model.shape.weeks - 1)))
         server.write("telemetry", f"{self.series_key} zz_marked=1 {self.time}")
         server.flush()
-        [self.tsm] = [file for file in server.data_dir.glob("telemetry/*/*/*.tsm") if b"zz_marked" in file.read_bytes()]
+        self.locate()
         self.directory = self.tsm.parent
         server.write("telemetry", f"unflushed value=1 {self.time - 500 * WEEK}")
         [self.segment] = [file for file in server.wal_dir.glob("telemetry/autogen/*/*.wal") if file.stat().st_size]
+
+    def locate(self):
+        """The running server can compact the file into another."""
+        [self.tsm] = [
+            file for file in self.server.data_dir.glob("telemetry/*/*/*.tsm") if b"zz_marked" in file.read_bytes()
+        ]
+        return self
 
     def offline(self, statement="", line=""):
         """Let another server process make the change, so that the files stay valid."""
@@ -156,7 +163,7 @@ SERVED = [("wal_directory", "inmem"), ("field_index", "tsi1"), ("series_index", 
 def test_damage_during_the_restart_is_named(server, model, change, kind, index):
     victim, expected = Victim(server, model, kind), []
     assert change.check()["damage"] == []
-    change.restart(lambda: expected.append(getattr(victim, kind)()))
+    change.restart(lambda: expected.append(getattr(victim.locate(), kind)()))
     server.query("CREATE DATABASE later")
     record = change.verify()
     assert expected[0] in "\n".join(record["differences"])

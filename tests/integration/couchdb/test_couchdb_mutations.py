@@ -119,6 +119,8 @@ def test_every_mutation_is_found(old, new, database, seed):
 
     for number, (expected, mutate) in enumerate(mutations(rng, f"org.couchdb.user:u{rng.randrange(20)}", database)):
         marks, problems = compare()
+        if "written to during" in str(problems):  # CouchDB itself writes to _users
+            marks, problems = compare()
         assert problems == {}, number
         side, mutated = rng.choice(list(servers)), copy.deepcopy(original)
         mutate(*mutated)
