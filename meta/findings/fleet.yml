@@ -281,7 +281,7 @@ peer-unhealthy:
 process-foreign:
   severity: error
   meaning: A process outside the service, such as a container, runs in its place.
-  action: Name the right service, leave the host out, or stop that process.
+  action: Name the right service or container, or stop that process.
 restart-differs:
   severity: blocker
   meaning: >-
