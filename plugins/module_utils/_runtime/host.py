@@ -23,6 +23,7 @@ from .._host import procfs, service_info, unit_environment
 from .._host.account import Account, account_for, unit_groups
 from .._host.command import run_command
 from .._host.start_needs import bind_error
+from .._limits import CONFIGURATION
 from .layout import Layout
 
 try:
@@ -114,7 +115,10 @@ class Host(object):
         directory = package + ".unpacked"
         try:
             unpack(package, directory)
-            return procfs.read_text(directory + path)
+            if not os.path.exists(directory + path):
+                return ""
+            CONFIGURATION.check(path, os.path.getsize(directory + path))
+            return procfs.read(directory + path)
         finally:
             shutil.rmtree(directory, ignore_errors=True)
 

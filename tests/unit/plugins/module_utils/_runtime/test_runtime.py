@@ -89,3 +89,13 @@ def test_the_secrets_of_a_container_are_masked(monkeypatch):
     docker = answering(monkeypatch, 0, '[{"Config": {"Env": ["DB_PASS=admin", "ERL_FLAGS=-setcookie crumb", "A=b"]}}]', "")
     docker.inspect("container", "db")
     assert docker.mask("admin crumb administrator b") == "*** *** administrator b"
+
+
+def test_a_packaged_file_is_read_within_the_size_limit(tmpdir):
+    def read(path, size):
+        return current.runtime().packaged_text(str(tmpdir / "p"), path, lambda *_paths: tmpdir.ensure("p.unpacked/a.ini").write("x" * size))
+
+    assert (read("/a.ini", 2), read("/missing.ini", 2)) == ("xx", "")
+    with pytest.raises(FleetError, match="4 MiB"):
+        read("/a.ini", 5 << 20)
+    assert not tmpdir.listdir()
