@@ -15,7 +15,7 @@ from ...module_utils._packages.order import is_newer
 from .._records import Change, Facts, Node, NodeInfo, NodeSummary, Recovery
 from .._versions import revision_tag, revisions_of, same
 
-PACKAGE = ("name", "version", "arch", "sha256", "size")
+PACKAGE = ("name", "version", "arch", "sha256", "size", "image")
 """The package fields in plans and reports."""
 
 
@@ -112,7 +112,7 @@ def recovery(node: Node, pattern: re.Pattern[str]) -> Recovery:
 
 def package_facts(package: Facts) -> dict[str, Any] | None:
     """Return the planner's fields of a fleet_package result, or None without a package."""
-    return {key: package[key] for key in PACKAGE} if package.get("version") else None
+    return {key: package[key] for key in PACKAGE if key in package} if package.get("version") else None
 
 
 def downtime(swap: Facts) -> str:

@@ -108,7 +108,7 @@ def package_findings(node: Node, path: Path) -> Iterable[Finding]:
     package = node.package
     if package is None:
         return
-    if package.name and path.packages and package.name not in path.packages:
+    if package.name and not package.image and path.packages and package.name not in path.packages:
         expected = " or ".join(path.packages)
         yield _package_error(node, "package-product", f"The package is {package.name}, not {expected}")
     if package.version and not same(package.version, node.target_version):

@@ -164,12 +164,18 @@ class Package:
     sha256: str
     size: int
 
+    @property
+    def image(self) -> str:
+        """An image has its reference as its name. No package's name has a colon."""
+        return self.name if ":" in self.name else ""
+
 
 def read_package_facts(data: Reader | None) -> Package | None:
     """Read a package's metadata."""
     if data is None:
         return None
-    return Package(data.text("name"), data.text("version"), data.text("arch"), data.text("sha256"), data.number("size"))
+    name = data.text("image") or data.text("name")
+    return Package(name, data.text("version"), data.text("arch"), data.text("sha256"), data.number("size"))
 
 
 @dataclass(frozen=True)

@@ -68,7 +68,7 @@ def _footprint(nodes: Sequence[PlannedNode]) -> list[str]:
             owners.setdefault(item, []).append(node.name)
     lines = []
     for group in dict.fromkeys(map(tuple, owners.values())):
-        lines += ["", *_wrapped(f"Besides the package, on {names(group, _NODES_SHOWN)}", "", "  ")]
+        lines += ["", *_wrapped(f"Side effects on {names(group, _NODES_SHOWN)}", "", "  ")]
         lines += [line for item in owners if tuple(owners[item]) == group for line in _wrapped(item, "  - ", "    ")]
     return lines
 
@@ -80,9 +80,10 @@ def _title(plan: Plan) -> str:
     # In a rollback, a node with nothing to undo has its current version as its target.
     targeted = [node for node in plan.nodes if plan.direction == FORWARD or node.backup_id]
     target = f" to {target_versions(targeted)}" if targeted else ""
-    found = [node.package for node in plan.nodes if node.package and node.package.name]  # an image has none
-    packages = dict.fromkeys(f"{one.name} {one.version}".rstrip() for one in found)
-    given = f", package {' and '.join(packages)}" if packages else ""
+    found = [node.package for node in plan.nodes if node.package and node.package.name]
+    packages = dict.fromkeys(one.image or f"{one.name} {one.version}".rstrip() for one in found)
+    kind = "image" if all(one.image for one in found) else "package"
+    given = f", {kind} {' and '.join(packages)}" if packages else ""
     return textwrap.shorten(f"Plan: {what}{target}{given}", WIDTH)
 
 

@@ -142,7 +142,7 @@ def _backup_location(node: NodeReport, context: _Context) -> str:
     if backup.get("path"):
         kept.append(f"the backup in {backup['path']}" + ("" if backup["verified"] else " (not verified)"))
     if package.get("path"):
-        kept.append(f"the package of {package['version'] or 'the old version'} in {package['path']}")
+        kept.append(f"the {fmt.staged_kind(package)} of {package['version'] or 'the old version'} in {package['path']}")
     if kept:
         return f"Kept on the node: {' and '.join(kept)}."
     if context.back:

@@ -143,11 +143,13 @@ def targets(plan: Facts | None) -> str:
 
 
 def packages(plan: Facts) -> list[Facts]:
-    """Return a plan's distinct packages as {label, sha256, nodes}."""
+    """Return a plan's distinct packages as {kind, label, sha256, nodes}."""
     found: dict[str, Facts] = {}
     for node in plan["nodes"]:
         if node["package"]:
-            entry = {"label": package(node["package"]), "sha256": node["package"]["sha256"], "nodes": []}
+            kind = "Image" if ":" in (node["package"]["name"] or "") else "Package"
+            label = node["package"]["name"] if kind == "Image" else package(node["package"])
+            entry = {"kind": kind, "label": label, "sha256": node["package"]["sha256"], "nodes": []}
             found.setdefault(repr(node["package"]), entry)["nodes"].append(node["name"])
     return list(found.values())
 
@@ -357,3 +359,7 @@ def columns(rows: Sequence[Sequence[str]]) -> list[str]:
     """Align rows of cells for a terminal."""
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     return ["  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
+
+
+def staged_kind(staged: Facts) -> str:
+    return "image" if staged.get("source") == "image" else "package"

@@ -50,6 +50,7 @@ _STEP_TONES = {"ok": "good", "done": "good", "skipped": "wait", None: "good"}
 _SOURCES = {
     "given": "fleet_rollback_package",
     "cache": "found in the node's package cache",
+    "image": "saved from the running container",
     "rebuilt": "rebuilt from the files on the node",
 }
 _ACTIONS = {"nothing": "verify only", "refused": "refused", "later": "postponed"}
@@ -356,6 +357,7 @@ _FILTERS: dict[str, Any] = {
     "is_in_reason": lambda text, node: text and fmt.clause(text) in (node["reason"] or ""),
     "names": fmt.names,
     "packages": fmt.packages,
+    "staged_kind": fmt.staged_kind,
     "phase": fmt.phase,
     "phase_tone": _PHASE_TONES.get,
     "planned_snapshots": fmt.planned_snapshots,

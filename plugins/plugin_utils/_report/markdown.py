@@ -170,7 +170,7 @@ def _backup(node: NodeReport) -> str:
     if backup and backup["snapshot"]:
         parts.append(f"Snapshot: {code(backup['snapshot']['path'] or '?')}, {fmt.snapshot(backup['snapshot'])}.")
     if package:
-        parts.append(f"Old package: {code(package['path'] or '?')}.")
+        parts.append(f"Old {fmt.staged_kind(package)}: {code(package['path'] or '?')}.")
     if node["one_way"]:
         parts.append("The upgrade is one-way.")
     return " ".join(parts)
@@ -199,7 +199,7 @@ def _plan(report: Report) -> str:
         text + ".",
         _target(plan),
         "Waves:\n\n" + "\n".join(lines) if lines else "",
-        _list("Besides the package", fmt.footprint(plan)),
+        _list("Side effects", fmt.footprint(plan)),
         _list("Notes", plan["notes"]),
     ]
     return "\n\n".join(part for part in [*parts, _list("Findings", _findings(general))] if part)
@@ -209,7 +209,7 @@ def _target(plan: Facts) -> str:
     """List the plan's targets, packages and snapshot space."""
     facts = [f"Target: {escaped(fmt.targets(plan))}"] if fmt.targets(plan) else []
     for package in fmt.packages(plan):
-        facts.append(f"Package: {escaped(package['label'])} for {escaped(fmt.names(package['nodes']))}")
+        facts.append(f"{package['kind']}: {escaped(package['label'])} for {escaped(fmt.names(package['nodes']))}")
     if fmt.planned_snapshots(plan):
         facts.append(f"Snapshot space: {escaped(fmt.planned_snapshots(plan))}")
     return "\n".join(f"- {fact}" for fact in facts)

@@ -9,9 +9,16 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.action.fleet_package import _image
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.container_checks import of_container
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.detection import is_in_container
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps.container import check, require_same_image
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import containers
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import package_facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import plan_differences
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.table import table
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import files
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan import test_planner
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
 
 MOUNT = {"source": "/srv", "target": "/data", "is_writable": True, "problem": ""}
@@ -118,3 +125,47 @@ def test_a_package_does_not_use_the_state_of_a_container():
     fleet, _modules = scripted(Fleet, fleet_role="influxdb", fleet_node={"version": "1.8.10"}, influxdb_node=node)
     check(fleet)
     assert [one["id"] for one in fleet.findings] == ["container-ambiguous"]
+
+
+@pytest.mark.parametrize(
+    ("role", "bound", "serving", "expected"),
+    [
+        ("", "", "", True),
+        ("influxdb", "", "", False),
+        ("influxdb", "db", "", True),
+        ("influxdb", "db", "influxdb", False),
+        ("cloudant_lb", "db", "haproxy", True),
+    ],
+)
+def test_a_container_beside_a_package_is_chosen_if_the_state_is_its_own(role, bound, serving, expected):
+    own = {
+        "containers": ["db"],
+        "state": {"container": bound},
+        "service": {"name": serving},
+        "processes": [{}] if serving else [],
+        "package": {"installed": bool(role)},
+    }
+    assert is_in_container({"node": own, "others": []}, role) is expected
+
+
+def planned(reference, **changes):
+    return test_planner.plan(test_planner.node("a"), package={**package_facts(_image(reference, None)), **changes})
+
+
+def test_a_saved_plan_approves_one_image():
+    assert plan_differences(planned("influxdb:1.4.3"), planned("influxdb:1.4.3")) == []
+    assert plan_differences(planned("influxdb:1.4.3"), planned("other/influxdb:1.4.3")) == [
+        "The image of a changed from influxdb:1.4.3 to other/influxdb:1.4.3"
+    ]
+
+
+def test_a_saved_plan_that_names_no_image_still_matches():
+    assert plan_differences(planned("influxdb:1.4.3", image=""), planned("influxdb:1.4.3")) == []
+
+
+def test_the_plan_and_the_report_name_the_image():
+    made, old = planned("influxdb:1.4.3"), {"path": "/s/old.image", "source": "image", "version": "1.3.9"}
+    assert table(made).startswith("Plan: upgrade to 1.4.3, image influxdb:1.4.3\n")
+    pages = files.rendered(build({}, made.to_dict(), [{"name": "a", "rollback_package": old}]))
+    assert "Image: influxdb:1.4.3 for a" in pages[files.MARKDOWN]
+    assert "<dt>Image</dt><dd>influxdb:1.4.3 <" in pages[files.HTML] and "Old image" in pages[files.HTML]

@@ -47,9 +47,7 @@ def test_a_guard_that_is_turned_off_is_not_listed():
 
 def test_the_plan_keeps_the_list_and_shows_each_item_once():
     made = read_plan(plan(node("a", footprint=["Shared", "Own"]), node("b", footprint=["Shared"])).to_dict())
-    assert "Besides the package, on a, b\n  - Shared\n\nBesides the package, on a\n  - Own" in table(made).replace(
-        " and ", ", "
-    )
+    assert "Side effects on a, b\n  - Shared\n\nSide effects on a\n  - Own" in table(made).replace(" and ", ", ")
 
 
 def test_what_every_plan_has_takes_one_line_and_stays_whole_in_the_report():

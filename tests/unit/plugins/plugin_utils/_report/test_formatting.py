@@ -141,8 +141,8 @@ def test_each_package_is_listed_once() -> None:
         planned("nothing", "4"),
     ]
     assert fmt.packages({"nodes": nodes}) == [
-        {"label": "influxdb 1.4.3 amd64 21.4 MB", "sha256": "amd64", "nodes": ["1", "3"]},
-        {"label": "influxdb 1.4.3 arm64", "sha256": "arm64", "nodes": ["2"]},
+        {"kind": "Package", "label": "influxdb 1.4.3 amd64 21.4 MB", "sha256": "amd64", "nodes": ["1", "3"]},
+        {"kind": "Package", "label": "influxdb 1.4.3 arm64", "sha256": "arm64", "nodes": ["2"]},
     ]
 
 
