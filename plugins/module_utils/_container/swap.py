@@ -11,6 +11,7 @@ __metaclass__ = type
 import functools
 import os
 
+from .._errors import FleetError
 from .._host.store import read_json
 from .manager import ImageManager
 from .ownership import Ownership
@@ -25,6 +26,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 def adapted(container, parameters):
     # type: (Any, Dict[str, Any]) -> Dict[str, Any]
     """Return the options of node_swap without what guards against package scripts. A package on the host stays untouched."""
+    if not parameters["rollback_package"]:  # its record has the former owner of the data
+        raise FleetError("A container is not changed without its old image", remedy="resolve rollback-none instead of accepting it")
     layout = container.layout
     folders = [path if layout.mount_of(path) else layout.host_path(path) for path in parameters["folders"]]
     return dict(

@@ -19,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._container import 
     plain,
     podman_create,
     surroundings,
+    swap,
     unit,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._container.ownership import Ownership
@@ -194,3 +195,8 @@ def test_the_state_of_another_server_is_refused(monkeypatch, tmpdir, name, text)
     tmpdir.join(name).write(text)
     with pytest.raises(FleetError, match="its own fleet_state_dir"):
         discovery.find("db", ["influxd"], str(tmpdir))
+
+
+def test_a_swap_without_the_old_image_is_refused():
+    with pytest.raises(FleetError, match="without its old image"):
+        swap.adapted(Store(), {"rollback_package": None})
