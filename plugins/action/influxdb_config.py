@@ -178,7 +178,7 @@ class ActionModule(Action):
         prefix = ""
         if container := self.task_vars.get("fleet_runtime"):
             selection = container["selection"]
-            program, path = selection["program"], Layout(selection["mounts"], selection["root"]).server_path(path)
+            program, path = selection["program"], Layout.of(selection).server_path(path)
             prefix = shlex.join(container["command"]) + " "
         return self.shell(prefix + command([program, "config", "-config", path], quiet))
 

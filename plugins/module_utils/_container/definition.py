@@ -41,17 +41,16 @@ def require_writable(path):
 
 
 class Definition(object):
-    """container: the runtime. described: the engine's description. unit: the systemd unit that starts it, or ""."""
+    """container: the runtime. described: the engine's description."""
 
     pulls = False
     """Whether each start pulls the image."""
 
-    def __init__(self, container, described, unit=""):
-        # type: (Any, Dict[str, Any], str) -> None
+    def __init__(self, container, described):
+        # type: (Any, Dict[str, Any]) -> None
         self.container = container
         self.engine = container.engine
         self.described = described
-        self.unit = unit
         self.files = []  # type: List[str]
 
     def reference(self):

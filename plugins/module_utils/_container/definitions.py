@@ -32,4 +32,4 @@ def definition_of(container):
         return unit.Unit(container, described, name, paths, [one["reference"] for one in container.staged()])
     if name and (described["Id"] in text or container.engine.name + " start" not in text):
         raise unsafe("{0} starts the container in a way that cannot be changed safely".format(name), plain.REMEDY)
-    return plain.Plain(container, described, name, container.staged())
+    return plain.Plain(container, described, container.staged())

@@ -117,5 +117,4 @@ def _start(container, image, volumes):
 
 def _ports(pid):
     # type: (int) -> Set[int]
-    tables = [procfs.sockets(procfs.read_text("/proc/{0}/net/{1}".format(pid, name))) for name in ("tcp", "tcp6")]
-    return {port for table in tables for _address, port in table.values()}
+    return set(procfs.listeners(pid).values())

@@ -83,9 +83,9 @@ def differences(old, old_image, new, new_image, kept=()):
 class Plain(Definition):
     """staged: the records of the staged images."""
 
-    def __init__(self, container, described, unit, staged):
-        # type: (Any, Dict[str, Any], str, List[Dict[str, Any]]) -> None
-        super(Plain, self).__init__(container, described, unit)
+    def __init__(self, container, described, staged):
+        # type: (Any, Dict[str, Any], List[Dict[str, Any]]) -> None
+        super(Plain, self).__init__(container, described)
         self._next = container.name + SUCCESSOR
         self._kept = [name for one in staged for name in one.get("own", ())]
 

@@ -86,7 +86,8 @@ class Unit(Definition):
 
     def __init__(self, container, described, unit, paths, known):
         # type: (Any, Dict[str, Any], str, List[str], List[str]) -> None
-        super(Unit, self).__init__(container, described, unit)
+        super(Unit, self).__init__(container, described)
+        self.unit = unit
         self.files = paths
         self._known = known + [image_of(described)]
         text = _statements("".join(self._texts().values()))

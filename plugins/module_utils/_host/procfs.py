@@ -180,11 +180,17 @@ def alive(known):
     return found is not None and found.is_alive and found.ticks == known.ticks
 
 
+def listeners(pid="self"):
+    # type: (Any) -> Dict[str, int]
+    """Return the port of each listening TCP socket in a process's network."""
+    tables = [sockets(read_text("/proc/{0}/net/{1}".format(pid, name))) for name in ("tcp", "tcp6")]
+    return {name: table[name][1] for table in tables for name in table}
+
+
 def serving(port):
     # type: (int) -> Optional[Process]
     """Return the process that listens on a TCP port, or None."""
-    tables = [sockets(read_text("/proc/net/" + name)) for name in ("tcp", "tcp6")]
-    listening = {name for table in tables for name in table if table[name][1] == port}
+    listening = {name for name, number in listeners().items() if number == port}
     for pid in pids() if listening else ():
         try:
             if listening.intersection(descriptors("/proc/{0}/fd".format(pid)).values()):

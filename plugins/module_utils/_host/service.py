@@ -73,6 +73,9 @@ def failure(states):
 class Systemd(object):
     """launch(argv) starts a command, finish(process, limit) waits for it; both are parameters for tests."""
 
+    was_killed = False
+    """Whether a stop is known to have killed the server."""
+
     def __init__(self, name, launch, finish, run=run_command, root=""):
         # type: (str, Callable[[List[str]], Any], Callable[[Any, float], Optional[int]], Callable[..., Result], str) -> None
         self.name = name
@@ -286,6 +289,8 @@ def systemd_state(shown):
 
 class Sysv(object):
     """The script of /etc/init.d, or an upstart job, through service(8)."""
+
+    was_killed = False
 
     def __init__(self, name, launch, finish, run=run_command):
         # type: (str, Callable[[List[str]], Any], Callable[[Any, float], Optional[int]], Callable[..., Result]) -> None

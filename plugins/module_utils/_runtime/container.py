@@ -62,7 +62,7 @@ class Container(Host):
         self.selection = selection
         self.name = selection["name"]
         self.engine = Engine(selection["engine"])
-        self.layout = Layout(selection["mounts"], selection["root"])
+        self.layout = Layout.of(selection)
         self._server = None  # type: Any
         self._namespace = None  # type: Optional[str]
         self._lookup = ([], 0.0)  # type: Tuple[List[int], float]

@@ -32,6 +32,12 @@ class Layout(object):
         self.mounts = mounts
         self.root = root
 
+    @classmethod
+    def of(cls, selection):
+        # type: (Dict[str, Any]) -> Layout
+        """selection: that result of node_container, or {} for the host."""
+        return cls(selection.get("mounts", ()), selection.get("root", ""))
+
     def mount_of(self, path, side="source"):
         # type: (str, str) -> Dict[str, Any]
         """Return the innermost mount that has a path, or {}."""

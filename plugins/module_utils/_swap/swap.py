@@ -142,7 +142,7 @@ class Swap(object):
 
     def _end(self, outcome, error=""):
         # type: (str, str) -> None
-        if getattr(self.context.node.service, "was_killed", False):
+        if self.context.node.service.was_killed:
             self.journal.note("the server did not stop in time, and was killed; raise the container's stop timeout")
         self.journal.attempt(self.context.node.service.release)
         self.context.node.packages.lock.release()

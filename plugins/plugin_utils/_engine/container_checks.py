@@ -51,7 +51,7 @@ def of_container(found: Facts, kept: StartNeeds, is_clustered: bool) -> list[Fin
 
 def _storage(found: Facts, kept: StartNeeds) -> Iterator[Finding]:
     selection = found["selection"]
-    layout, problems = Layout(selection["mounts"], selection["root"]), {}
+    layout, problems = Layout.of(selection), {}
     for path in map(layout.resolve, [*kept.get("write", ()), *kept.get("read", ())]):
         mount, is_written = layout.mount_of(path), path in map(layout.resolve, kept.get("write", ()))
         problem = mount["problem"] if mount else "the container's own file system, which ends with it"

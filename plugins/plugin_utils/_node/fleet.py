@@ -159,8 +159,7 @@ class Fleet(Scope):
     @property
     def layout(self) -> Layout:
         """Translates the server's paths to the host's."""
-        selection = self.runtime.get("selection", {})
-        return Layout(selection.get("mounts", ()), selection.get("root", ""))
+        return Layout.of(self.runtime.get("selection", {}))
 
     def outer_port(self, port: int) -> int:
         """Return the port at which the controller reaches one of the server's."""

@@ -13,6 +13,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import procfs
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account import Account
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result, run_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import finish, wait_until
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime import current, engine, launcher, view
@@ -99,3 +100,17 @@ def test_a_packaged_file_is_read_within_the_size_limit(tmpdir):
     with pytest.raises(FleetError, match="4 MiB"):
         read("/a.ini", 5 << 20)
     assert not tmpdir.listdir()
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="changes owners")
+@pytest.mark.parametrize("mode,owner", [(0o644, 0), (0o600, 1500)])
+def test_a_clone_becomes_readable_without_a_change_to_the_live_file(tmpdir, mode, owner):
+    live, linked = tmpdir / "live.tsm", tmpdir.mkdir("clone").mkdir("1") / "1.tsm"
+    live.write("data")
+    live.chmod(mode)
+    linked.mklinkto(live)
+    image = object.__new__(launcher.ImageLauncher)
+    image.account = Account(1500, 1500, [])
+    with image.handed_over(str(tmpdir / "clone")):
+        assert (linked.read(), linked.stat().uid, linked.dirpath().stat().uid) == ("data", owner, 1500)
+    assert (live.stat().uid, live.stat().mode & 0o777) == (0, mode)

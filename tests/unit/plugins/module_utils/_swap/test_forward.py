@@ -143,6 +143,7 @@ class Host(object):
         return State(bool(self.running), crashed, False, self.pid if self.running else 0, starting) if release else None
 
     wanted = True
+    was_killed = False
 
     def daemon_exited(self, _since):
         return False

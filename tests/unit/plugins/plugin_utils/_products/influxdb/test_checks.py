@@ -559,3 +559,7 @@ def test_every_check_is_explained() -> None:
 
 def test_a_server_without_a_wal_directory_yet_is_healthy() -> None:
     assert check(node(owners__wal={"path": "/w", "exists": False, "user": None, "foreign": 0}), "1.4.3") == []
+
+
+def test_a_server_that_runs_as_root_may_have_files_of_other_users() -> None:
+    assert check(node(service__user="root", owners__wal__foreign=1), "1.4.3") == []
