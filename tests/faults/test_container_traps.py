@@ -10,6 +10,7 @@ import json
 
 import engines
 import pytest
+import yaml
 from engines import HOSTS, SECRET, Hosts, compose, docker_run, podman_run, quadlet
 from influxdb2_fleet import NODE, findings, verified
 from test_containers import VERSIONS, contents, succeeded
@@ -242,3 +243,41 @@ def test_a_single_couchdb(fleet):
         before = contents(one)
         succeeded(run())
         assert (one.versions(), one.up(), contents(one)) == ([version], ["ok"], before)
+
+
+def test_a_digest_for_a_container_that_removes_itself(one):
+    one.engine = "podman"
+    one.begin(f"podman run -d --rm --name db {QUIET} {DATA} -v /extra {OLD}; podman exec db touch /extra/file")
+    digest = one.sh(NODE, f"podman inspect -f '{{{{.Digest}}}}' $(podman pull -q {NEW}); podman rmi {NEW} >/dev/null")
+    verified(succeeded(one.run(fleet_package={"image": f"{NEW}@{digest}"})))
+    one.serves(NEW)
+    assert one.inspect()["ImageName"].endswith(digest)
+    verified(succeeded(one.roll_back()))
+    one.serves(OLD)
+    assert one.sh(NODE, "podman exec db ls /extra; podman ps -aq | wc -l").split() == ["file", "1"]
+
+
+def test_two_services_of_one_file_in_one_run(one):
+    first = PROJECT.replace("${TAG}", "1.8.10")
+    text = first + first.partition("\n")[2].replace(" db:", " db2:").replace(" db\n", " db2\n").replace(
+        "./data", "./data2"
+    )
+    one.project(text)
+    one.sh(NODE, "docker exec db2 influx -execute 'CREATE DATABASE second'")
+    inventory = yaml.safe_load(one.inventory.read_text())
+    inventory["influxdb"]["hosts"] = {
+        name: {**one.hosts[NODE], "fleet_container": name, "fleet_state_dir": f"/var/lib/dbfleet-{name}"}
+        for name in ("db", "db2")
+    }
+    one.inventory.write_text(yaml.safe_dump(inventory))
+    digest = one.sh(NODE, f"docker pull {NEW} | sed -n 's/^Digest: //p'; docker rmi {NEW} >/dev/null")
+    pinned = f"{NEW}@{digest}"
+    for run, image, written in (
+        (lambda: one.run(fleet_canary=0, fleet_package={"image": pinned}), NEW, pinned),
+        (one.roll_back, OLD, OLD),
+    ):
+        assert set(succeeded(run()).nodes) == {"db", "db2"}
+        assert one.sh(NODE, "cat /srv/p/compose.yml") == text.replace(OLD, written).strip()
+        one.serves(image)
+        shown = one.sh(NODE, "docker exec db2 influx -execute 'SHOW DATABASES; SHOW DIAGNOSTICS'").split()
+        assert "second" in shown and any(image[9:] in word for word in shown)

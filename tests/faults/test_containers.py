@@ -163,6 +163,22 @@ def contents(cluster: CouchHosts) -> list[Any]:
     ]
 
 
+@pytest.mark.parametrize(("step", "playbook"), [("ready", "recover"), ("stop", "couchdb")])
+def test_a_couchdb_swap_is_killed(fleet: Callable[..., Fleet], step: str, playbook: str) -> None:
+    cluster = engines.couchdb(fleet, "3.3.1", "3.5.*", nodes=1)
+    cluster.set("db1", "couchdb", "max_dbs_open", "777")
+    before = contents(cluster)
+    frozen, run = frozen_swap(cluster, step, "db1"), cluster.start()
+    wait_for_freeze(frozen, run)
+    run.kill()
+    kill_swap(cluster, frozen, step, "db1")
+    wait_for_workers(cluster)
+    succeeded(cluster.run(playbook=playbook, fleet_hosts="db1"))
+    version = "3.3.1" if playbook == "recover" else cluster.new
+    assert (cluster.versions(), cluster.up(), cluster.left_behind()) == ([version], ["ok"], "")
+    assert contents(cluster) == before
+
+
 def test_couchdb_cluster_up_and_back(fleet: Callable[..., Fleet]) -> None:
     cluster = engines.couchdb(fleet, "3.3.1", "3.5.*")
     for node in cluster.hosts:

@@ -26,13 +26,13 @@ OTHER_PHASES = [
 
 
 FREEZE = """
-import json, os, signal, sys
+import json, os, signal, sys, time
 record = {}
 while record.get("step") != sys.argv[1] and not record.get("finished"):
     try:
         record = json.load(open("/var/lib/dbfleet/swap.json"))
     except (EnvironmentError, ValueError):
-        pass
+        time.sleep(0.002)
 if not record.get("finished"):
     os.kill(record["pid"], signal.SIGSTOP)
     print(record["pid"])
