@@ -77,6 +77,10 @@ edits:
   description: The files that O(image) would change.
   returned: success
   type: list
+unsaved_bytes:
+  description: The space in the state directory that the running image needs before O(image) replaces it.
+  returned: success
+  type: int
 pending:
   description: The variables, mounts, ports and commands that a new container would have differently.
   returned: success

@@ -249,7 +249,8 @@ def test_a_digest_for_a_container_that_removes_itself(one):
     one.engine = "podman"
     one.begin(f"podman run -d --rm --name db {QUIET} {DATA} -v /extra {OLD}; podman exec db touch /extra/file")
     digest = one.sh(NODE, f"podman inspect -f '{{{{.Digest}}}}' $(podman pull -q {NEW}); podman rmi {NEW} >/dev/null")
-    verified(succeeded(one.run(fleet_package={"image": f"{NEW}@{digest}"})))
+    (planned,) = verified(succeeded(one.run(fleet_package={"image": f"{NEW}@{digest}"}))).report["plan"]["nodes"]
+    assert planned["package"]["name"] == f"{NEW}@{digest}" and planned["disk_needed"] > 10**7
     one.serves(NEW)
     assert one.inspect()["ImageName"].endswith(digest)
     verified(succeeded(one.roll_back()))

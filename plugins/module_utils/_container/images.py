@@ -37,10 +37,22 @@ ARCHIVE = ".tar"
 SAVED_VIEW = "stage/view"
 
 
+def _record_path(directory, name, version):
+    # type: (str, str, str) -> str
+    return os.path.join(directory, "{0}_{1}{2}".format(name, version, ENDING))
+
+
+def unsaved_bytes(selection, image, version):
+    # type: (Dict[str, Any], Dict[str, Any], str) -> int
+    """Return the space that staging needs for the running image."""
+    path = _record_path(os.path.join(selection["state_dir"], "stage"), selection["package"], version)
+    return 0 if os.path.exists(path + ARCHIVE) else int(image["Size"])
+
+
 def stage(container, options, check_mode):
     # type: (Any, Dict[str, Any], bool) -> Dict[str, Any]
     """Return the result of node_package: for its option image, or else for the version that a rollback needs."""
-    path = os.path.join(options["dest"], "{name}_{version}".format(**options) + ENDING)
+    path = _record_path(options["dest"], options["name"], options["version"])
     record = before = read_json(path)
     result = {"name": options["name"], "version": options["version"], "arch": "", "source": "image", "path": path}
     is_current = version_of(container.engine, container.described()[1], container.selection["program"]) == options["version"]

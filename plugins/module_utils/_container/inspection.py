@@ -22,7 +22,7 @@ from .._runtime.engine import labels, name_of, pid_of
 from .._runtime.launcher import ENDING, ImageLauncher
 from . import compose, discovery, losses, mounts, surroundings, unit
 from .definitions import definition_of
-from .images import ARCHIVE, SAVED_VIEW, provide
+from .images import ARCHIVE, SAVED_VIEW, provide, unsaved_bytes
 from .manager import defined_version
 from .products import PRODUCTS, package_name, version_of
 from .reference import parse
@@ -55,6 +55,8 @@ def inspect(params, check_mode):
     if params["survey"] and container.server():
         result.update(edited=losses.edited_files(container, described, image), changing=losses.erlang_identity(container, described))
     container.selection["updaters"] = surroundings.updaters(described, others)
+    is_replaced = params["image"] and parse(params["image"]).version != version
+    result["unsaved_bytes"] = unsaved_bytes(container.selection, image, version) if is_replaced else 0
     result.update(dependents=surroundings.dependents(described, others))
     result.update(account=container.invocation()["account"], command=ImageLauncher(container).prefix())
     return dict(result, selection=container.selection, changed=False)

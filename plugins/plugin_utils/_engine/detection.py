@@ -45,6 +45,7 @@ def _plan_node(host: str, facts: Facts) -> dict[str, Any]:
     kept: Recovery = facts.get("fleet_kept") or {}
     findings = list(facts.get("fleet_findings") or [])
     seen = bool(node or findings)
+    needed = (node.get("disk_needed") or 0) + (facts.get("fleet_runtime") or {}).get("unsaved_bytes", 0)
     return {
         # A path that moves data takes the version of the destination cluster.
         "target_version": str(node.get("target_version") or target_version(facts)),
@@ -69,7 +70,7 @@ def _plan_node(host: str, facts: Facts) -> dict[str, Any]:
         "version": node.get("version") or "",
         "arch": node.get("arch") or "",
         "package_manager": node.get("package_manager") or "",
-        "disk": {"state_dir_free": node.get("state_dir_free") or 0, "needed": node.get("disk_needed") or 0},
+        "disk": {"state_dir_free": node.get("state_dir_free") or 0, "needed": needed},
         "findings": findings,
         "reachable": seen,
         "reason": "" if seen else str(facts.get("fleet_unreachable") or LOST),

@@ -200,3 +200,9 @@ def test_the_state_of_another_server_is_refused(monkeypatch, tmpdir, name, text)
 def test_a_swap_without_the_old_image_is_refused():
     with pytest.raises(FleetError, match="without its old image"):
         swap.adapted(Store(), {"rollback_package": None})
+
+
+def test_the_running_image_needs_space_until_it_is_saved(tmpdir):
+    selection = {"state_dir": str(tmpdir), "package": "influxdb"}
+    tmpdir.ensure("stage/influxdb_1.7.11.image.tar")
+    assert [images.unsaved_bytes(selection, {"Size": 300}, version) for version in ("1.8.10", "1.7.11")] == [300, 0]
