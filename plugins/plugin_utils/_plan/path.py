@@ -41,6 +41,7 @@ class Note:
 
     text: str
     crosses: Release | None = None
+    packages_only: bool = False
 
 
 @dataclass(frozen=True)
@@ -83,14 +84,13 @@ class Path:
             and any(target.release in span for span in self.to_ranges)
         )
 
-    def notes_for(self, from_version: str, to_version: str) -> list[str]:
+    def notes_for(self, from_version: str, to_version: str, is_image: bool = False) -> list[str]:
         """List the notes that concern this upgrade."""
         start, target = parse(from_version), parse(to_version)
         if start is None or target is None:
             return []
-        return [
-            note.text for note in self.notes if note.crosses is None or start.release < note.crosses <= target.release
-        ]
+        notes = [note for note in self.notes if not (is_image and note.packages_only)]
+        return [note.text for note in notes if note.crosses is None or start.release < note.crosses <= target.release]
 
     def __str__(self) -> str:
         return f"{self.id}: {self.from_range} to {' or '.join(map(str, self.to_ranges))}"

@@ -59,6 +59,7 @@ _NO_COMPACTION = Note(
     "From 1.11, packaged start scripts can compact the series files, which can corrupt tsi1 indexes. On nodes with tsi1, the "
     "upgrade disables that step and leaves the indexes as they are.",
     (1, 11),
+    packages_only=True,
 )
 _NEW_CLUSTERS = (Span((1, 1, 0), (1, 1, 0)), Span((3, 0), (3,)))
 _BY_REPLICATION = (

@@ -189,7 +189,12 @@ def _revised(node: Node, options: Options, paths: Sequence[Path]) -> tuple[Plann
 def _notes(planned: Sequence[PlannedNode], paths: Sequence[Path]) -> tuple[str, ...]:
     rows = {path.id: path for path in paths}
     notes = (
-        note for node in planned if node.path for note in rows[node.path].notes_for(node.from_version, node.to_version)
+        note
+        for node in planned
+        if node.path
+        for note in rows[node.path].notes_for(
+            node.from_version, node.to_version, bool(node.package and node.package.image)
+        )
     )
     return tuple(dict.fromkeys(notes))
 

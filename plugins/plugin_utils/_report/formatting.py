@@ -148,7 +148,7 @@ def packages(plan: Facts) -> list[Facts]:
     for node in plan["nodes"]:
         if node["package"]:
             kind = "Image" if ":" in (node["package"]["name"] or "") else "Package"
-            label = node["package"]["name"] if kind == "Image" else package(node["package"])
+            label = node["package"]["name"].partition("@")[0] if kind == "Image" else package(node["package"])
             entry = {"kind": kind, "label": label, "sha256": node["package"]["sha256"], "nodes": []}
             found.setdefault(repr(node["package"]), entry)["nodes"].append(node["name"])
     return list(found.values())

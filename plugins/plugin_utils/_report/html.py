@@ -286,9 +286,11 @@ def _main_counts(node: NodeReport) -> str:
     """Return a node's main counts: those that changed, otherwise the last two."""
     rows = [row for row in fmt.compared(node) if row[0] in _MAIN_COUNTS]
     shown = [row for row in rows if not row[3]] or rows[-2:]
-    return ", ".join(
-        f"{after} {what}" if equal else f"{before} → {after} {what}" for what, before, after, equal in shown
-    )
+    return ", ".join(("" if equal else f"{before} → ") + _counted(after, what) for what, before, after, equal in shown)
+
+
+def _counted(count: str, what: str) -> str:
+    return f"{count} {what.removesuffix('s') if count == '1' and what != 'series' else what}"
 
 
 def _backup_size(backup: Facts) -> str:

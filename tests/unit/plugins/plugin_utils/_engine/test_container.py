@@ -9,7 +9,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.action.fleet_package import _image
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.container_checks import of_container
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.detection import is_in_container
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.detection import _plan_node, is_in_container
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps.container import check, require_same_image
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import containers
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import package_facts
@@ -164,8 +164,26 @@ def test_a_saved_plan_that_names_no_image_still_matches():
 
 
 def test_the_plan_and_the_report_name_the_image():
-    made, old = planned("influxdb:1.4.3"), {"path": "/s/old.image", "source": "image", "version": "1.3.9"}
+    made, old = (
+        planned("influxdb:1.4.3@sha256:" + "a" * 64),
+        {"path": "/s/old.image", "source": "image", "version": "1.3.9"},
+    )
     assert table(made).startswith("Plan: upgrade to 1.4.3, image influxdb:1.4.3\n")
     pages = files.rendered(build({}, made.to_dict(), [{"name": "a", "rollback_package": old}]))
     assert "Image: influxdb:1.4.3 for a" in pages[files.MARKDOWN]
     assert "<dt>Image</dt><dd>influxdb:1.4.3 <" in pages[files.HTML] and "Old image" in pages[files.HTML]
+
+
+def test_the_plan_counts_the_space_for_the_old_image():
+    facts = {
+        "fleet_role": "influxdb",
+        "fleet_wish": {"accept": [], "target_version": "1.12.4"},
+        "fleet_runtime": {"unsaved_bytes": 300},
+    }
+    assert _plan_node("a", facts)["disk"]["needed"] == 300
+
+
+def test_the_plan_of_an_image_has_no_note_about_package_scripts():
+    node = test_planner.node("a", version="1.8.10", target_version="1.12.4")
+    plans = [test_planner.plan(node, package=package) for package in (None, _image("influxdb:1.12.4", None))]
+    assert ["start scripts" in " ".join(one.notes) for one in plans] == [True, False]

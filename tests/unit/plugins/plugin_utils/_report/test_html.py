@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.html import banner, page
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.html import _main_counts, banner, page
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build
 
 FIXTURES = Path(__file__).parents[4] / "fixtures" / "report"
@@ -236,3 +236,8 @@ def test_a_hundred_nodes() -> None:
     assert len(details) == 100
     assert sum("open" in entry for entry in details) == 5
     assert re.search(r"and \d+ more", parsed.text)
+
+
+def test_a_count_of_one_is_singular() -> None:
+    counts = {"series": 1, "values": 1}
+    assert _main_counts({"fingerprint": {"before": counts, "after": counts}}) == "1 series, 1 value"
