@@ -30,7 +30,8 @@ def resolve_address(db: CloudantDb) -> None:
     db.endpoint = {"host": address, "port": db.fleet.outer_port(db.port)}
     # A certificate is issued for the node's name. CouchDB's ini files override this address once they are read.
     db.local_address = {"host": address if db.ssl else "127.0.0.1", "port": db.port, "ssl": db.ssl}
-    group = host.variables["groups"][host.variables.get("fleet_group", "all")]
+    groups = host.variables["groups"]
+    group = groups.get(host.variables.get("fleet_group")) or groups["all"]  # fleet_hosts can replace the group
     db.cluster_hosts = members(host.name, host.hostvars, group)
 
 

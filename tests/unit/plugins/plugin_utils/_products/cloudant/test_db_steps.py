@@ -22,6 +22,7 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.scope import CloudantDb
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db.steps import (
     couchdb,
+    detection,
     maintenance,
     preflight,
     rejoin,
@@ -541,3 +542,10 @@ def test_a_single_node_that_lost_data_ends_in_maintenance_mode_even_if_its_swap_
 def test_a_downgrade_from_outside_can_lock_administrators_out(name, installed, warns):
     state = {"name": name, "installed": installed, "latest": "couchdb-3.3.1-3.5.2", "message": ""}
     assert ("[admins] in /etc/local.ini" in formats.with_lost_passwords(state, "/etc")["message"]) == warns
+
+
+def test_peers_are_found_if_the_inventory_lacks_the_group_of_the_playbook():
+    others = {"b": {"fleet_cluster": "one"}, "c": {"fleet_cluster": "two"}}
+    db, _modules = node({}, fleet_group="couchdb", fleet_cluster="one", groups={"all": ["a", "b", "c"]}, others=others)
+    detection.resolve_address(db)
+    assert db.cluster_hosts == ["a", "b"]
