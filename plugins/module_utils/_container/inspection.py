@@ -55,11 +55,17 @@ def inspect(params, check_mode):
     if params["survey"] and container.server():
         result.update(edited=losses.edited_files(container, described, image), changing=losses.erlang_identity(container, described))
     container.selection["updaters"] = surroundings.updaters(described, others)
-    is_replaced = params["image"] and parse(params["image"]).version != version
+    is_replaced = params["image"] and not _is_current(engine, params["image"], image, version)
     result["unsaved_bytes"] = unsaved_bytes(container.selection, image, version) if is_replaced else 0
     result.update(dependents=surroundings.dependents(described, others))
     result.update(account=container.invocation()["account"], command=ImageLauncher(container).prefix())
     return dict(result, selection=container.selection, changed=False)
+
+
+def _is_current(engine, reference, image, version):
+    # type: (Any, str, Dict[str, Any], str) -> bool
+    """A digest shows no version, so the engine is asked. A moving tag may have moved."""
+    return bool(parse(reference).version == version or ("@" in reference and engine.inspect("image", reference).get("Id") == image["Id"]))
 
 
 def _select(engine, described, program, state_dir):

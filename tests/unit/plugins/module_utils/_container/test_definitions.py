@@ -15,6 +15,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._container import 
     compose,
     discovery,
     images,
+    inspection,
     mounts,
     plain,
     podman_create,
@@ -206,3 +207,9 @@ def test_the_running_image_needs_space_until_it_is_saved(tmpdir):
     selection = {"state_dir": str(tmpdir), "package": "influxdb"}
     tmpdir.ensure("stage/influxdb_1.7.11.image.tar")
     assert [images.unsaved_bytes(selection, {"Size": 300}, version) for version in ("1.8.10", "1.7.11")] == [300, 0]
+
+
+@pytest.mark.parametrize("reference, expected", [(OLD, True), (NEW, False), ("influxdb@sha256:" + HEX, True), ("influxdb:latest", False)])
+def test_an_image_that_already_runs_is_not_replaced(reference, expected):
+    engine = Store(**{"influxdb@sha256:" + HEX: IMAGE})
+    assert inspection._is_current(engine, reference, IMAGE, "1.8.10") == expected
