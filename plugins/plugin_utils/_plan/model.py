@@ -166,8 +166,12 @@ class Package:
 
     @property
     def image(self) -> str:
-        """An image has its reference as its name. No package's name has a colon."""
-        return self.name if ":" in self.name else ""
+        return self.name if image_label(self.name) else ""
+
+
+def image_label(name: str) -> str:
+    """Return an image's reference without its digest, or "" for the name of a package, which has no colon."""
+    return name.partition("@")[0] if ":" in name else ""
 
 
 def read_package_facts(data: Reader | None) -> Package | None:
@@ -324,6 +328,10 @@ class PlannedNode:
     hooks: tuple[tuple[str, str], ...] = ()
     footprint: tuple[str, ...] = ()
     hold: str = ""  # held or due, if fleet_hold applies
+
+    @property
+    def image(self) -> str:
+        return self.package.image if self.package else ""
 
     def to_dict(self) -> dict[str, Any]:
         """Write the node for JSON."""

@@ -192,9 +192,7 @@ def _notes(planned: Sequence[PlannedNode], paths: Sequence[Path]) -> tuple[str, 
         note
         for node in planned
         if node.path
-        for note in rows[node.path].notes_for(
-            node.from_version, node.to_version, bool(node.package and node.package.image)
-        )
+        for note in rows[node.path].notes_for(node.from_version, node.to_version, bool(node.image))
     )
     return tuple(dict.fromkeys(notes))
 

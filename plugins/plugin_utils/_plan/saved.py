@@ -70,9 +70,8 @@ def _different_node(before: PlannedNode, now: PlannedNode, done: bool) -> Iterab
         return
     if before.hooks != now.hooks:
         yield f"The hooks of {now.name} changed"
-    approved, given = (one.package.image if one.package else "" for one in (before, now))
-    if approved and approved != given:
-        yield f"The image of {now.name} changed from {approved} to {given or 'a package'}"
+    if before.image and before.image != now.image:
+        yield f"The image of {now.name} changed from {before.image} to {now.image or 'a package'}"
     elif _digest(before) != _digest(now):
         yield f"The package sha256 of {now.name} changed from {_digest(before)} to {_digest(now)}"
     if before.from_version != now.from_version:

@@ -19,6 +19,7 @@ from .model import (
     Finding,
     Plan,
     PlannedNode,
+    image_label,
 )
 from .routine import without_routine
 from .verdict import names, target_versions
@@ -81,7 +82,7 @@ def _title(plan: Plan) -> str:
     targeted = [node for node in plan.nodes if plan.direction == FORWARD or node.backup_id]
     target = f" to {target_versions(targeted)}" if targeted else ""
     found = [node.package for node in plan.nodes if node.package and node.package.name]
-    packages = dict.fromkeys(one.image.partition("@")[0] or f"{one.name} {one.version}".rstrip() for one in found)
+    packages = dict.fromkeys(image_label(one.name) or f"{one.name} {one.version}".rstrip() for one in found)
     kind = "image" if all(one.image for one in found) else "package"
     given = f", {kind} {' and '.join(packages)}" if packages else ""
     return textwrap.shorten(f"Plan: {what}{target}{given}", WIDTH)

@@ -13,6 +13,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from ...module_utils._service.rule import ACCEPTED, ANNOUNCED, EDITED, UNEXPECTED
 from ...module_utils._text import plural
 from ...module_utils._verdict import gaps, objection, summary
+from .._plan.model import image_label
 from .._records import Facts
 from .normalize import HOOKS
 
@@ -147,8 +148,8 @@ def packages(plan: Facts) -> list[Facts]:
     found: dict[str, Facts] = {}
     for node in plan["nodes"]:
         if node["package"]:
-            kind = "Image" if ":" in (node["package"]["name"] or "") else "Package"
-            label = node["package"]["name"].partition("@")[0] if kind == "Image" else package(node["package"])
+            image = image_label(node["package"]["name"] or "")
+            kind, label = ("Image", image) if image else ("Package", package(node["package"]))
             entry = {"kind": kind, "label": label, "sha256": node["package"]["sha256"], "nodes": []}
             found.setdefault(repr(node["package"]), entry)["nodes"].append(node["name"])
     return list(found.values())
