@@ -30,7 +30,7 @@ minor_changes:
   - InfluxDB - an error no longer hides the findings about the data, and ``--check`` tests the old version before a rollback.
     A conversion to 2.x and its rollback have an estimate, and ``start-prevented`` names the tasks with which 2.x would not start.
 bugfixes:
-  - cloudant_db - ``fleet_hosts`` works with an inventory that lacks the playbook's group.
+  - The members of a cluster are found and checked if ``fleet_hosts`` selects hosts outside the playbook's group.
   - cloudant_db - CouchDB 3.5 without an Erlang node name is no longer sent a request that crashes its I/O queue.
   - influxdb - a server that runs as root is not refused because of the owners of its files.
   - The playbooks ``rollback``, ``recover`` and ``status`` no longer mistake a data node that was installed from an archive for InfluxDB 2.

@@ -28,6 +28,13 @@ def playbook_group(variables: Facts) -> str:
     return str(variables.get("fleet_group", "all")).partition("[")[0]
 
 
+def possible_peers(selected: Sequence[str], variables: Facts) -> list[str]:
+    """Return the playbook's group, or all hosts if fleet_hosts has selected any outside it."""
+    groups = variables["groups"]
+    group = groups.get(playbook_group(variables), [])
+    return list(group if set(group).issuperset(selected) else groups["all"])
+
+
 def name_for(name: str, variables: Facts) -> str:
     """Return the name of a group or playbook as it applies to a host: its alias, or the name itself.
 

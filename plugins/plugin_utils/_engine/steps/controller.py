@@ -13,7 +13,7 @@ from datetime import datetime, timezone
 from ansible.utils.display import Display
 
 from ..._node.fleet import Fleet
-from ..._node.inventory import playbook_group
+from ..._node.inventory import playbook_group, possible_peers
 from ..._records import Facts, Result
 from ..._steps.errors import reason
 from ..._steps.scope import flag
@@ -79,10 +79,11 @@ def start_run(fleet: Fleet) -> None:
 def _selection(fleet: Fleet) -> Facts:
     variables = fleet.variables
     is_limited = bool(variables.get("ansible_limit"))
+    is_migration = variables.get("fleet_group", "").endswith("[0]")  # one host acts for its cluster
     return {
         "matched": variables["__fleet_matched"],
         "limit": variables["ansible_play_hosts_all"] if is_limited else [],
-        "group": variables["groups"].get(variables.get("fleet_group", "all"), []),
+        "group": [] if is_migration else possible_peers(variables["__fleet_matched"], variables),
         "named": "fleet_hosts" in variables or is_limited,
         "default_group": "" if "fleet_hosts" in variables else playbook_group(variables),
         # AWX runs the slices of a job as a workflow that has the job template's name.

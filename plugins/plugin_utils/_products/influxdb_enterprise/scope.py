@@ -11,7 +11,7 @@ from typing import cast
 
 from ..._inputs.values import as_list
 from ..._node.gates import turn
-from ..._node.inventory import members
+from ..._node.inventory import members, possible_peers
 from ..._records import Facts, Result
 from ..._steps.host import Host
 from ..._steps.scope import Fact, Setting, text
@@ -38,7 +38,6 @@ class ClusterNode(InfluxServer):
     settle_limit = Setting(int)
     handoff_limit = Setting(int)
     instance = Setting(text, "fleet_instance", "")
-    group = Setting(text, "fleet_group", "all")
 
     node = Fact(cast(EnterpriseNode, {}))
     peers = Fact[list[Facts]]([])  # the members outside this run
@@ -82,7 +81,7 @@ class ClusterNode(InfluxServer):
     @cached_property
     def inventory(self) -> list[str]:
         """The cluster's hosts, this one first."""
-        return members(self.host.name, self.host.hostvars, self.variables["groups"].get(self.group, []))
+        return members(self.host.name, self.host.hostvars, possible_peers([self.host.name], self.variables))
 
     @cached_property
     def hosts(self) -> list[str]:

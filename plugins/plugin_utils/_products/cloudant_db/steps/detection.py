@@ -12,7 +12,7 @@ from functools import partial
 from .....module_utils._couchdb.config.own_settings import formats_path
 from .....module_utils._errors import FleetError
 from ...._node.changes import open_entry
-from ...._node.inventory import members
+from ...._node.inventory import members, possible_peers
 from ...._node.state import api_answer, node_state, record_state
 from ...cloudant.local import cut_off, erlang_names
 from .. import formats
@@ -30,9 +30,7 @@ def resolve_address(db: CloudantDb) -> None:
     db.endpoint = {"host": address, "port": db.fleet.outer_port(db.port)}
     # A certificate is issued for the node's name. CouchDB's ini files override this address once they are read.
     db.local_address = {"host": address if db.ssl else "127.0.0.1", "port": db.port, "ssl": db.ssl}
-    groups = host.variables["groups"]
-    group = groups.get(host.variables.get("fleet_group")) or groups["all"]  # fleet_hosts can replace the group
-    db.cluster_hosts = members(host.name, host.hostvars, group)
+    db.cluster_hosts = members(host.name, host.hostvars, possible_peers([host.name], host.variables))
 
 
 def inspect_installation(db: CloudantDb) -> None:

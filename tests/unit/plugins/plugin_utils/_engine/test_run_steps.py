@@ -138,3 +138,15 @@ def test_a_failed_inspection_is_an_error_finding_except_in_a_status(direction, f
     fleet, _modules = node(direction=direction, **failed)
     inspection.record_inspection_failure(fleet)
     assert ([one["severity"] for one in fleet.findings], fleet.failure.get("reason")) == (findings, failure)
+
+
+@pytest.mark.parametrize(
+    ("group", "matched", "expected"),
+    [("db", "a", "ab"), ("db", "ac", "abc"), ("missing", "a", "abc"), ("db[0]", "a", "")],
+)
+def test_peers_are_sought_among_all_hosts_if_the_selection_leaves_the_group(group, matched, expected):
+    groups = {"all": list("abc"), "db": list("ab")}
+    fleet, _modules = scripted(
+        Fleet, {}, fleet_group=group, groups=groups, __fleet_matched=list(matched), fleet_report_dir="/r"
+    )
+    assert controller._selection(fleet)["group"] == list(expected)

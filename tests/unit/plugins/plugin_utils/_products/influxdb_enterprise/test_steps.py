@@ -260,3 +260,9 @@ def test_only_the_first_host_of_a_cluster_rebalances():
     db, modules = scripted(rebalance.Rebalance, others={"b": {}}, ansible_play_hosts_all=["b", "a"], fleet_cluster="")
     rebalance.plan(db)
     assert (modules.calls, db.summary) == ([], [])
+
+
+@pytest.mark.parametrize(("group", "expected"), [([], ["a", "b"]), (["c"], ["a", "b"]), (["a"], ["a"])])
+def test_a_host_outside_the_group_of_the_playbook_finds_its_cluster(group, expected):
+    db, _modules = node(fleet_group="influxdb_enterprise", groups={"all": ["a", "b"], "influxdb_enterprise": group})
+    assert db.inventory == expected
