@@ -28,6 +28,7 @@ def derive(source: Path, folder: Path, revision: str = "", edit: Callable[[Path]
     def fill(tree: Path) -> None:
         run(["dpkg-deb", "--raw-extract", str(source), str(tree)])
         edit(tree)
+        (tree / "DEBIAN/md5sums").unlink(missing_ok=True)  # dpkg computes them for the edited files
 
     head, tilde, distribution = version.partition("~")
     version = head + ("-1" if revision and not re.search(r"-\d", head) else "") + revision + tilde + distribution
