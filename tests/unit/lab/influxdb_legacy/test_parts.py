@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from influxdb_sim import config, durations, gojson, users
+from influxdb_sim import config, durations, gojson, leveldb, users
 from influxdb_sim import query as language
 from influxdb_sim.errors import ApiError, HandlerPanic
 
@@ -178,3 +178,20 @@ def test_credentials_that_cannot_be_read(header: str, status: int, text: str) ->
     with pytest.raises(ApiError, match=text) as caught:
         users.credentials({"u": "root"}, header)
     assert caught.value.status == status
+
+
+def test_a_shard_survives_a_kill_while_it_is_opened(tmp_path, monkeypatch):
+    def write(_shard, name, text):
+        (tmp_path / name).write_text("")
+        if text.startswith("MANIFEST"):
+            raise OSError("killed")
+
+    shard = leveldb.Shard(str(tmp_path))
+    shard.write(("db", "cpu"), [(1, 1, {"value": 1})], 1)
+    shard.close()
+    with monkeypatch.context() as patch, pytest.raises(OSError, match="killed"):
+        patch.setattr(leveldb.Shard, "_write", write)
+        leveldb.Shard(str(tmp_path))
+    shard = leveldb.Shard(str(tmp_path))
+    shard.close()
+    assert shard.names("db") == ["cpu"]

@@ -141,7 +141,8 @@ class Shard:
         numbers = [int(found) for name in names for found in re.findall("^(?:MANIFEST-)?([0-9]{6})", name)]
         number = max(numbers) if numbers else 1
         self._write("MANIFEST-%06d" % (number + 1), "")
-        self._write("CURRENT", "MANIFEST-%06d\n" % (number + 1))
+        self._write("CURRENT.dbtmp", "MANIFEST-%06d\n" % (number + 1))
+        os.rename(self._path("CURRENT.dbtmp"), self._path("CURRENT"))
         self._roll_own_log(names)
         for name in names:
             if name.startswith("MANIFEST-"):
