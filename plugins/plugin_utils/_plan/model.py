@@ -11,6 +11,7 @@ from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 from ...module_utils._errors import FleetError
+from .._report.formatting import image_label
 from .._report.normalize import HOOKS
 from .path import Step
 
@@ -167,11 +168,6 @@ class Package:
     @property
     def image(self) -> str:
         return self.name if image_label(self.name) else ""
-
-
-def image_label(name: str) -> str:
-    """Return an image's reference without its digest, or "" for the name of a package, which has no colon."""
-    return name.partition("@")[0] if ":" in name else ""
 
 
 def read_package_facts(data: Reader | None) -> Package | None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Sequence
 
-from .._report.formatting import snapshot_space
+from .._report.formatting import image_label, snapshot_space
 from .model import (
     FORWARD,
     NOTHING,
@@ -19,7 +19,6 @@ from .model import (
     Finding,
     Plan,
     PlannedNode,
-    image_label,
 )
 from .routine import without_routine
 from .verdict import names, target_versions

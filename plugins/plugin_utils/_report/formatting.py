@@ -13,7 +13,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from ...module_utils._service.rule import ACCEPTED, ANNOUNCED, EDITED, UNEXPECTED
 from ...module_utils._text import plural
 from ...module_utils._verdict import gaps, objection, summary
-from .._plan.model import image_label
 from .._records import Facts
 from .normalize import HOOKS
 
@@ -141,6 +140,11 @@ def targets(plan: Facts | None) -> str:
     """Return a plan's targets, or the installed versions if it changes no node."""
     nodes = plan["nodes"] if plan else []
     return target_versions([node for node in nodes if node["state"] in ("upgrade", "later")] or nodes)
+
+
+def image_label(name: str) -> str:
+    """Return an image's reference without its digest, or "" for the name of a package, which has no colon."""
+    return name.partition("@")[0] if ":" in name else ""
 
 
 def packages(plan: Facts) -> list[Facts]:
