@@ -47,7 +47,7 @@ def by_hand(one):
 def measure(start, size, repeat):
     container = engines.influxdb(start, OLD, NEW, engines.compose, size=size)
     package = start("--version", OLD, "--auth", "--data", "production", "--size", size, kind=Fleet2)
-    target = {"fleet_target_version": NEW, "fleet_package": str(next(packages().glob(f"influxdb_{NEW}*.deb")))}
+    target = {"fleet_target_version": NEW, "fleet_package": str(min(packages().glob(f"influxdb_{NEW}*.deb")))}
     for _round in range(repeat):
         seconds, run = downtime(container, container.run)
         print(", ".join(f"{one['name']} {one['seconds']:.2f}" for one in run.nodes[NODE]["swap"]["steps"]), flush=True)

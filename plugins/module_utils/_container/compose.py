@@ -26,7 +26,7 @@ from .definition import Definition, require_writable, unsafe
 from .reference import parse
 
 try:
-    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -15,7 +15,7 @@ from . import compose, plain, unit
 from .definition import unsafe
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -19,7 +19,7 @@ from .definition import Definition, require_writable, unsafe
 from .reference import DIGEST, REPOSITORY, TAG, parse
 
 try:
-    from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

@@ -103,7 +103,7 @@ class ImageLauncher(object):
         mounts = [(one["source"], one["target"], "ro") for one in container.layout.mounts if os.path.exists(one["source"])]
         root = container.layout.root
         mounts += [(root + path, path, "ro") for path in view.copies(root) if is_below(path, "/run/secrets")]
-        mounts += [(directory, path, "rw") for path in {directory, os.path.realpath(directory)} if directory]
+        mounts += [(directory, path, "rw") for path in sorted({directory, os.path.realpath(directory)}) if directory]
         options = ["--network=" + network, "--user={0}:{1}".format(*self.account), "--oom-score-adj=1000"]
         options += ["--security-opt=label=disable"]  # relabelling would take the mounts from the server
         options += ["--group-add={0}".format(group) for group in self.account.groups]

@@ -107,7 +107,7 @@ def _links(layout, path):
     source = layout.host_path(path) if layout.mount_of(path, "target") else ""
     if not inner:
         return [(path, source)] if source else []
-    names = {os.path.relpath(one, path).split("/")[0] for one in inner}.union(list_dir(source) if source else ())
+    names = {os.path.relpath(one, path).partition("/")[0] for one in inner}.union(list_dir(source) if source else ())
     return [pair for name in names for pair in _links(layout, os.path.join(path, name))]
 
 
