@@ -26,7 +26,7 @@ from .definition import Definition, require_writable, unsafe
 from .reference import parse
 
 try:
-    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -128,7 +128,8 @@ class Compose(Definition):
 
     def edits(self, reference):
         # type: (str) -> Dict[str, str]
-        old, others = self.reference(), set()  # type: str, Set[str]
+        old = self.reference()
+        others = set()  # type: Set[str]
         if old == reference:
             return {}
         wanted = self._with_image(reference)

@@ -19,7 +19,7 @@ from .definition import Definition, require_writable, unsafe
 from .reference import DIGEST, REPOSITORY, TAG, parse
 
 try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -66,7 +66,8 @@ def _statements(text):
 def places(texts, known):
     # type: (Dict[str, str], List[str]) -> List[Tuple[str, int, int, str]]
     """Find the references to the repositories of known ones: the file, the span to edit, and what precedes it in the reference."""
-    found, references = set(), [parse(one) for one in known]  # type: Set[Any], List[Any]
+    found = set()  # type: Set[Any]
+    references = [parse(one) for one in known]
     tags = [one.tag or "latest" for one in references]
     texts = {path: _statements(text) for path, text in texts.items()}
     for path, word in ((path, word) for path, text in texts.items() for word in WORD.finditer(text)):
