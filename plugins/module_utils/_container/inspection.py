@@ -65,7 +65,8 @@ def inspect(params, check_mode):
 def _is_current(engine, reference, image, version):
     # type: (Any, str, Dict[str, Any], str) -> bool
     """A digest shows no version, so the engine is asked. A moving tag may have moved."""
-    return bool(parse(reference).version == version or ("@" in reference and engine.inspect("image", reference).get("Id") == image["Id"]))
+    wanted = parse(reference)
+    return bool(wanted.version == version or (wanted.digest and engine.inspect("image", reference).get("Id") == image["Id"]))
 
 
 def _select(engine, described, program, state_dir):
