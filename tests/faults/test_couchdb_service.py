@@ -10,7 +10,11 @@ from __future__ import annotations
 
 import base64
 import hmac
+import itertools
 import shlex
+from contextlib import suppress
+from dataclasses import dataclass, field
+from threading import Event, Thread
 from typing import Any
 from urllib.error import HTTPError
 from urllib.request import ProxyHandler, Request, build_opener
@@ -20,7 +24,9 @@ from conftest import Run, task
 from test_cloudant_db import MAINTENANCE, NEW, OK, OLD, Cluster, Start, Watch, is_whole, noticed_nothing, package
 from test_resume import frozen_swap, kill_at, kill_swap, wait_for_workers
 
+from dbfleet_lab.clients.couch_load import FAILED
 from dbfleet_lab.clients.couchdb_api import Couch
+from dbfleet_lab.datasets.couch_fixture import ADMIN
 from dbfleet_lab.packaging import vendor_packages
 from dbfleet_lab.shell import LabError, wait_until
 
@@ -28,6 +34,9 @@ FIRST, MIDDLE, LAST = "3.3.1", "3.4.3", "3.5.2"
 ETC = "/opt/couchdb/etc"
 needs_vendor = pytest.mark.skipif(
     not {FIRST, MIDDLE, LAST} <= set(vendor_packages.versions("couchdb")), reason="needs Apache's packages"
+)
+needs_first_and_last = pytest.mark.skipif(
+    not {FIRST, LAST} <= set(vendor_packages.versions("couchdb")), reason="needs Apache's packages"
 )
 
 
@@ -292,7 +301,7 @@ def test_what_only_the_newer_version_can_do(fleet: Start) -> None:
     passed(one, roll_back(one, fleet_accept=["logins-lost"]), MIDDLE)
 
 
-@pytest.mark.skipif(not {FIRST, LAST} <= set(vendor_packages.versions("couchdb")), reason="needs Apache's packages")
+@needs_first_and_last
 def test_a_client_in_the_journal_that_the_old_version_refuses_is_named(fleet: Start) -> None:
     one = start(fleet, FIRST)
     one.set("db1", "log", "writer", "journald")
@@ -305,3 +314,70 @@ def test_a_client_in_the_journal_that_the_old_version_refuses_is_named(fleet: St
     back = roll_back(one, fleet_accept=["clients-unsupported"])
     passed(one, back, FIRST)
     assert "does not have /_node/NODE/_smoosh: a client at" in findings(back)["clients-unsupported"]
+
+
+@dataclass
+class DatabaseChurn:
+    """A client that creates a database with one document every second, and deletes most of them soon afterwards."""
+
+    couch: Couch
+    kept: set[str] = field(default_factory=set)
+    deleted: set[str] = field(default_factory=set)
+    _stop: Event = field(default_factory=Event)
+
+    def __enter__(self) -> DatabaseChurn:
+        self._thread = Thread(target=self._work, daemon=True)
+        self._thread.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._stop.set()
+        self._thread.join(150)
+
+    def _work(self) -> None:
+        for turn in itertools.count():
+            if self._stop.wait(1):
+                return
+            with suppress(*FAILED):
+                self.couch.put(f"brief-{turn}")
+                self.couch.put(f"brief-{turn}", "one")
+                self.kept.add(f"brief-{turn}")
+            if turn >= 3 and turn % 20:
+                self._delete(f"brief-{turn - 3}")
+
+    def _delete(self, name: str) -> None:
+        self.kept.discard(name)  # a request that fails may still have an effect
+        with suppress(*FAILED):
+            self.couch.delete(name)
+            self.deleted.add(name)
+
+
+@needs_first_and_last
+def test_a_users_replication_and_deleted_databases_need_no_decision_in_either_direction(fleet: Start) -> None:
+    one = start(fleet, FIRST)
+    couch = one.couch("db1")
+    # The replicator then always makes its first attempt while the node is in maintenance mode.
+    one.set("db1", "replicator", "cluster_start_period", "0")
+    sign_up(one, "bob")
+    couch.put("app")
+    couch.put("app", "_security", body={"members": {"names": ["bob"]}})
+    couch.put("app", "_design/a", body={"filters": {"f": "function (doc) { return true; }"}})
+    copies = {"filtered": {"filter": "a/f"}, "plain": {}}  # CouchDB reports their failed logins differently
+    for name, options in copies.items():
+        couch.put(name)
+        source, target = "http://bob:pw-bob@127.0.0.1:5984/app", f"http://{':'.join(ADMIN)}@127.0.0.1:5984/{name}"
+        couch.put("_replicator", name, body={"source": source, "target": target, "continuous": True, **options})
+
+    def replicates(document: str) -> None:
+        Couch(one.address("db1"), ("bob", "pw-bob")).put("app", document)
+        wait_until(f"{document} is replicated", lambda: all(couch.get(name, document) for name in copies))
+
+    replicates("before")
+    with DatabaseChurn(couch) as client:
+        passed(one, upgrade(one, LAST), LAST)
+        replicates("upgraded")
+        passed(one, roll_back(one), FIRST)
+    replicates("rolled-back")
+    assert client.kept and client.deleted
+    assert [name for name in client.kept if couch.get(name)["doc_count"] != 1] == []
+    assert client.deleted.isdisjoint(couch.get("_all_dbs"))

@@ -47,6 +47,9 @@ class Couch:
     def post(self, *path: str, body: Any) -> Any:
         return self._call("POST", path, body)
 
+    def delete(self, *path: str) -> Any:
+        return self._call("DELETE", path)
+
     def _call(self, method: str, path: Sequence[str], body: Any = None, tolerate: Sequence[int] = ()) -> Any:
         target = "/" + "/".join(quote(part, safe="") for part in path)
         connection = http.client.HTTPConnection(self.address, self.port, timeout=60)
