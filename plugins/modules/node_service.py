@@ -91,6 +91,12 @@ options:
     description: With O(state=recorded), keep the reads of the earlier baseline, because the change returns to the data of that time.
     type: bool
     default: false
+  restarted:
+    description:
+      - With O(state=compared), the server was restarted, so a missing baseline is an RV(objection).
+      - Not needed after a swap, which leaves its own record in O(backup_dir).
+    type: bool
+    default: false
   mixed_versions:
     description: For a data node, whether its peers run another version. A failed read of their shards is then only in RV(not_checked).
     type: bool
@@ -230,6 +236,7 @@ ARGUMENTS = {
     "password": {"type": "str", "no_log": True},
     "token": {"type": "str", "no_log": True},
     "keep_answers": {"type": "bool", "default": False},
+    "restarted": {"type": "bool", "default": False},
     "mixed_versions": {"type": "bool", "default": False},
     "timeout": {"type": "int", "default": 30},
     "backup_dir": {"type": "path"},

@@ -244,6 +244,12 @@ def test_no_spoiled_baseline_passes(service, monkeypatch):
     assert passed == []
 
 
+def test_a_restart_without_a_swap_needs_its_baseline_too(service):
+    assert service.call("compared")["objection"] == ""
+    assert ids(service.call("compared", restarted=True)) == ["verification-partial"]
+    assert ids(service.call("compared")) == ["verification-partial"], "the decision stays open"
+
+
 def is_same(result):
     return not (result["objection"] or result["not_compared"] or result["not_checked"] or result["changes"])
 

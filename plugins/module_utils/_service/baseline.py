@@ -5,7 +5,7 @@
 """Predicts, records and compares a service for node_service.
 
 BACKUP_DIR/service.json holds format, observation (from before the change), announced, verified (a comparison has passed),
-usage (the clients before the change) and answers (the reads of answers.py). Earlier releases wrote neither of the last two.
+usage (the clients before the change) and answers (the reads of answers.py). Older baselines may lack the last two.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -177,7 +177,8 @@ def compare(observer_class, params, check_mode):
 
 def _compare_without_baseline(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    may_have_changed = _swap_has_begun(params) or os.path.exists(os.path.join(params["backup_dir"], NAME))
+    is_unreadable = os.path.exists(os.path.join(params["backup_dir"], NAME))
+    may_have_changed = params.get("restarted") or _swap_has_begun(params) or is_unreadable
     result = rule.without_baseline(may_have_changed, params["accept"])
     # The next run must find the open decision, and must not ask again once it is made.
     if may_have_changed and not check_mode:

@@ -102,7 +102,13 @@ def _reject(db: CloudantDb, problem: str, keeps_answering: bool = False) -> NoRe
 def _observe_service(db: CloudantDb, clients: Result | None = None) -> None:
     fleet = db.fleet
     fleet.service = {}  # an earlier comparison must not stand for one that fails to run
-    fleet.service = db.observe_service("compared", fleet.backup_dir, accept=fleet.accept, clients=clients)
+    fleet.service = db.observe_service(
+        "compared",
+        fleet.backup_dir,
+        accept=fleet.accept,
+        clients=clients,
+        restarted=fleet.swap.get("outcome") == "swapped",
+    )
 
 
 def _reject_changed_service(db: CloudantDb, may_open: bool) -> None:

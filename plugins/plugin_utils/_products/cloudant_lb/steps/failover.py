@@ -158,6 +158,7 @@ def _observe_service(lb: Balancer, state: str, backup_dir: str) -> None:
         ca_path=lb.ca_path or None,
         timeout=5,
         backup_dir=backup_dir,
+        restarted=state == "compared",  # by the failover, at least
         accept=lb.fleet.accept,
     )
     fail_on(lb.fleet.service.get("objection"))

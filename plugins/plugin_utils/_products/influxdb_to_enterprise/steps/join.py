@@ -130,7 +130,7 @@ def rebalance(db: ToEnterprise) -> None:
 def finish_join(db: ToEnterprise) -> None:
     fleet = db.fleet
     modules.create_metadata(db, queries=True, limits=True)
-    observe_service(db, "compared", is_server=False)
+    observe_service(db, "compared", is_server=False, restarted=True)
     fail_on(fleet.service["objection"])
     verified = db.host.call("influxdb_join", state="verified", state_dir=fleet.state_dir)
     outage.end(fleet, verified["seconds"])

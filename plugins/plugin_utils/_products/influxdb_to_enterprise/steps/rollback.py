@@ -157,6 +157,6 @@ def verify_restored_data(db: ToEnterprise) -> None:
 
 def verify_restored_service(db: ToEnterprise) -> None:
     fleet = db.fleet
-    observe_service(db, "compared", is_server=True)
+    observe_service(db, "compared", is_server=True, restarted=True)
     if not objection(fleet.fingerprint, fleet.accept) and not fleet.service["objection"]:
         db.host.call("influxdb_join", state="verified", state_dir=fleet.state_dir)

@@ -368,7 +368,8 @@ def test_an_unchanged_balancer_is_compared_while_a_peer_serves():
     lb, modules = balancer(results, fleet_plan_node={**PLAN, "backup_id": "", "state": "nothing"})
     with pytest.raises(FleetError, match="The service changes"):
         failover.compare_service(lb)
-    assert modules.arguments("node_service")[0]["backup_dir"] == "/var/lib/dbfleet/backup/id"
+    [comparison] = modules.arguments("node_service")
+    assert (comparison["backup_dir"], comparison["restarted"]) == ("/var/lib/dbfleet/backup/id", True)
 
 
 @pytest.mark.parametrize(("swap", "comparisons", "gaps"), [({}, 0, ["not-checked"]), (SWAP, 1, [])])
