@@ -19,7 +19,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion.observer import Influxdb2Observer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe import cluster_observer
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.observe.observer import InfluxdbObserver
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import baseline
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service import answers, baseline
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer
 from ansible_collections.dbfleet.upgrade.plugins.modules import node_service
 from dbfleet_lab.clients.production_clients import Clients
@@ -86,6 +86,19 @@ def test_the_sample_has_the_oldest_and_the_newest_points_but_not_their_values(re
     assert "confidential" not in (reads.directory / "service.json").read_text()
     reads.server.restart()
     assert reads.compare() == set()
+
+
+def test_a_slow_server_is_still_asked_for_points(reads, monkeypatch):
+    monkeypatch.setattr(answers, "SECONDS", -1)
+    assert [read["noun"] for read in reads.record()] == ["database", "point"]
+
+
+def test_a_sample_without_points_is_not_checked(reads):
+    reads.server.query("DROP MEASUREMENT cpu", "db")
+    reads.record()
+    assert reads.compare() == set()
+    [sentence] = reads.result["not_checked"]
+    assert "the answers for stored data" in sentence
 
 
 @pytest.mark.parametrize("index", ["inmem", "tsi1"])

@@ -25,7 +25,7 @@ from .._host.store import native
 from .._text import plural
 
 try:
-    from typing import Any, Dict, Iterator, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
 
     Answer = Dict[str, str]
     Request = Dict[str, Any]
@@ -36,7 +36,7 @@ KIND = "answers"
 DATABASES = "database list"
 """The name of the read that every Source begins with. Messages sort the names, and this one comes first."""
 SECONDS = 3.0
-"""No further read is chosen after this time."""
+"""No further read is chosen after this time, once one has returned stored data."""
 
 BY_CLIENT, UNEXPLAINED = "by a client", "unexplained"
 NO_TRACE = "a client may have changed that data, and the server has since rewritten it"
@@ -102,11 +102,17 @@ def record(source, clock=time.time):
             else:
                 if answer:
                     reads.append(dict(read._asdict(), mark=mark, answer=answer))
-            if clock() > deadline:
+            if clock() > deadline and has_data(reads):
                 break
     except FleetError as error:
         errors.append(problem_of(error))
     return {"reads": native(reads), "errors": errors}
+
+
+def has_data(reads):
+    # type: (List[Dict[str, Any]]) -> bool
+    """Return whether recorded reads cover more than the names of the databases."""
+    return any(read["name"] != DATABASES for read in reads)
 
 
 class Comparison(object):
@@ -117,25 +123,21 @@ class Comparison(object):
         self._reads = reads
         self._results = {}  # type: Dict[str, str]
         self._causes = {}  # type: Dict[str, str]
-        self._settled = set()  # type: Set[str]
 
     def ask(self, source):
         # type: (Source) -> None
         """Send the reads that have neither held nor been explained yet."""
         for read in self._reads:
             name = read["name"]
-            if name in self._settled:
+            if name in self._results and self._causes.get(name) != UNEXPLAINED:
                 continue
             loss = _loss(source, read)
-            if not loss.missing and not loss.changed:
+            if loss.missing or loss.changed:
+                self._results[name] = _describe(loss)
+                self._causes[name] = _cause(source, read, loss)
+            else:
                 self._results[name] = _amount(read)
                 self._causes.pop(name, None)
-                self._settled.add(name)
-                continue
-            self._results[name] = _describe(loss)
-            self._causes[name] = _cause(source, read, loss)
-            if self._causes[name] != UNEXPLAINED:
-                self._settled.add(name)
 
     def sides(self):
         # type: () -> Tuple[Dict[str, str], Dict[str, str]]
@@ -153,6 +155,8 @@ class Comparison(object):
         # type: () -> List[str]
         """Return a sentence for each reason why the results of reads are unknown."""
         sentences = []
+        if not has_data(self._reads):
+            sentences.append("Could not check the answers for stored data: the sample before the change found none")
         for reason in UNKNOWN:
             names = sorted(name for name, cause in self._causes.items() if cause == reason)
             if names:
