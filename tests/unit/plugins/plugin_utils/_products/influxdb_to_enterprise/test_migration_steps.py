@@ -173,6 +173,7 @@ def test_a_rollback_is_complete_only_if_data_and_service_are_verified(data, serv
     db, modules = scope({"node_service": {"objection": service}, "influxdb_join": {}}, fleet_fingerprint=data)
     rollback.verify_restored_service(db)
     assert ("influxdb_join" in modules.names) == completes
+    assert modules.arguments("node_service")[0]["restarted"]
 
 
 @pytest.mark.parametrize(("cluster", "waits"), [([IDLE, WRITING], False), ([IDLE, IDLE, IDLE], True)])
