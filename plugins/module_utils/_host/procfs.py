@@ -191,12 +191,12 @@ def serving(port):
     # type: (int) -> Optional[Process]
     """Return the process that listens on a TCP port, or None."""
     listening = {name for name, number in listeners().items() if number == port}
-    for pid in pids() if listening else ():
-        try:
-            if listening.intersection(descriptors("/proc/{0}/fd".format(pid)).values()):
-                return process(pid)
-        except OSError:  # it has exited, or access is denied
-            continue
+    if not listening:
+        return None
+    for pid in pids():
+        targets = try_inspect(pid, "fd", descriptors) or {}
+        if listening.intersection(targets.values()):
+            return process(pid)
     return None
 
 

@@ -175,17 +175,20 @@ class Observer(object):
         # type: () -> Dict[str, Any]
         """Return the observation. Besides the kinds, it has errors, and the evidence time, process and files."""
         paths = self.config_files() + service_info.service_files(self.service)
-        observation = {"errors": [], "time": time.time()}  # type: Dict[str, Any]
+        observation = {"errors": [], "unchecked": [], "time": time.time()}  # type: Dict[str, Any]
         observation["files"] = {path: self._digest(path) for path in paths}
         sockets = self._find_processes()
         observation["process"] = [[process["pid"], process["started"]] for process in self.processes[:1]]
         for part in self.parts() + [lambda: self._listeners(sockets, observation)]:
             try:
-                observation.update(part())
+                observed = part()
             except FleetError as error:
                 if error.facts.get("reason") in ("credentials", "unreachable"):
                     raise
                 observation["errors"].append(problem_of(error))
+                continue
+            unchecked = observation["unchecked"] + observed.get("unchecked", [])
+            observation.update(observed, unchecked=unchecked)
         return concealed(observation)
 
     def observe_settings(self):
@@ -229,12 +232,10 @@ class Observer(object):
         """Return the sockets of the host's process that listens on the URL's port, whatever its name."""
         if not self.probe or runtime().selection:
             return set()
-        on_port = {name for name, port in procfs.listeners().items() if port == self.probe.port}
-        for pid in procfs.pids():
-            descriptors = procfs.try_inspect(pid, "fd", procfs.descriptors) or {}
-            if on_port.intersection(descriptors.values()):
-                return listeners.sockets_of(pid)
-        return set()
+        listening = procfs.serving(self.probe.port)
+        if not listening:
+            return set()
+        return listeners.sockets_of(listening.pid)
 
     def _serves_url(self, sockets):
         # type: (Set[listeners.Socket]) -> bool

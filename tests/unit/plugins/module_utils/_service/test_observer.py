@@ -1,0 +1,19 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._service.observer import Observer
+
+
+class TwoGaps(Observer):
+    def parts(self):
+        return [lambda: {"unchecked": ["first"]}, lambda: {"jobs": {}}, lambda: {"unchecked": ["second"]}]
+
+
+def test_the_gaps_of_all_parts_are_kept():
+    params = {"url": None, "service": "dbfleet-none", "program": "dbfleet-none", "config": None}
+    assert TwoGaps(params, {}).observe()["unchecked"] == ["first", "second"]
