@@ -36,7 +36,9 @@ def regular_files(path):
         return []
     if os.path.isdir(path):
         return [found for name in sorted(os.listdir(path)) for found in regular_files(os.path.join(path, name))]
-    return [path] if os.path.isfile(path) else []
+    if os.path.isfile(path):
+        return [path]
+    return []
 
 
 def read(dest):

@@ -209,7 +209,8 @@ def matches(record, wanted):
     """Return whether name, version and arch are the requested ones."""
     version = record["version"]
     spellings = [version, re.sub(r"^\d+:", "", version)]
-    spellings += [] if wanted.is_exact else [_release.canonical(version), _release.number(version)]
+    if not wanted.is_exact:
+        spellings += [_release.canonical(version), _release.number(version)]
     return record["name"] == wanted.name and wanted.version in spellings and record["arch"] in (wanted.arch,) + ANY_ARCH
 
 

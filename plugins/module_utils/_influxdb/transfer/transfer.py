@@ -191,9 +191,10 @@ class Transfer(job.Job):
         previous = self._previous(span, readers[0])
         served = self.served(readers, span.place, [(name,) + times for name in sorted(set(stored) | set(previous.digests))])
         sizes = narrowing.unequal(stored, served)
-        absent = {name for name in sizes if all(node[name] == digests.EMPTY for node in served)}
-        for chunk in content.chunks(times[0], times[1], absent) if absent else ():
-            self._send(chunk)
+        absent = {name for name in sizes if _all_have(served, name, digests.EMPTY)}
+        if absent:
+            for chunk in content.chunks(times[0], times[1], absent):
+                self._send(chunk)
         sizes = {name: size for name, size in sizes.items() if name not in absent}
         untouched, deleted = self._untouched(span, readers, previous, sizes), dict(previous.deleted)
         surplus = {}  # type: Dict[bytes, int]
@@ -226,7 +227,7 @@ class Transfer(job.Job):
         """Return the measurements that hold exactly what was last transferred, apart from later timestamps."""
         known = sorted(name for name in names if name in previous.digests)
         served = self.served(readers, span.place, [(name, previous.times[0], previous.digests[name].last) for name in known])
-        return {name for name in known if all(node[name] == previous.digests[name] for node in served)}
+        return {name for name in known if _all_have(served, name, previous.digests[name])}
 
     def _use_shard_duration(self, span):
         # type: (Any) -> None
@@ -277,14 +278,22 @@ class Transfer(job.Job):
             )
 
 
+def _all_have(served, measurement, digest):
+    # type: (List[Dict[bytes, Any]], bytes, Any) -> bool
+    """Return whether every node serves a measurement with this digest."""
+    return all(node[measurement] == digest for node in served)
+
+
 def _shrunk(content, previous, names):
     # type: (Content, Baseline, Set[bytes]) -> Set[bytes]
     """Return the measurements that now have fewer values, or end earlier, in the time range of their last transfer.
 
     Where clients have written to the target too, this distinguishes a deletion on the source from their writes.
     """
+    if not names:
+        return set()
     counts, ends_as_before = dict.fromkeys(names, 0), set()
-    for chunk in content.chunks(previous.times[0], previous.times[1], names) if names else ():
+    for chunk in content.chunks(previous.times[0], previous.times[1], names):
         last = previous.digests[chunk.measurement].last
         counts[chunk.measurement] += bisect.bisect(chunk.times, last)
         if last in chunk.times:

@@ -72,8 +72,11 @@ def usable_space(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Fa
 
 def planned(result: Facts) -> list[str]:
     """Return the plan, one line per shard, and the resulting size of each data node."""
-    closed = f"truncate {plural(len(result['truncated']), 'current shard')}, so that new points go to all data nodes"
-    steps = ([closed] if result["truncated"] else []) + [_line(step) for step in result["plan"]]
+    steps = []
+    if result["truncated"]:
+        current = plural(len(result["truncated"]), "current shard")
+        steps.append(f"truncate {current}, so that new points go to all data nodes")
+    steps += [_line(step) for step in result["plan"]]
     return [*(steps or ["nothing to do"]), *_node_sizes(result)]
 
 

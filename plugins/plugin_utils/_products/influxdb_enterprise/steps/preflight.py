@@ -37,7 +37,9 @@ def preflight(db: ClusterNode) -> None:
     upgrades, rolls_back = fleet.direction == "upgrade", fleet.direction == "rollback"
     has_upgrade = upgrades and ("revision" in fleet.node or not runs(node, fleet.target_version))
     if upgrades or rolls_back:  # recovery must not depend on the health of other nodes
-        joint = checks.joint_rollback_findings(node) if rolls_back else []
+        joint = []
+        if rolls_back:
+            joint = checks.joint_rollback_findings(node)
         fleet.findings = [*health_findings(db, fleet.target_version), *joint, *fleet.findings]
     if db.is_data_node:
         db.shard_info = db.host.attempt("influxdb_shard_info", **db.directories, state_dir=fleet.state_dir)

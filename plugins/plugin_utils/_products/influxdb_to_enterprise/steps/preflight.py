@@ -162,6 +162,7 @@ def _check_host(db: ToEnterprise, peers: Facts) -> Facts:
     packages = []
     if not db.fleet.binary:
         packages = [package["name"] for package in db.replaced_packages]
+    addresses = [address for peer in peers.values() for address in peer["addresses"]]
     check = {
         **db.data_node["directories"],
         "files": db.data_node["files"],
@@ -169,7 +170,7 @@ def _check_host(db: ToEnterprise, peers: Facts) -> Facts:
         "packages": packages,
         "names": list(dict.fromkeys(names)),
         "endpoints": [member["address"] for member in db.cluster_info["members"]],
-        "addresses": list(dict.fromkeys(address for one in peers.values() for address in one["addresses"])),
+        "addresses": list(dict.fromkeys(addresses)),
     }
     checks: Facts = db.host.call("influxdb_join_info", state_dir=db.fleet.state_dir, check=check)["checks"]
     return checks
