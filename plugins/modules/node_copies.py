@@ -16,7 +16,7 @@ author:
 description:
   - Copies files and directories with their owners and modes into a directory that only root can read, and reads every copy back.
   - A complete backup is never overwritten, so a rerun keeps the state from before the upgrade. Use O(attempt) to start again.
-  - Regular files are copied. Links, sockets and pipes are not.
+  - Regular files are copied. A link in O(paths) is followed. Links below such a path, sockets and pipes are not copied.
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node
@@ -96,7 +96,7 @@ def keep(paths, dest, attempt, check_mode):
     kept = bool(copies.read(dest)) and not attempt
     if check_mode and not kept:
         return {"changed": True, "path": dest}
-    manifest = copies.verify(dest) if kept else copies.keep(paths, dest)
+    manifest = copies.verify(dest) if kept else copies.keep(paths, dest, follow=True)
     size = sum(entry["bytes"] for entry in manifest["files"])
     return dict(manifest, changed=not kept, path=dest, bytes=size)
 

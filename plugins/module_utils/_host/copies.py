@@ -29,10 +29,10 @@ CLEANED = "cleaned.json"
 """Marks a backup that cleanup has begun to remove. What remains of it cannot be used for a rollback."""
 
 
-def regular_files(path):
-    # type: (str) -> List[str]
-    """Return the regular files at or below path, in order; sockets, pipes and links are not data."""
-    if os.path.islink(path):
+def regular_files(path, follow=False):
+    # type: (str, bool) -> List[str]
+    """Return the regular files at or below path, in order; sockets, pipes and links are not data. With follow, path may be a link."""
+    if os.path.islink(path) and not follow:
         return []
     if os.path.isdir(path):
         return [found for name in sorted(os.listdir(path)) for found in regular_files(os.path.join(path, name))]
@@ -74,12 +74,12 @@ def retire_attempt(directory, attempt):
         shutil.rmtree(directory)
 
 
-def keep(paths, dest):
-    # type: (List[str], str) -> Dict[str, Any]
+def keep(paths, dest, follow=False):
+    # type: (List[str], str, bool) -> Dict[str, Any]
     """Back up the regular files at or below paths to the new directory dest, with owner and mode, and return the manifest.
 
     Missing paths are listed as absent. dest appears atomically, and an interrupted dest.partial is replaced. Raises FleetError if dest
-    contains other files.
+    contains other files. With follow, a path that is itself a link gets its target's content.
     """
     if os.path.isdir(dest) and os.listdir(dest):
         raise FleetError(
@@ -90,7 +90,7 @@ def keep(paths, dest):
     partial = dest.rstrip("/") + ".partial"
     shutil.rmtree(partial, ignore_errors=True)
     os.makedirs(partial, 0o700)
-    files = [_copy(path, partial) for base in paths for path in regular_files(base)]
+    files = [_copy(path, partial) for base in paths for path in regular_files(base, follow)]
     manifest = {"files": files, "absent": [path for path in paths if not os.path.exists(path)]}  # type: Dict[str, Any]
     replace(os.path.join(partial, MANIFEST), json.dumps(manifest, indent=1, sort_keys=True).encode("ascii"), durable=True)
     verify(partial)

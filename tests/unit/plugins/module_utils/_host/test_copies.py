@@ -97,3 +97,14 @@ def test_a_new_attempt_keeps_the_copies_that_a_change_used(source, tmp_path, use
     assert node_copies.keep([str(source)], dest, "run-1", check_mode=False)["changed"]
     assert sorted(one.name for one in backup.iterdir()) == ["files"]
     assert (aside / "fingerprint.json").exists() == aside.exists() == used
+
+
+def test_a_path_that_is_a_link_is_backed_up_under_its_own_name(source, tmp_path):
+    """The configuration or the meta directory may have been moved to another disk."""
+    os.symlink(str(source), str(tmp_path / "meta"))
+    os.symlink(os.devnull, str(tmp_path / "masked"))
+    os.symlink("gone", str(tmp_path / "dangling"))
+    paths = [str(tmp_path / name) for name in ("meta", "etc/link", "masked", "dangling")]
+    result = node_copies.keep(paths, str(tmp_path / "copies"), None, False)
+    assert [os.path.relpath(entry["path"], str(tmp_path)) for entry in result["files"]] == ["meta/a.conf", "meta/sub dir/b", "etc/link"]
+    assert (result["files"][-1]["bytes"], result["files"][-1]["mode"], result["absent"]) == (6, "0640", paths[-1:])
