@@ -92,9 +92,12 @@ def installation(state_dir):
 
 def join(state_dir):
     # type: (str) -> Optional[Dict[str, Any]]
-    """Return the progress of the module influxdb_join, or None if it never ran."""
-    found = read_json(os.path.join(state_dir, "join.json"))
-    return {key: found.get(key) for key in ("id", "phase", "finished")} if found else None
+    """Return the progress of the module influxdb_join, or None if it never ran. A damaged record counts as unfinished."""
+    path = os.path.join(state_dir, "join.json")
+    if not os.path.exists(path):
+        return None
+    found = read_json(path)
+    return {key: found.get(key) for key in ("id", "phase", "finished")}
 
 
 def wait_for_swap(state_dir, seconds, sleep):

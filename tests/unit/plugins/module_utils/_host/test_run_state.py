@@ -63,3 +63,12 @@ def test_a_damaged_record_is_named_and_keeps_the_backups(tmp_path, name, way):
     with evidence.spoiled_file(tmp_path / name, way):
         assert run_state.state(directory)["unreadable"] == [name]
         assert blockers.find(directory, [])
+
+
+@pytest.mark.parametrize("way", [evidence.EMPTIED, evidence.GARBLED])
+def test_a_damaged_record_of_a_join_counts_as_unfinished(tmp_path, way):
+    directory = state_dir(tmp_path, {"join.json": {"id": "join", "phase": "joined", "finished": True}})
+    assert blockers.find(directory, []) == []
+    with evidence.spoiled_file(tmp_path / "join.json", way):
+        assert run_state.state(directory)["join"] == {"id": None, "phase": None, "finished": None}
+        assert blockers.find(directory, []) == ["the change (unreadable record) is unfinished"]
