@@ -325,18 +325,27 @@ class Installed(object):
         found = self.packages.installed(wanted.name)
         if not matches(found, wanted):
             raise FleetError("{0} for {1} is installed".format(found["version"], found["arch"]))
-        require_disk_space(dest, 2 * size_of([source for _path, source in self.packages.files(wanted.name)]))
+        require_disk_space(dest, 2 * size_of([source for _path, source in self._files(wanted.name)]))
         record = {"name": wanted.name, "version": found["version"], "arch": found["arch"], "sha256": None, "size": None}
         return dict(record, source=self.result, path=os.path.join(dest, self.packages.file_name(record)))
 
     def fetch(self, wanted, directory):
         # type: (Wanted, str) -> Tuple[str, Optional[str]]
-        sources = collections.OrderedDict(self.packages.files(wanted.name))
+        sources = collections.OrderedDict(self._files(wanted.name))
         sources.update(self.packages.conffiles.substitutes(wanted.name, os.path.dirname(directory), directory))
         files = list(sources.items())
         package = self.packages.build(wanted.name, files, directory)
         compare(self.packages.members(package), files)
         return package, digest_of(package)
+
+    def _files(self, name):
+        # type: (str) -> List[Tuple[str, str]]
+        """Return the package path and the disk path of each installed file."""
+        files = list(self.packages.files(name))
+        # dpkg treats a lost list of files as an empty one. A rollback to an empty package would remove the binaries.
+        if not files:
+            raise FleetError("the package database lists no file of {0}".format(name))
+        return files
 
 
 def compare(packed, files):

@@ -21,6 +21,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages import s
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import conffiles as deb_conffiles
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import rebuild as deb_rebuild
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebuild import Debs
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils import evidence
 
 REAL = Debs()
 WANTED = staging.Wanted("influxdb", "1.3.9", "amd64", None, False)
@@ -383,6 +384,15 @@ def test_rebuild_errors(tmp_path, machine, change, why):
             staging.obtain([machine.source()], WANTED, str(tmp_path / "d"), Debs(machine), check_mode)
         assert why in caught.value.facts["tried"]["installed"]
     assert not os.path.exists(str(tmp_path / "d"))
+
+
+@pytest.mark.parametrize("variant", evidence.spoiled({"listed": "/usr/bin/influxd\n"}), ids=str)
+def test_a_package_without_a_list_of_files_is_not_rebuilt(tmp_path, machine, variant):
+    """It would be empty, so a rollback would remove the binaries."""
+    machine.listed = variant.sources.get("listed", "Package 'influxdb' does not contain any files (!)\n")
+    for check_mode in (True, False):
+        with pytest.raises(FleetError, match="lists no file"):
+            staging.obtain([machine.source()], WANTED, str(tmp_path / "d"), Debs(machine), check_mode)
 
 
 def test_a_held_package_can_be_rebuilt(tmp_path, machine):
