@@ -77,7 +77,7 @@ def planned(result: Facts) -> list[str]:
         current = plural(len(result["truncated"]), "current shard")
         steps.append(f"truncate {current}, so that new points go to all data nodes")
     steps += [_line(step) for step in result["plan"]]
-    return [*(steps or ["nothing to do"]), *_node_sizes(result)]
+    return [*(steps or ["nothing to do"]), *_not_inspected(result), *_node_sizes(result)]
 
 
 def _line(step: Facts) -> str:
@@ -95,16 +95,20 @@ def outcome(result: Facts) -> list[str]:
             f"{plural(len(result['left']), 'step')} left ({weight}), as these shards are not cold yet. Data nodes need up to 4 hours after "
             "the last point. Run again then, or have the run wait (influxdb_rebalance_wait)."
         )
-    elif not result["without_room"]:
-        lines.append("Every shard has the replication factor of its retention policy.")
-    if result["unread"]:
-        lines.append(
-            f"Not inspected, as their data nodes show no shard at all: {name_list(result['unread'])}. Run again once these are up."
-        )
+    elif not result["without_room"] and not result["unread"]:
+        lines.append("Every readable shard has the replication factor of its retention policy.")
+    lines += _not_inspected(result)
     if record := result.get("comparison"):
         gaps = "".join(f" Not compared: {gap}" for gap in record["skipped"])
         lines.append(f"{record['sentence']}: no differences.{gaps}")
     return [*lines, *_node_sizes(result)]
+
+
+def _not_inspected(result: Facts) -> list[str]:
+    if not result["unread"]:
+        return []
+    shards = name_list(result["unread"])
+    return [f"Not inspected, as their data nodes show no shard at all: {shards}. Run again once these are up."]
 
 
 def _node_sizes(result: Facts) -> list[str]:

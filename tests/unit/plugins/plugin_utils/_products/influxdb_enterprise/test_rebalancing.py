@@ -94,11 +94,18 @@ def test_the_plan_has_a_line_for_each_shard() -> None:
 
 
 def test_the_end_says_what_is_left() -> None:
-    assert rebalancing.outcome(RESULT) == ["Every shard has the replication factor of its retention policy.", *HELD]
+    assert rebalancing.outcome(RESULT) == ["Every readable shard has the replication factor of its retention policy.", *HELD]
     [left, unread, *_held] = rebalancing.outcome({**RESULT, "left": [STEP], "unread": [3, 4]})
     assert left.startswith("1 step left (4.1 GB), as these shards are not cold yet.")
     assert "no shard at all: 3, 4." in unread
     assert rebalancing.outcome({**RESULT, "without_room": [7]}) == HELD
+
+
+def test_shards_that_were_not_inspected_do_not_count_as_replicated() -> None:
+    result = {**RESULT, "truncated": [], "plan": [], "unread": [3, 4]}
+    [unread, *held] = rebalancing.outcome(result)
+    assert (unread.startswith("Not inspected"), held) == (True, HELD)
+    assert unread in rebalancing.planned(result)
 
 
 def test_only_the_ids_of_a_rebalance_are_passed_on() -> None:

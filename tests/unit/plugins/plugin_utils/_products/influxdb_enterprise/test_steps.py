@@ -247,7 +247,7 @@ def test_replicas_are_compared_since_the_oldest_baseline_unless_a_node_lost_data
 
 @pytest.mark.parametrize("check_mode", [False, True])
 def test_a_rebalance_plan_is_a_change_only_in_check_mode(check_mode):
-    planned = {"truncated": [], "plan": [], "data_nodes": {}, "without_room": [7]}
+    planned = {"truncated": [], "plan": [], "data_nodes": {}, "without_room": [7], "unread": []}
     results = {"influxdb_cluster_info": {"members": [], "meta_nodes": []}, "influxdb_cluster_rebalance": planned}
     db, modules = scripted(
         rebalance.Rebalance, results, check_mode=check_mode, ansible_play_hosts_all=["a"], fleet_cluster=""
