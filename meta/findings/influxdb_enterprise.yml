@@ -151,8 +151,8 @@ shard-unowned:
   action: Import their data again.
 shards-unchecked:
   severity: blocker
-  meaning: A data node has shards on disk, but the meta leader reports no replica of their databases.
-  action: Let the meta nodes reach the cluster port of each data node.
+  meaning: The meta leader reports no replica of the shards on a data node's disk, or the directories of a server to migrate cannot be inspected.
+  action: Let the meta nodes reach the cluster port of each data node, or fix what the message names.
 verification-deferred:
   severity: warning
   meaning: Data nodes outside the run have another version, so the data cannot be verified yet.

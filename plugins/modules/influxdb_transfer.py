@@ -109,6 +109,12 @@ set_aside:
   returned: success, or with the reason V(policies)
   type: list
   elements: str
+shards_with_deleted_files:
+  description: The selected shards of which the running server has deleted files open. It serves their values, but they are not transferred.
+  returned: success, or with the reason V(policies)
+  type: list
+  elements: str
+  version_added: 0.4.0
 conflicting_values:
   description: Number of values that were not sent because the target has another value.
   returned: success

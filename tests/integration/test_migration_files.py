@@ -209,6 +209,19 @@ def test_a_data_node_that_is_down_sends_the_shard_by_value(migration):
     assert f":{migration.nodes[2].rpc_port} cannot be used" in result["files_obstacle"]
 
 
+def test_a_plan_learns_of_files_that_were_deleted_under_the_server(migration):
+    """The transfer and the comparison both read the files, so neither would miss these values."""
+    served = rows(migration.source)
+    assert migration.transfer(check_mode=True)["shards_with_deleted_files"] == []
+    path = min(migration.source.data_dir.glob("db/*/*/*.tsm"))
+    content = path.read_bytes()
+    path.unlink()
+    assert rows(migration.source) == served
+    assert migration.transfer(check_mode=True)["shards_with_deleted_files"] == ["db/autogen/1"]
+    path.write_bytes(content)  # the remedy
+    assert migration.transfer(check_mode=True)["shards_with_deleted_files"] == []
+
+
 def test_a_plan_learns_how_shards_travel_before_the_database_exists(migration):
     migration.target.query("DROP DATABASE db")
     (migration.source.data_dir / "db/autogen/1/000000007-000000001.tsm.bad").touch()

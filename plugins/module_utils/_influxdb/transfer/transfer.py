@@ -21,7 +21,9 @@ from ..._text import plural
 from ..._verdict import ACCEPT_PARTIAL
 from ..api.query import QueryFailed
 from ..api.timestamps import BILLION
+from ..formats import integrity
 from ..formats.errors import Damaged
+from ..verify.job import persistent
 from . import digests, job, line_protocol, narrowing, unsent
 from .content import Content
 from .source import YEAR_ONE, Place
@@ -55,7 +57,8 @@ class Transfer(job.Job):
     def results():
         # type: () -> Dict[str, Any]
         counts = ["stored_values", "expired_values", "refused_values", "conflicting_values", "shards_as_files"]
-        return dict(dict.fromkeys(counts, 0), files_obstacle="", due_bytes={}, set_aside=[], refused=[], deleted=[], unread=[])
+        forecast = {"files_obstacle": "", "due_bytes": {}, "set_aside": [], "shards_with_deleted_files": []}  # type: Dict[str, Any]
+        return dict(dict.fromkeys(counts, 0), refused=[], deleted=[], unread=[], **forecast)
 
     def __init__(self, params, state):
         # type: (Dict[str, Any], Any) -> None
@@ -82,7 +85,18 @@ class Transfer(job.Job):
         obstacle = self.files.replicas(cold[0]).obstacle if cold else ""
         as_files = 0 if obstacle else sum(span.bytes for span in cold)
         due_bytes = {"files": as_files, "values": sum(span.bytes for span in spans) - as_files}
-        return {"files_obstacle": obstacle, "due_bytes": due_bytes, "set_aside": self.source.set_aside()}
+        return {
+            "files_obstacle": obstacle,
+            "due_bytes": due_bytes,
+            "set_aside": self.source.set_aside(),
+            "shards_with_deleted_files": self._shards_with_deleted_files(),
+        }
+
+    def _shards_with_deleted_files(self):
+        # type: () -> List[str]
+        """Return the selected shards that the running server serves in part from deleted files, which no job can read."""
+        selected = {path_text(path) for span in self.source.spans for path in span.paths}
+        return persistent(lambda: sorted(selected.intersection(integrity.shards_with_removed_files(self.source.dirs))))
 
     def _may_use_files(self, span):
         # type: (Any) -> bool

@@ -47,6 +47,12 @@ def check(node: InfluxNode, target_version: str, subjects: Collection[str] = ())
     return list({(item["id"], item["message"]): item for item in findings}.values())
 
 
+def elsewhere_findings(node: InfluxNode) -> list[Finding]:
+    """Return shards-elsewhere alone, for the paths that run no other check of the files. The caller reports a missing fact."""
+    checks = [row for row in STORAGE_CHECKS if row.id == "shards-elsewhere"]
+    return run_all(checks, node, Target(node["version"]), {"shards": ""})
+
+
 def _causes(node: InfluxNode) -> Mapping[str, str]:
     """Return why the directories were not inspected, unless config-unreadable already explains it."""
     if node.get("config_error"):

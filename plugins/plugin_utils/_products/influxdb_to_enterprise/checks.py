@@ -9,13 +9,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ....module_utils._errors import problem_of, split_remedy
-from ....module_utils._evidence import not_checked
+from ....module_utils._evidence import not_checked, unknown
 from ....module_utils._release import is_open_cluster
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding
 from ..._versions import release
 from ..influxdb import estimates
-from ..influxdb.checks import BACKUP_KINDS
+from ..influxdb.check_runner import fact
+from ..influxdb.checks import BACKUP_KINDS, elsewhere_findings
+from ..influxdb.records import InfluxNode
 from ..influxdb_enterprise.checks import of_cluster, refused
 from ..influxdb_enterprise.node import DATA
 from . import service
@@ -69,6 +71,18 @@ def migration_findings(
     return found + _warnings(move, dry_run)
 
 
+def directory_findings(server: InfluxNode) -> list[Finding]:
+    """Return a finding unless the running server's data is in the configured directories.
+
+    The transfer and the comparison both read those, so an outdated copy there would pass for the server's data.
+    """
+    if fact(server, "shards.elsewhere") is None:
+        question = "whether the configured directories hold the data that the server serves"
+        cause = problem_of(server.get("folders_error", "they were not inspected"))
+        return [unknown("shards-unchecked", question, cause, "fix the cause, or check that with ls -l /proc/PID/fd")]
+    return elsewhere_findings(server)
+
+
 def _database_findings(move: Migration, dry_run: Facts) -> list[Finding]:
     names = databases(move)
     if not names:
@@ -93,6 +107,13 @@ def _transfer_findings(move: Migration, transfer: Facts) -> list[Finding]:
         message = f"The server set these files aside as corrupt, and their values are not migrated: {some(transfer['set_aside'])}"
         remedy = "keep them, or check whether they open: stop the server, remove .bad from their names, and start it"
         found.append(finding("data-set-aside", "warning", message, remedy))
+    if shards := transfer["shards_with_deleted_files"]:
+        message = f"The server serves values from deleted files, and these would not be migrated. Shards: {some(shards)}"
+        remedy = (
+            "do not restart the server. Copy each file back from /proc/PID/fd, or save the values by query."
+            " To continue without them, add data-damaged to fleet_accept"
+        )
+        found.append(finding("data-damaged", "blocker", message, remedy))
     return found
 
 

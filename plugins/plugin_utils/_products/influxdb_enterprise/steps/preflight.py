@@ -6,9 +6,13 @@
 
 from __future__ import annotations
 
+from typing import cast
+
 from ...._node import packages
 from ...._node.checks import rollback_package_findings
 from ...._plan.unknowns import can_inspect
+from ...influxdb.checks import elsewhere_findings
+from ...influxdb.records import InfluxNode
 from ...influxdb.steps import data, preview
 from ...influxdb.steps.clients import check_clients
 from ...influxdb.steps.restart import compare_edited_config
@@ -42,7 +46,8 @@ def preflight(db: ClusterNode) -> None:
             joint = checks.joint_rollback_findings(node)
         fleet.findings = [*health_findings(db, fleet.target_version), *joint, *fleet.findings]
     if db.is_data_node:
-        db.shard_info = db.host.attempt("influxdb_shard_info", **db.directories, state_dir=fleet.state_dir)
+        options = {**db.directories, "state_dir": fleet.state_dir, "process": node["service"].get("pid")}
+        db.shard_info = db.host.attempt("influxdb_shard_info", **options)
         fleet.findings += index_findings(node, db.shard_info, fleet.target_version, fleet.direction)
     if has_upgrade or rolls_back:
         fleet.findings = [*membership_findings(db), *fleet.findings]
@@ -51,6 +56,7 @@ def preflight(db: ClusterNode) -> None:
         fleet.findings += checks.remote_read_findings(db.cluster_info)
     if has_upgrade and db.is_data_node and not node["resume"]:
         fleet.findings += checks.shard_list_findings(db.shard_info, db.cluster_info)
+        fleet.findings += elsewhere_findings(cast(InfluxNode, {**node, "shards": db.shard_info}))
     if upgrades and db.is_data_node and can_inspect(fleet.findings):
         _check_unverified_change(db)
     if has_upgrade and not node["resume"]:

@@ -15,7 +15,7 @@ from ...influxdb.scope import InfluxDB
 from ...influxdb.steps.restart import compare_edited_config
 from ...influxdb_enterprise.rebalancing import meta_nodes
 from .. import join_checks
-from ..checks import migration_findings
+from ..checks import directory_findings, migration_findings
 from ..join_config import config_facts
 from ..migration import writers
 from ..scope import ToEnterprise, login
@@ -58,6 +58,8 @@ def _check_migration(db: ToEnterprise) -> None:
     db.fleet.findings = migration_findings(
         move, db.cluster_info, db.metadata_check, users, down, observed, restore, {**transfer, "joins": db.joins}
     )
+    if is_serving:
+        db.fleet.findings += directory_findings(db.server)
 
 
 def _observe_services(db: ToEnterprise) -> Facts:

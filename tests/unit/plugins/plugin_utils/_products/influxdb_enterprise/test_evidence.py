@@ -102,6 +102,18 @@ def test_preflight_names_the_client_file(monkeypatch, direction):
     assert [finding["id"] for finding in db.fleet.findings] == ["membership-lost"]
 
 
+def test_a_data_node_is_not_restarted_while_its_data_is_outside_its_directories(monkeypatch):
+    for name in ("health_findings", "membership_findings", "index_findings", "_check_upgrade"):
+        monkeypatch.setattr(preflight, name, lambda *_arguments: [])
+    own = record(version="1.1.5")
+    own["service"] = {**own["service"], "pid": 42}
+    results = {"influxdb_shard_info": {"shards": [], "elsewhere": ["/moved/app/rp/1"]}}
+    db, modules = node(results, own, fleet_node={}, influxdb_enterprise_cluster_info=CLUSTER)
+    preflight.preflight(db)
+    assert modules.arguments("influxdb_shard_info")[0]["process"] == 42
+    assert [finding["id"] for finding in db.fleet.findings] == ["shards-elsewhere"]
+
+
 def test_the_client_file_is_read_again_before_the_restart(monkeypatch):
     monkeypatch.setattr(upgrade, "health_findings", lambda *_arguments: [])
     db, _modules = node({"slurp": MISSING, "influxdb_cluster_info": CLUSTER})

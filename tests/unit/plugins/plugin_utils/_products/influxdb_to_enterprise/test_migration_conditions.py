@@ -103,6 +103,7 @@ def test_preflight_checks_only_the_pending_change_and_changes_nothing(direction,
     assert modules.names == called
     assert all(arguments["dry_run"] for name, arguments in modules.calls if name != "influxdb_info")
     assert db.fleet.has_finding("setting") == (direction == "rollback" and bool(record))
+    assert db.fleet.has_finding("shards-unchecked") == ("influxdb_transfer" in called)
     assert db.fleet.has_finding("join-unfinished") == (called == ["influxdb_metadata"])
 
 

@@ -16,6 +16,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.server.settings import QUERY
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_enterprise import inventory
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_to_enterprise import checks, migration
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils import evidence
 
 HOSTS = ["meta1", "data1.example.com", "data2"]
 HOSTVARS: dict[str, dict[str, Any]] = {
@@ -252,6 +253,7 @@ def test_the_plan_says_how_shards_travel_and_which_files_stay_behind(target: str
     cluster = {**CLUSTER, "versions": {target: []}}
     due = {"files": 0, "values": 5}
     transfer = {"due_bytes": due, "files_obstacle": "refused", "set_aside": ["1.tsm.bad"], "joins": False}
+    transfer["shards_with_deleted_files"] = []
     found = checks.migration_findings(move(cluster=cluster), cluster, NOTHING, transfer=transfer)
     assert [one["id"] for one in found] == expected
     [gap] = checks.migration_findings(move(cluster=cluster), cluster, NOTHING, transfer={"msg": "failed"})
@@ -272,3 +274,30 @@ def test_data_nodes_that_are_not_ready_stop_a_restore(reason: str, expected: tup
     restore = {"databases": ["app"], "version": "1.8.10", "joins": False, "dry_run": dry_run}
     first = checks.migration_findings(move(cluster=cluster), cluster, NOTHING, restore=restore)[0]
     assert (first["id"], first["severity"]) == expected
+
+
+def test_values_that_the_server_has_only_in_deleted_files_need_a_decision() -> None:
+    transfer = {"due_bytes": {}, "files_obstacle": "", "set_aside": [], "shards_with_deleted_files": ["app/rp/1"]}
+    [blocker] = checks.migration_findings(move(), CLUSTER, NOTHING, transfer=transfer)
+    assert (blocker["id"], blocker["severity"]) == ("data-damaged", "blocker")
+    assert "app/rp/1" in blocker["message"]
+
+
+SERVER: Any = {
+    "version": "1.8.10",
+    "server": {"shards": [{"database": "app"}]},
+    "shards": {"elsewhere": [], "shards": [{"database": "app", "policy": "rp"}]},
+}
+
+
+def test_the_configured_directories_must_be_those_that_the_server_uses() -> None:
+    assert checks.directory_findings(SERVER) == []
+    moved = {**SERVER, "shards": {**SERVER["shards"], "elsewhere": ["/old/app/rp/1"]}}
+    [error] = checks.directory_findings(moved)
+    assert (error["id"], error["severity"]) == ("shards-elsewhere", "error")
+
+
+@pytest.mark.parametrize("variant", evidence.spoiled(SERVER, ["shards"]), ids=str)
+def test_directories_that_were_not_inspected_need_a_decision(variant: Any) -> None:
+    [gap] = checks.directory_findings(variant.sources)
+    assert (gap["id"], gap["severity"]) == ("shards-unchecked", "blocker")
