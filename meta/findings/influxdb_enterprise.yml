@@ -37,6 +37,10 @@ combined-host:
   severity: error
   meaning: A meta node and a data node on one host share an inventory entry, a state directory, or a deb or rpm package.
   action: Write the two inventory entries that the finding shows. Install each node from its own package, or both from an archive.
+deletes-interrupted:
+  severity: warning
+  meaning: While the data nodes of InfluxDB Cluster run different versions, a `DELETE` or `DROP` can fail after it has changed some replicas.
+  action: Pause the jobs that delete. After the run, repeat each statement that failed.
 handoff-disabled:
   severity: blocker
   meaning: Hinted handoff is disabled, so the replicas would differ after the restarts.
@@ -123,8 +127,8 @@ peers-differ:
   action: Remove the lost meta node, or add it again.
 queries-interrupted:
   severity: warning
-  meaning: Some shards are not on every data node. Queries that need them can fail while the data nodes run different versions.
-  action: Change all data nodes in one run, at a time when these queries may fail.
+  meaning: Some shards are not on every data node. Queries that need them can fail or be incomplete while the data nodes run different versions.
+  action: Change all data nodes in one run, and pause the alerts and jobs that depend on these queries.
 service-not-running:
   severity: error
   meaning: The service is stopped.

@@ -357,8 +357,24 @@ def remote_read_findings(cluster: Facts) -> list[Finding]:
     if not policies:
         return []
     message = (
-        f"Queries of {some(sorted(policies))} can fail until the last data node has changed,"
-        " because not every data node has their shards. Writes are not affected"
+        f"Queries of {some(sorted(policies))} can fail, or return incomplete results without an error, until the last data node"
+        " has changed, because not every data node has their shards. The load balancers do not prevent that. Writes are not affected"
     )
-    remedy = "change all data nodes in one run, at a time when these queries may fail"
+    remedy = (
+        "change all data nodes in one run, and pause the alerts and jobs that depend on these queries until it ends"
+    )
     return [finding("queries-interrupted", "warning", message, remedy)]
+
+
+def deletion_findings(node: EnterpriseNode, cluster: Facts) -> list[Finding]:
+    """Return a warning if a deletion can miss replicas while the data nodes run different versions."""
+    data_nodes = [member for member in cluster.get("members") or () if member["kind"] == DATA]
+    if product(node) != "influxdb_cluster" or len(data_nodes) < 2:
+        return []
+    # Observed: 1.2.0 reuses its connections to other data nodes, and 1.1.2 closes them after a read.
+    message = (
+        "Until the last data node has changed, a DELETE or DROP that a 1.2 node receives can fail with 'broken pipe'."
+        " The values are then deleted on only some replicas"
+    )
+    remedy = "pause the jobs that delete until the run ends, and then repeat each statement that failed"
+    return [finding("deletes-interrupted", "warning", message, remedy)]

@@ -108,7 +108,9 @@ def _transfer_findings(move: Migration, transfer: Facts) -> list[Finding]:
         remedy = "keep them, or check whether they open: stop the server, remove .bad from their names, and start it"
         found.append(finding("data-set-aside", "warning", message, remedy))
     if shards := transfer["shards_with_deleted_files"]:
-        message = f"The server serves values from deleted files, and these would not be migrated. Shards: {some(shards)}"
+        message = (
+            f"The server serves values from deleted files, and these would not be migrated. Shards: {some(shards)}"
+        )
         remedy = (
             "do not restart the server. Copy each file back from /proc/PID/fd, or save the values by query."
             " To continue without them, add data-damaged to fleet_accept"

@@ -54,6 +54,7 @@ def preflight(db: ClusterNode) -> None:
         fleet.findings += balancer_findings(query_balancers(db), db.nodes[1:])
     if (has_upgrade or rolls_back) and db.is_data_node:
         fleet.findings += checks.remote_read_findings(db.cluster_info)
+        fleet.findings += checks.deletion_findings(node, db.cluster_info)
     if has_upgrade and db.is_data_node and not node["resume"]:
         fleet.findings += checks.shard_list_findings(db.shard_info, db.cluster_info)
         fleet.findings += elsewhere_findings(cast(InfluxNode, {**node, "shards": db.shard_info}))

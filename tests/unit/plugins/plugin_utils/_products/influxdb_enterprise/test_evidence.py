@@ -263,3 +263,20 @@ def test_policies_with_fewer_replicas_than_data_nodes_are_named():
     [warning] = checks.remote_read_findings({"members": [MEMBER, OLDER], "shards": shards})
     assert warning["message"].startswith("Queries of single.rp can fail")
     assert checks.remote_read_findings({"members": [MEMBER, OLDER], "shards": shards[1:]}) == []
+
+
+@pytest.mark.parametrize(
+    ("installed", "members", "warns"),
+    [
+        ("1.8.10-c1.1.2", [MEMBER, OLDER], True),
+        ("1.8.10-c1.1.2", [MEMBER], False),
+        ("1.8.10-c1.8.10", [MEMBER, OLDER], False),
+    ],
+)
+def test_the_plan_warns_of_deletes_between_versions_of_influxdb_cluster(monkeypatch, installed, members, warns):
+    for name in ("health_findings", "membership_findings", "_check_upgrade"):
+        monkeypatch.setattr(preflight, name, lambda *_arguments: [])
+    variables = {"fleet_node": {}, "influxdb_enterprise_cluster_info": {"members": members}}
+    db, _modules = node({"influxdb_shard_info": FAILED}, record(version="1.1.2", installed=installed), **variables)
+    preflight.preflight(db)
+    assert db.fleet.has_finding("deletes-interrupted") == warns

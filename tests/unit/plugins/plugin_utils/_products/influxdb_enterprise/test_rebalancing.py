@@ -94,7 +94,10 @@ def test_the_plan_has_a_line_for_each_shard() -> None:
 
 
 def test_the_end_says_what_is_left() -> None:
-    assert rebalancing.outcome(RESULT) == ["Every readable shard has the replication factor of its retention policy.", *HELD]
+    assert rebalancing.outcome(RESULT) == [
+        "Every readable shard has the replication factor of its retention policy.",
+        *HELD,
+    ]
     [left, unread, *_held] = rebalancing.outcome({**RESULT, "left": [STEP], "unread": [3, 4]})
     assert left.startswith("1 step left (4.1 GB), as these shards are not cold yet.")
     assert "no shard at all: 3, 4." in unread
