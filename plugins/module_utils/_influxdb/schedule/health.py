@@ -19,7 +19,7 @@ from ..._errors import FleetError, name_list, problem_of
 from ..._evidence import not_checked
 from ..._service.observer import digest
 from ..._service.rule import RUNS
-from .tasks import Task, TaskServer, active_tasks  # noqa: F401 (read by type comments)
+from .tasks import Run, Task, TaskServer, active_tasks  # noqa: F401 (read by type comments)
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -27,6 +27,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 FAILS = "fails: "
+NO_RUN_YET = "it had not run again when the service was compared"
 DRY_RUN_SECONDS = 30
 """No further dry run of one observation starts after this time."""
 UNSTEADY = 3600
@@ -44,6 +45,7 @@ class TaskHealth(object):
         self._started = started
         self._now = now
         self._deadline = now() + DRY_RUN_SECONDS
+        self._histories = {}  # type: Dict[str, Dict[str, List[Run]]]
 
     def before(self, with_dry_runs):
         # type: (bool) -> Dict[str, Any]
@@ -103,26 +105,39 @@ class TaskHealth(object):
             return dry_run
         if task.last_run_failed and self._has_failed_here(task, known, dry_run == ""):
             return task.error
+        if dry_run == "" and not self._sends(task):
+            return ""
+        # A run that was made up does not show in latest_success, because its scheduled time is before the start.
+        if any(run.is_manual and run.succeeded and run.started >= self._started for run in self._runs(task)):
+            return ""
         if dry_run is None:
-            raise NoEvidence("it had not run again when the service was compared, and no dry run was possible")
-        if self._sends(task):
-            raise NoEvidence("it had not run again when the service was compared, and a dry run leaves out what is sent")
-        return ""
+            raise NoEvidence(NO_RUN_YET + ", and no dry run was possible")
+        raise NoEvidence(NO_RUN_YET + ", and a dry run leaves out what is sent")
+
+    def _runs(self, task):
+        # type: (Task) -> List[Run]
+        """Return the runs that have finished since the start, or none if the history cannot be read."""
+        if task.organization not in self._histories:
+            try:
+                self._histories[task.organization] = self._server.history(task.organization, self._started)
+            except FleetError:
+                self._histories[task.organization] = {}
+        return self._histories[task.organization].get(task.id, [])
 
     def _has_failed_here(self, task, known, passes_dry_run):
         # type: (Task, Dict[str, Any], bool) -> bool
         """Return whether the last run is one of this process, and not one that the stop has cancelled. Raises NoEvidence."""
         if not known["is_steady"]:
             raise NoEvidence("the last run has failed, but the task was not reliable before the change either")
-        try:
-            runs = self._server.history(task.organization, self._started).get(task.id, [])
-        except FleetError:
-            runs = []
+        runs = self._runs(task)
         if not runs:
             return task.latest_failure > self._started
         last = runs[-1]
         if last.started < self._started or last.succeeded:
             return False
+        if passes_dry_run and last.is_manual and self._dry_run(task, last.scheduled):
+            # Writers that do not resend leave a window without points, on which a task can fail in any version.
+            raise NoEvidence("a run that was made up fails on the data of its time, but a dry run on earlier data succeeds")
         if passes_dry_run and not last.is_manual and last.started < self._started + RESEND:
             # The catch-up repeats a run that sends nothing, and the service is compared again if that fails too.
             if not self._sends(task) or self._dry_run(task, last.scheduled):

@@ -9,6 +9,7 @@ from __future__ import annotations
 import posixpath
 
 from .....module_utils._errors import FleetError, name_list
+from .....module_utils._influxdb.schedule.health import NO_RUN_YET
 from ...._node import outage, packages
 from ...._node.gates import fail_on, require_swapped
 from ...._records import Facts
@@ -119,7 +120,7 @@ def _read_back_conversion(db: InfluxDB2, backup_dir: str) -> None:
 
 
 def make_up_tasks(db: InfluxDB2) -> None:
-    """Make up the task runs, or after a rollback to 1.x the continuous queries. A run that fails then is new evidence."""
+    """Make up the task runs, or after a rollback to 1.x the continuous queries. The runs are new evidence about the tasks."""
     fleet = db.fleet
     if not db.is_v2:
         change = next(reversed(db.node["changes"]), "")  # an interrupted rollback may have nothing left to plan
@@ -128,11 +129,16 @@ def make_up_tasks(db: InfluxDB2) -> None:
         catch_up(db, conversion=f"{fleet.backup_dir_of(change)}/conversion.json")
         return
     result = catch_up(db, bolt_path=db.node["settings"]["bolt_path"], token=db.token or None)
-    has_new_evidence = result.get("has_failures") or (result.get("made_up") and fleet.service.get("not_compared"))
+    earlier = fleet.service
+    notes = earlier.get("not_checked", [])
+    awaits_a_run = any(NO_RUN_YET in note for note in notes)
+    has_new_evidence = result.get("has_failures") or (result.get("made_up") and awaits_a_run)
     if has_new_evidence and fleet.plan_node["state"] == "upgrade":
-        earlier = fleet.service
         observe_service(db, "compared", fleet.backup_dir, clients=None)
-        fleet.service = {**earlier, **fleet.service}
+        # Only the first comparison has the notes on the clients.
+        lasting = {note for note in notes if NO_RUN_YET not in note}
+        not_checked = sorted(lasting.union(fleet.service.get("not_checked", ())))
+        fleet.service = {**earlier, **fleet.service, "not_checked": not_checked}
 
 
 def prepare_rollback(db: InfluxDB2) -> None:

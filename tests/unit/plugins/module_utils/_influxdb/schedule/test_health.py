@@ -43,6 +43,11 @@ def compared(after, before=None, script=None, now=25, **state):
     return "unchecked" if observed["unchecked"] else "same"
 
 
+def made_up(succeeded):
+    """Return the runs of a catch-up for the time 10."""
+    return {"a": [tasks.Run("id", NOON + 10, NOON + 24, NOON + 25, succeeded, True)]}
+
+
 @pytest.mark.parametrize(
     "expected,after,options",
     [
@@ -58,6 +63,10 @@ def compared(after, before=None, script=None, now=25, **state):
         # Writers may not have resent yet.
         ("unchecked", dict(FAILED, latestFailure=20), {"failing": {20}}),
         ("unchecked", dict(FAILED, latestFailure=20), {"script": SENDS, "failing": {20}, "errors": {20: "no record"}}),
+        # A run that is made up has a time before the start, for which writers that do not resend have left no points.
+        ("same", {"latestSuccess": 10}, {"script": SENDS, "runs": made_up(True)}),
+        ("unchecked", dict(FAILED, latestFailure=10), {"runs": made_up(False), "errors": {10: "no record"}}),
+        ("differs", dict(FAILED, latestFailure=10), {"runs": made_up(False)}),
         # The stop has cancelled the run, or it ran on the version that was rolled back.
         ("same", dict(FAILED, latestFailure=0), {"now": 15}),
         ("unchecked", dict(FAILED, latestFailure=20), {"script": SENDS, "failing": {20}, "before": {"latestFailure": -60}}),
