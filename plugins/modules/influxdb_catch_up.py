@@ -41,6 +41,12 @@ options:
     description: Seconds to wait for a response of InfluxDB 2. A continuous query gets 600 seconds.
     type: int
     default: 30
+  data_dir:
+    description: The directory of the shards. With O(wal_dir), it shows whether clients have deleted points that a run would read.
+    type: path
+  wal_dir:
+    description: The directory of the write-ahead logs.
+    type: path
   bolt_path:
     description: The bolt file of InfluxDB 2. Without it, the server is taken for 1.x.
     type: path
@@ -76,6 +82,8 @@ extends_documentation_fragment:
 EXAMPLES = r"""
 - name: Make up the tasks of InfluxDB 2
   dbfleet.upgrade.influxdb_catch_up:
+    data_dir: /var/lib/influxdb/engine/data
+    wal_dir: /var/lib/influxdb/engine/wal
     bolt_path: /var/lib/influxdb/influxd.bolt
     token: "{{ influxdb_token }}"
   become: true
@@ -94,7 +102,7 @@ missed:
   elements: str
   returned: success
 findings:
-  description: The findings for the schedules that could not be checked.
+  description: The findings for what could not be checked.
   type: list
   elements: dict
   returned: success

@@ -13,7 +13,11 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.timestamps import BILLION, parse_time
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.timestamps import (
+    BILLION,
+    format_time,
+    parse_time,
+)
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule import catch_up, forecast, health
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.tasks import TaskServer
 from dbfleet_lab.clients import influxdb2_api as api
@@ -74,6 +78,7 @@ def options(server, tmp_path, **own):
     defaults = {name: spec.get("default") for name, spec in catch_up.ARGUMENTS.items()}
     if isinstance(server, Influxd2):
         own.update(token=server.token, bolt_path=str(server.bolt_file))
+    own.update(data_dir=str(server.data_dir), wal_dir=str(server.wal_dir))
     return {**defaults, "url": server.url, "state_dir": str(tmp_path), "delay": DELAY, **own}
 
 
@@ -128,6 +133,59 @@ def test_continuous_queries_lose_intervals_unless_they_are_made_up(server, tmp_p
     assert not catch_up.catch_up(options(server, tmp_path), False)["changed"]
 
 
+def purge_after_early_runs(server, tmp_path, database, delete):
+    """Restart a server under a writer. Once it has summed a window after the start, delete(end) purges half of that window.
+
+    Return the result of the catch-up, and the window's start.
+    """
+    first = int(time.time())
+    server.write(database, [f"{name} v=1 {second * BILLION}" for name in "mn" for second in range(first, first + 60)])
+    stopped = time.time()
+    server.stop()
+    server.start()
+    up = time.time()
+    (tmp_path / "swap.json").write_text(json.dumps({"outages": [{"stopped": stopped, "up": up}]}))
+    window = (int(up) // STEP + 1) * STEP
+    time.sleep(window + STEP + 1.2 - time.time())
+    delete((window + 1) * BILLION)
+    return catch_up.catch_up(options(server, tmp_path), False), window
+
+
+def test_a_continuous_query_keeps_its_result_after_a_purge(server, tmp_path):
+    server.query("CREATE DATABASE db")
+    for name in "mn":
+        select = f"SELECT sum(v) AS v INTO {name}_sum FROM {name} GROUP BY time(2s)"
+        server.query(f"CREATE CONTINUOUS QUERY {name} ON db BEGIN {select} END")
+
+    def delete(end):
+        server.client().query(f"DELETE FROM m WHERE time < {end}", db="db")
+
+    result, window = purge_after_early_runs(server, tmp_path, "db", delete)
+    assert sums(server, "db", "m_sum", window, window) == [2]
+    [purged] = [sentence for sentence in result["missed"] if "clients have deleted" in sentence]
+    assert purged.startswith('continuous query "m"') and result["findings"] == []
+
+
+@needs_flux
+@pytest.mark.parametrize("version", [OLD, NEW])
+def test_a_task_keeps_its_result_after_a_purge(server2, tmp_path, version):
+    server2.restart(version)
+    for bucket in ("raw", "sums"):
+        create(server2, "buckets", name=bucket)
+    for name in "mn":
+        flux = COUNT.format(name=name, schedule="every: 2s", seconds=2, source="raw", target="sums")
+        create(server2, "tasks", flux=flux.replace('== "m"', f'== "{name}"'))
+
+    def delete(end):
+        request = {"start": format_time(0), "stop": format_time(end - 1), "predicate": '_measurement="m"'}
+        api.call(server2.client(), "POST", "delete", request, orgID=server2.org, bucket="raw")
+
+    result, window = purge_after_early_runs(server2, tmp_path, "raw", delete)
+    assert sums(server2, "sums", "m", window, window) == [2]
+    [missed] = result["missed"]
+    assert missed.startswith('task "m"') and "clients have deleted" in missed and result["findings"] == []
+
+
 def test_continuous_queries_that_are_turned_off_stay_off(start_server, tmp_path):
     server = start_server({"continuous_queries": {"enabled": False}})
     server.query("CREATE DATABASE db")
@@ -178,7 +236,7 @@ def test_each_run_is_made_up_once_and_in_order(server2, sink, tmp_path, versions
     assert set(sums(server2, "coarse", "m", stopped, up, step=4)[:-1]) == {4}
     kinds = [sentence.partition(" (")[0] for sentence in result["made_up"]]
     assert kinds == ['check "high"', 'notification rule "page"', 'task "coarse"', 'task "fine"', 'task "webhook"']
-    assert [sentence.partition(" (")[0] for sentence in result["missed"]] == ['task "webhook"']
+    assert result["missed"] == []
 
     (tmp_path / "catch_up.json").unlink()  # as if the module had been killed just before its end
     repeated = catch_up.catch_up(options(server2, tmp_path), False)

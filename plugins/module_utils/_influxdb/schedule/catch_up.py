@@ -18,6 +18,7 @@ from ..._host.store import read_json
 from ..api import node_client
 from ..api.timestamps import BILLION, parse_time
 from .continuous import QueryCatchUp
+from .deletes import Deletes
 from .outages import Account, Ledger
 from .policy import TIME_LIMIT, Policy
 from .task_runs import TaskCatchUp
@@ -32,6 +33,8 @@ LOCK = "catch_up.lock"
 ARGUMENTS = dict(
     node_client.ARGUMENTS,
     state_dir={"type": "path", "default": "/var/lib/dbfleet"},
+    data_dir={"type": "path"},
+    wal_dir={"type": "path"},
     bolt_path={"type": "path"},
     conversion={"type": "path"},
     has_stopped={"type": "bool", "default": False},
@@ -81,10 +84,12 @@ def _close_gaps(params, ledger, account):
         # After the rollback of a conversion, continuous queries have not run since 1.x was stopped for it.
         gaps[-1].extend_back(read_json(params["conversion"]).get("time", policy.now()), ledger.recorded_outages())
     for gap in gaps:
+        deletes = Deletes(params, gap.outages[0])
         if params["bolt_path"]:
-            TaskCatchUp(server, gap, policy, account).run()
+            TaskCatchUp(server, gap, policy, account, deletes).run()
         else:
-            QueryCatchUp(server, gap, policy, account, ledger).run()
+            QueryCatchUp(server, gap, policy, account, deletes, ledger).run()
+        account.unchecked += deletes.findings()
         ledger.close(gap)
 
 

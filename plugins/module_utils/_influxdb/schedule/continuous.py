@@ -6,7 +6,8 @@
 
 The server keeps the time of a query's last execution only in memory, so it never computes an interval that has ended while it was
 down. Each execution is repeated as SELECT INTO, for the time range that the server would have used. That overwrites its points.
-A query that may read its own output gets only the executions that were skipped.
+A query that may read its own output gets only the executions that were skipped. None overwrites a result once clients have deleted
+from its source.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -20,13 +21,25 @@ import os
 import re
 import time
 
+from ansible.module_utils.common.text.converters import to_native
+
 from ..._errors import FleetError, problem_of
 from ..._evidence import not_checked
 from ..api.query import QueryFailed
 from ..api.timestamps import BILLION
 from ..server.settings import query_name
+from .deletes import Deletes, Source  # noqa: F401 (read by type comments)
 from .outages import MAX_AGE, Account, Gap, Ledger  # noqa: F401 (read by type comments)
-from .policy import EARLY, FAILURES, MAY_COUNT_TWICE, OUT_OF_TIME, TURNED_OFF, Policy  # noqa: F401 (read by type comments)
+from .policy import (  # noqa: F401 (Policy is read by type comments)
+    EARLY,
+    FAILURES,
+    MAY_COUNT_TWICE,
+    OUT_OF_TIME,
+    PARTIAL,
+    REPEATED,
+    SOURCE_DELETED,
+    Policy,
+)
 from .timetable import duration
 
 try:
@@ -38,6 +51,7 @@ QUOTED = re.compile(r"""(?<!\\)"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|/(?! )(?:[^/\
 """Identifiers, strings and regular expressions. The server prints a division with a space after the slash."""
 DEFINITION = re.compile(r"(?: RESAMPLE(?: EVERY (?P<every>\w+))?(?: FOR (?P<span>\w+))?)? BEGIN (?P<select>SELECT .*) END$", re.DOTALL)
 INTO = re.compile(r" INTO (?P<policy>(?:[^ .]*\.)*)(?P<measurement>[^ .]+) FROM ")
+SOURCE = re.compile(r"(?P<database>[^ .(),]+)\.[^ .(),]*\.(?P<measurement>[^ .(),]+)")
 INTERVAL = re.compile(r"\btime\((\w+)(?:, (-?\w+))?\)")
 ZONE = re.compile(r" TZ\('([^']+)'\)$", re.IGNORECASE)
 TIME_CONDITION = re.compile(r"(?<![\w.])time [<>=!]+ (?:now\(\)|[^ ()]+)(?: [+-] (?:now\(\)|[^ ()]+))*")
@@ -92,6 +106,9 @@ class ContinuousQuery(object):
         self._head, self._tail = select[:where], select[group_by:]
         self._condition = _without_time(select[condition], masked[condition])
         self.may_read_own_output = _may_read_own_output(select, masked)
+        self.sources = _sources(select, masked) or [Source(database, ())]
+        self.is_resampled = self._span > self._every
+        """Whether several executions write the same interval."""
 
     def executions(self, first, last):
         # type: (float, float) -> List[int]
@@ -108,16 +125,16 @@ class ContinuousQuery(object):
                 moment = following
         return times
 
-    def range_start(self, moment):
-        # type: (int) -> int
+    def time_range(self, moment):
+        # type: (int) -> Tuple[int, int]
+        """Return the start and the end of what the execution at a time reads."""
         with _local_time(self._zone):
-            return self._range(moment)[0]
+            return self._range(moment)
 
     def statement(self, moment):
         # type: (int) -> str
         """Return the SELECT of the execution at a time."""
-        with _local_time(self._zone):
-            start, end = self._range(moment)
+        start, end = self.time_range(moment)
         conditions = [u"time >= {0} AND time < {1}".format(start * BILLION, end * BILLION)]
         if self._condition:
             conditions.insert(0, u"({0})".format(self._condition))
@@ -156,6 +173,27 @@ def _may_read_own_output(select, masked):
     return has_pattern or bool(re.search(re.escape(policy + measurement) + r"(?!\w)", sources))
 
 
+def _sources(select, masked):
+    # type: (str, str) -> List[Source]
+    """Return what a statement reads, also in its subqueries."""
+    sources = []
+    for match in SOURCE.finditer(masked, masked.index(" FROM ")):
+        database = _unquoted(select[match.start("database") : match.end("database")])
+        measurement = select[match.start("measurement") : match.end("measurement")]
+        if measurement.startswith("/"):
+            sources.append(Source(database, ()))
+        else:
+            sources.append(Source(database, (_unquoted(measurement),)))
+    return sources
+
+
+def _unquoted(identifier):
+    # type: (str) -> str
+    if identifier.startswith('"'):
+        identifier = re.sub(r"\\(.)", r"\1", identifier[1:-1])
+    return to_native(identifier)
+
+
 def _without_time(condition, masked):
     # type: (str, str) -> str
     """Take out the conditions on the time, which the server ignores in a continuous query."""
@@ -190,12 +228,13 @@ def _local_time(zone):
 class QueryCatchUp(object):
     """The catch-up for one gap. api: a client of the server."""
 
-    def __init__(self, api, gap, policy, account, ledger):
-        # type: (Any, Gap, Policy, Account, Ledger) -> None
+    def __init__(self, api, gap, policy, account, deletes, ledger):
+        # type: (Any, Gap, Policy, Account, Deletes, Ledger) -> None
         self._api = api
         self._gap = gap
         self._policy = policy
         self._account = account
+        self._deletes = deletes
         self._ledger = ledger
 
     def run(self):
@@ -209,7 +248,8 @@ class QueryCatchUp(object):
             self._account.missed_period(query.name, outage.stopped, outage.up - MAX_AGE)
         if not self._policy.enabled:
             for query in queries:
-                self._account.missed(query.name, self._due(query, 0), TURNED_OFF)
+                times = self._due(query, 0)
+                self._account.turned_off(query.name, times, self._skipped(times))
             return
         self._policy.wait_for_writers(self._gap.resent)
         # A query may read the result of one with a shorter interval. Among equals, the server's order stays.
@@ -249,36 +289,55 @@ class QueryCatchUp(object):
         for outage in self._gap.outages:
             times.update(query.executions(max(outage.stopped, outage.up - MAX_AGE) - RUN_LAG, outage.resent))
         for moment in query.executions(self._gap.resent, inputs_complete):
-            if query.range_start(moment) < self._gap.resent:
+            start, _end = query.time_range(moment)
+            if start < self._gap.resent:
                 times.add(moment)
         return sorted(times)
 
-    def _was_down(self, moment):
-        # type: (int) -> bool
-        return any(outage.stopped < moment < outage.up for outage in self._gap.outages)
+    def _skipped(self, times):
+        # type: (List[int]) -> List[int]
+        return [moment for moment in times if self._gap.was_down(moment)]
 
     def _repeat(self, query, times):
         # type: (ContinuousQuery, List[int]) -> None
         if query.may_read_own_output:
-            skipped = [moment for moment in times if self._was_down(moment)]
+            skipped = self._skipped(times)
             self._account.missed(query.name, sorted(set(times).difference(skipped)), MAY_COUNT_TWICE.format(EARLY))
             times = skipped
         failures = 0
         for moment in self._policy.select(query.name, times, self._account):
             if moment <= self._ledger.last_execution(query.name):
-                self._account.made_up(query.name, [moment])  # by an interrupted catch-up
+                self._account.made_up(query.name, [moment], "handled by an interrupted catch-up")
             elif not self._policy.has_time():
                 self._account.missed(query.name, [moment], OUT_OF_TIME)
             elif failures >= FAILURES:
                 self._account.missed(query.name, [moment], "not tried after {0} failures".format(FAILURES))
             else:
                 try:
-                    self._api.query(query.statement(moment), query.database)
+                    self._execute(query, moment)
                 except QueryFailed as failure:
                     failures += 1
                     self._account.missed(query.name, [moment], "failed: " + failure.error)
                     continue
-                self._account.changed = True
-                self._account.made_up(query.name, [moment])
                 if not failures:
                     self._ledger.record_execution(query.name, moment)
+
+    def _execute(self, query, moment):
+        # type: (ContinuousQuery, int) -> None
+        """Execute a query for a time, unless that could do harm, and account for it. Raises QueryFailed."""
+        is_repeat = not self._gap.was_down(moment)
+        lacks_points = self._deletes.affect(query.sources, *query.time_range(moment))
+        if lacks_points and (is_repeat or query.is_resampled):
+            self._account.missed(query.name, [moment], SOURCE_DELETED)
+            return
+        rows = self._api.query(query.statement(moment), query.database)
+        if not any(row.get("written") for row in rows):
+            self._account.missed(query.name, [moment], "wrote nothing, because its source has no points for that time")
+            return
+        self._account.changed = True
+        if lacks_points:
+            self._account.made_up(query.name, [moment], PARTIAL)
+        elif is_repeat:
+            self._account.made_up(query.name, [moment], REPEATED)
+        else:
+            self._account.made_up(query.name, [moment])

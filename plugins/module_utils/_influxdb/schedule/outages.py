@@ -62,6 +62,10 @@ class Gap(object):
         if moment < self.outages[-1].stopped:
             self.outages.insert(0, self.outages[-1]._replace(stopped=moment))
 
+    def was_down(self, moment):
+        # type: (float) -> bool
+        return any(outage.stopped < moment < outage.up for outage in self.outages)
+
     def lacked_data(self, moment):
         # type: (float) -> bool
         """Return whether writers may have held back points at a time."""
@@ -135,6 +139,12 @@ class Account(object):
         # type: (str, List[int], str) -> None
         if times:
             self._missed[name].setdefault(reason, []).extend(times)
+
+    def turned_off(self, name, times, skipped):
+        # type: (str, List[int], List[int]) -> None
+        """Name the times of a catch-up that is turned off. skipped: those of them that the server has not run."""
+        self.missed(name, skipped, "skipped; influxdb_catch_up is false")
+        self.missed(name, sorted(set(times).difference(skipped)), "not skipped, but may lack resent points; influxdb_catch_up is false")
 
     def missed_period(self, name, start, end):
         # type: (str, float, float) -> None

@@ -22,7 +22,9 @@ TIME_LIMIT = 600
 OUT_OF_TIME = "the catch-up reached its limit of {0} seconds".format(TIME_LIMIT)
 EARLY = "ran, but perhaps before writers had resent"
 MAY_COUNT_TWICE = "{0}; not repeated, because it may read its own output and count points twice"
-TURNED_OFF = "skipped, or due before writers had resent; influxdb_catch_up is false"
+SOURCE_DELETED = "not run, because clients have deleted points that it reads, and it could overwrite a complete result"
+REPEATED = "repeated after writers had resent"
+PARTIAL = "without the points that clients had deleted"
 FAILURES = 3
 """After this many failures, the other runs of a task or query are only named."""
 

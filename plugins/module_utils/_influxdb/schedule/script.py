@@ -20,6 +20,9 @@ import collections
 import copy
 import itertools
 
+from .deletes import Source
+from .timetable import SECONDS
+
 try:
     from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
@@ -68,7 +71,9 @@ QUIET = frozenset(
 """Packages that compute, or that read and write buckets. A second run for the same time overwrites the points of the first."""
 WRITERS = ("to", "wideTo")
 MONITOR_WRITERS = ("check", "notify", "write", "log")
+MONITOR_READERS = ("from", "logs")
 MONITORING = "_monitoring"
+LONGEST_UNITS = dict(SECONDS, mo=31 * SECONDS["d"], y=366 * SECONDS["d"])
 
 Bucket = collections.namedtuple("Bucket", ["key", "text"])
 """An argument bucket or bucketID. text is empty if the script computes it."""
@@ -108,6 +113,49 @@ class Script(object):
                 elif key in arguments:
                     sources.add(Bucket(key, self._text(arguments[key])))
         return any(_may_be_same(source, target) for source, target in itertools.product(sources, targets))
+
+    def sources(self):
+        # type: () -> List[Source]
+        """Return the buckets that the script reads, by name or id, each with the measurements to which its pipeline limits it."""
+        selected = {}  # by the identity of the call that begins a pipeline
+        for pipe in _nodes(self._file, "PipeExpression"):
+            if _called(pipe["call"]) == "filter":
+                measurements = self._selected(_arguments(pipe["call"]).get("fn", {}).get("body", {}))
+                if measurements:
+                    selected[id(_pipeline_start(pipe))] = measurements
+        sources = []
+        for call in _nodes(self._file, "CallExpression"):
+            arguments = _arguments(call)
+            bucket = arguments.get("bucket") or arguments.get("bucketID")
+            if bucket and _called(call) not in WRITERS:
+                sources.append(Source(self._text(bucket), selected.get(id(call), set())))
+            elif _called(call) in MONITOR_READERS and self._package(call["callee"]) == MONITOR:
+                sources.append(Source(MONITORING, set()))
+        return sources
+
+    def _selected(self, condition):
+        # type: (Dict[str, Any]) -> Set[str]
+        """Return the only measurements that can meet a filter's condition, or none if any could."""
+        if condition.get("type") == "ParenExpression":
+            return self._selected(condition["expression"])
+        operator = condition.get("operator")
+        if operator == "==" and _key(condition["left"].get("property", {})) == "_measurement":
+            return {self._text(condition["right"])} - {""}
+        if operator not in ("and", "or"):
+            return set()
+        left, right = self._selected(condition["left"]), self._selected(condition["right"])
+        if operator == "or" and not (left and right):
+            return set()
+        return left | right
+
+    def longest_duration(self):
+        # type: () -> int
+        """Return the seconds of the longest duration outside the options, as an estimate of how far back a run reads."""
+        statements = [statement for statement in self._file["body"] if statement["type"] != "OptionStatement"]
+        durations = [0]
+        for literal in _nodes(statements, "DurationLiteral"):
+            durations.append(sum(part["magnitude"] * LONGEST_UNITS.get(part["unit"], 0) for part in literal["values"]))
+        return max(durations)
 
     def _buckets(self, functions, monitor_function):
         # type: (Any, str) -> Set[str]
@@ -197,6 +245,13 @@ def _may_be_same(first, second):
     if not first.text or not second.text or first.key != second.key:
         return True
     return bool(first.text == second.text)
+
+
+def _pipeline_start(expression):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    while expression["type"] == "PipeExpression":
+        expression = expression["argument"]
+    return expression
 
 
 def _local_name(declaration):

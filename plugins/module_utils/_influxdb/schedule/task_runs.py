@@ -9,7 +9,8 @@ shows what became of each scheduled time, including the runs that an interrupted
 
     a successful run on complete data     nothing to do
     no run                                made up
-    runs that failed or began too early   repeated, unless that could send something again or count it twice
+    runs that failed or began too early   repeated, unless that could send something again, count it twice, or overwrite a
+                                          result whose source points clients have deleted since
 
 A task that reads what another writes comes after it, and its data is complete only when that one is made up.
 """
@@ -22,12 +23,22 @@ import collections
 
 from ..._errors import FleetError, problem_of
 from ..._evidence import not_checked
+from .deletes import Deletes, Source  # noqa: F401 (read by type comments)
 from .outages import Account, Gap  # noqa: F401 (read by type comments)
-from .policy import EARLY, FAILURES, MAY_COUNT_TWICE, OUT_OF_TIME, TURNED_OFF, Policy  # noqa: F401 (read by type comments)
+from .policy import (  # noqa: F401 (Policy is read by type comments)
+    EARLY,
+    FAILURES,
+    MAY_COUNT_TWICE,
+    OUT_OF_TIME,
+    PARTIAL,
+    REPEATED,
+    SOURCE_DELETED,
+    Policy,
+)
 from .tasks import Run, Task, TaskServer  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -52,6 +63,10 @@ class Work(object):
         self.times = set()  # type: Set[int]
         self.runs = []  # type: List[Run]
         self.script = None  # type: Any
+        self.sources = None  # type: Optional[List[Source]]
+        """What the script reads, by bucket id, once it is parsed."""
+        self.partial = set()  # type: Set[int]
+        """The times that were made up after clients had deleted from their source."""
         self.inputs_complete = 0.0
         """When the tasks that feed this one were made up."""
         self.queue = []  # type: List[int]
@@ -72,6 +87,8 @@ class Work(object):
     def is_complete(self, run):
         # type: (Run) -> bool
         """Return whether a run has succeeded on all of its data."""
+        if self.sources == []:  # no writer can add to its input
+            return bool(run.succeeded)
         if self.gap.outages[0].stopped <= run.started < self.inputs_complete:
             return False
         return bool(run.succeeded) and not self.gap.lacked_data(run.started)
@@ -79,6 +96,25 @@ class Work(object):
     def is_catch_up(self, run):
         # type: (Run) -> bool
         return bool(run.is_manual and run.started >= max(self.gap.resent, self.inputs_complete))
+
+    def was_skipped(self, moment):
+        # type: (int) -> bool
+        """Return whether the server has not run a time. A hole in the history alone does not show that."""
+        if any(run.scheduled == moment and not self.is_catch_up(run) for run in self.runs):
+            return False
+        return any(outage.stopped < moment + self.offset and moment <= outage.up for outage in self.gap.outages)
+
+    def lookback(self):
+        # type: () -> int
+        """Return the seconds before its scheduled time that a run may read."""
+        return int(max(self.timetable.period, self.script.longest_duration()))
+
+    def may_overwrite(self, moment):
+        # type: (int) -> bool
+        """Return whether a run could replace a result: that of the server's own run, or of another that read the same points."""
+        if self.script.sends:  # it only gets runs that have sent nothing
+            return False
+        return not self.was_skipped(moment) or self.lookback() > self.timetable.period
 
     def open_times(self):
         # type: () -> List[int]
@@ -139,12 +175,13 @@ def _pace(work):
 class TaskCatchUp(object):
     """The catch-up for one gap."""
 
-    def __init__(self, server, gap, policy, account):
-        # type: (TaskServer, Gap, Policy, Account) -> None
+    def __init__(self, server, gap, policy, account, deletes):
+        # type: (TaskServer, Gap, Policy, Account, Deletes) -> None
         self._server = server
         self._gap = gap
         self._policy = policy
         self._account = account
+        self._deletes = deletes
         self._since = gap.since - SCHEDULER_LAG - 1
 
     def run(self):
@@ -156,7 +193,9 @@ class TaskCatchUp(object):
         if not any(work.open_times() for work in works):
             return
         if not self._policy.enabled:
-            self._give_up(works, TURNED_OFF)
+            for work in works:
+                times = work.open_times()
+                self._account.turned_off(work.task.name, times, [moment for moment in times if work.was_skipped(moment)])
             return
         self._policy.wait_for_writers(self._ready_time(works))
         works = self._with_scripts(works)
@@ -201,15 +240,20 @@ class TaskCatchUp(object):
         # type: (List[Work]) -> List[Work]
         """Parse the scripts of the tasks that have open runs, or can get them while their sources are made up."""
         known = []
+        organizations = {work.task.organization for work in works}
+        bucket_ids = {organization: self._server.bucket_ids(organization) for organization in organizations}
         for work in works:
             upcoming = work.timetable.between(int(self._gap.resent - work.offset), int(self._policy.deadline - work.offset))
             if not work.open_times() and not upcoming:
                 continue
             try:
                 work.script = self._server.script(work.task)
-                known.append(work)
             except FleetError as error:
                 self._give_up([work], "its script cannot be inspected: " + problem_of(error))
+                continue
+            ids = bucket_ids[work.task.organization]
+            work.sources = [Source(ids.get(bucket, bucket), measurements) for bucket, measurements in work.script.sources()]
+            known.append(work)
         return known
 
     def _give_up(self, works, reason):
@@ -272,9 +316,8 @@ class TaskCatchUp(object):
             self._account.missed(work.task.name, times, "the task was edited after the stop")
             return []
         if work.script.may_read_own_output and not work.task.is_rule:
-            has_run = self._may_have_run(work, times)
-            self._name_runs(work, [moment for moment in times if moment in has_run], MAY_COUNT_TWICE)
-            times = [moment for moment in times if moment not in has_run]
+            self._name_runs(work, [moment for moment in times if not work.was_skipped(moment)], MAY_COUNT_TWICE)
+            times = [moment for moment in times if work.was_skipped(moment)]
         if not work.script.sends:
             return times
         may_have_sent = self._may_have_sent(work, times)
@@ -301,17 +344,7 @@ class TaskCatchUp(object):
         rule_id = work.script.rule_id()
         if times and work.task.is_rule and rule_id:
             return self._server.notified(work.task.organization, rule_id, times[0])
-        return self._may_have_run(work, times)
-
-    def _may_have_run(self, work, times):
-        # type: (Work, List[int]) -> Set[int]
-        has_run = {run.scheduled for run in work.runs}
-        for moment in times:
-            # Only the history could show that the server has not run these, and a history with a hole proves nothing.
-            was_skipped = any(outage.stopped < moment + work.offset and moment <= outage.up for outage in self._gap.outages)
-            if not was_skipped:
-                has_run.add(moment)
-        return has_run
+        return {moment for moment in times if not work.was_skipped(moment)}
 
     def _run_next(self, works):
         # type: (List[Work]) -> None
@@ -319,8 +352,14 @@ class TaskCatchUp(object):
         begun = self._policy.now()
         running = {}  # type: Dict[str, Work]
         for work in works:
+            moment = work.queue[0]
+            if self._deletes.affect(work.sources or (), moment - work.lookback(), moment):
+                if work.may_overwrite(moment):
+                    self._account.missed(work.task.name, [work.queue.pop(0)], SOURCE_DELETED)
+                    continue
+                work.partial.add(moment)
             try:
-                running[self._server.start_run(work.task, work.queue[0])] = work
+                running[self._server.start_run(work.task, moment)] = work
                 self._account.changed = True
             except FleetError as error:
                 self._account.missed(work.task.name, work.queue, problem_of(error))
@@ -355,5 +394,9 @@ class TaskCatchUp(object):
                 self._account.has_failures = True
             elif run.started < moment + work.offset:
                 self._account.made_up(work.task.name, [moment], "before its offset had passed, so without later points")
-            else:
+            elif moment in work.partial:
+                self._account.made_up(work.task.name, [moment], PARTIAL)
+            elif work.was_skipped(moment):
                 self._account.made_up(work.task.name, [moment])
+            else:
+                self._account.made_up(work.task.name, [moment], REPEATED)

@@ -137,6 +137,12 @@ class TaskServer(Api2):
         # type: () -> List[Task]
         return active_tasks(self._bolt_path)
 
+    def bucket_ids(self, organization):
+        # type: (str) -> Dict[str, str]
+        """Return by name the ids of an organization's buckets, which are the names of their directories."""
+        buckets = store.Store(self._bolt_path, only=[store.BUCKETS]).each(store.BUCKETS)
+        return {record.get("name", ""): key for key, record in buckets if record.get("orgID") == organization}
+
     def runs_tasks(self):
         # type: () -> bool
         """Return whether the scheduler is on. Early versions do not show their settings."""

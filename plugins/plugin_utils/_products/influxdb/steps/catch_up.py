@@ -41,6 +41,8 @@ def catch_up(db: InfluxDB, **options: Any) -> Result:
         "influxdb_catch_up",
         **db.local_options,
         state_dir=fleet.state_dir,
+        data_dir=db.directories["data_dir"],
+        wal_dir=db.directories["wal_dir"],
         has_stopped=bool(fleet.swap.get("downtime")),
         enabled=db.catch_up,
         delay=db.catch_up_delay,

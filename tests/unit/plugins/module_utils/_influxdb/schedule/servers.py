@@ -11,6 +11,7 @@ import json
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule import outages, tasks
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.deletes import Source
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule.policy import Policy
 
 NOON = 1798545600
@@ -39,10 +40,27 @@ def ledger(tmpdir, *periods):
     return outages.Ledger(str(tmpdir))
 
 
+class Purge(object):
+    """The deletes of a client that has purged a database up to a time, in seconds after NOON."""
+
+    def __init__(self, database=None, until=0):
+        self.database, self.until = database, until
+
+    def affect(self, sources, start, _end):
+        return start < NOON + self.until and any(source.database == self.database for source in sources)
+
+
 class Script(object):
-    def __init__(self, reads="", writes="", sends=False, may_read_own_output=False):
+    def __init__(self, reads="raw", writes="", sends=False, may_read_own_output=False, duration=0):
+        self.duration = duration
         self.may_read_own_output = may_read_own_output
         self.reads, self.writes, self.sends = set(reads.split()), set(writes.split()), sends
+
+    def sources(self):
+        return [Source(bucket, ()) for bucket in self.reads]
+
+    def longest_duration(self):
+        return self.duration
 
     def rule_id(self):
         return "rule"
@@ -71,6 +89,9 @@ class Server(object):
 
     def tasks(self):
         return list(self.own)
+
+    def bucket_ids(self, _organization):
+        return {"raw": "id of raw"}
 
     def runs_tasks(self):
         return True

@@ -18,6 +18,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils import 
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.schedule.servers import (
     NOON,
     Clock,
+    Purge,
     ledger,
 )
 
@@ -101,9 +102,15 @@ def test_a_query_may_read_its_own_output(clauses, expected):
     assert continuous.ContinuousQuery("q", "db", text).may_read_own_output is expected
 
 
+def test_the_sources_of_a_query_include_its_subqueries():
+    select = u"""SELECT sum(v) INTO a.b.o FROM "d b".rp."m.\\"x", e.rp./a.b.c/, (SELECT v FROM f..n WHERE a = 'x.y.z') GROUP BY time(1s)"""
+    assert continuous.ContinuousQuery("q", "db", definition(select)).sources == [("d b", ('m."x',)), ("e", ()), ("f", ("n",))]
+
+
 class Api(object):
     def __init__(self, *intervals):
         self.version = [1, 8, 10]
+        self.written = 1
         self.queries = [{"name": by, "_name": "db", "query": grouped("time({0})".format(by))} for by in intervals]
         self.executed, self.error, self.statistics = [], None, [{"queryOk": 0}]
 
@@ -113,13 +120,13 @@ class Api(object):
         if self.error and len(self.executed) == 2:
             raise self.error
         self.executed.append(text)
-        return []
+        return [{"written": self.written}]
 
 
-def made_up(api, tmpdir, clock, outage=(8, 13)):
+def made_up(api, tmpdir, clock, outage=(8, 13), deletes=None):
     record, account = ledger(tmpdir, outage), outages.Account()
     for gap in record.gaps(30, 0):
-        continuous.QueryCatchUp(api, gap, clock.policy(), account, record).run()
+        continuous.QueryCatchUp(api, gap, clock.policy(), account, deletes or Purge(), record).run()
         record.close(gap)
     return account.sentences()
 
@@ -130,9 +137,25 @@ def test_shorter_intervals_come_first_and_no_execution_runs_twice(tmpdir):
     with pytest.raises(KeyboardInterrupt):
         made_up(api, tmpdir, clock)
     api.error = None
-    assert "4 runs" in made_up(api, tmpdir, clock)["made_up"][0]
+    [fine, _coarse] = made_up(api, tmpdir, clock)["made_up"]
+    assert "12:00:20Z (handled by an interrupted catch-up); 2 runs" in fine and fine.endswith("(repeated after writers had resent)")
     assert made_up(api, tmpdir, clock) == {"made_up": [], "missed": []}
     assert ranges(api.executed) == [(0, 10), (10, 20), (20, 30), (30, 40), (0, 60)]
+
+
+@pytest.mark.parametrize("resample,expected", [("", [(0, 10), (30, 40)]), ("RESAMPLE FOR 20s ", [])])
+def test_no_result_is_overwritten_after_a_purge_of_its_source(tmpdir, resample, expected):
+    api = Api("10s")
+    api.queries[0]["query"] = grouped("time(10s)", resample)
+    result = made_up(api, tmpdir, Clock(NOON + 15), deletes=Purge("db", until=28))
+    assert ranges(api.executed) == expected and "clients have deleted" in result["missed"][0]
+
+
+def test_an_execution_that_writes_nothing_is_not_made_up(tmpdir):
+    api = Api("10s")
+    api.written = 0
+    result = made_up(api, tmpdir, Clock(NOON + 15))
+    assert result["made_up"] == [] and "wrote nothing" in result["missed"][0]
 
 
 def test_a_failed_execution_is_named(tmpdir):
@@ -182,6 +205,6 @@ def test_a_query_that_reads_its_own_output_is_not_repeated(tmpdir):
     account = outages.Account()
     record = ledger(tmpdir, (8, 13))
     [gap] = record.gaps(30, 0)
-    continuous.QueryCatchUp(api, gap, Clock(NOON + 15).policy(), account, record).run()
+    continuous.QueryCatchUp(api, gap, Clock(NOON + 15).policy(), account, Purge(), record).run()
     assert ranges(api.executed) == [(0, 10)]
     assert "3 runs" in account.sentences()["missed"][0]

@@ -76,3 +76,17 @@ def call(function, key, value):
 def test_a_task_may_read_its_own_output(source, target, expected):
     tree = {"files": [{"body": [call(*source), call(*target)]}]}
     assert Script(tree).may_read_own_output is expected
+
+
+@pytest.mark.parametrize(
+    "name,sources,seconds",
+    [
+        ("downsampling", [("raw", set())], 3600),
+        ("rule", [("_monitoring", set())], 3600),
+        ("unknown package", [], 0),
+        ("filters", [("a", {"m", "n"}), ("b", set()), ("c", set()), ("", set())], 90),
+    ],
+)
+def test_what_a_run_may_read(name, sources, seconds):
+    script = Script(TREES[name]["ast"])
+    assert (script.sources(), script.longest_duration()) == (sources, seconds)

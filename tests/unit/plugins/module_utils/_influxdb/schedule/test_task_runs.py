@@ -14,6 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.schedule
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.schedule.servers import (
     NOON,
     Clock,
+    Purge,
     Script,
     Server,
     ledger,
@@ -30,10 +31,10 @@ def server_of(*tasks, **options):
     return Server(Clock(NOON + periods[-1][1] + 2), periods, *tasks)
 
 
-def catch_up(server, tmpdir, **policy):
+def catch_up(server, tmpdir, deletes=None, **policy):
     account = Account()
     for gap in ledger(tmpdir, *server.periods).gaps(30, 0):
-        TaskCatchUp(server, gap, server.clock.policy(**policy), account).run()
+        TaskCatchUp(server, gap, server.clock.policy(**policy), account, deletes or Purge()).run()
     return dict(account.sentences(), unchecked=account.unchecked, has_failures=account.has_failures)
 
 
@@ -45,7 +46,29 @@ def test_skipped_and_early_runs_are_made_up_in_order_after_the_writers_have_rese
     server = server_of(task("a"))
     result = catch_up(server, tmpdir)
     assert times(server, "a") == [10, 20, 30, 40] and server.runs["a"][0].started >= NOON + 43
-    assert (result["made_up"], result["missed"]) == (['task "a" (a): 4 runs for 2026-12-29T12:00:10Z to 2026-12-29T12:00:40Z'], [])
+    repeats = "3 runs for 2026-12-29T12:00:20Z to 2026-12-29T12:00:40Z (repeated after writers had resent)"
+    assert (result["made_up"], result["missed"]) == (['task "a" (a): 1 run for 2026-12-29T12:00:10Z; ' + repeats], [])
+
+
+@pytest.mark.parametrize(
+    "script,expected",
+    [
+        (Script(), [10, 40]),
+        (Script(duration=15), []),  # even the skipped run overlaps the one before it
+        (Script(reads="other"), [10, 20, 30, 40]),
+    ],
+)
+def test_no_result_is_overwritten_after_a_purge_of_its_source(tmpdir, script, expected):
+    server = server_of(task("a", script))
+    result = catch_up(server, tmpdir, Purge("id of raw", until=28))
+    assert times(server, "a") == expected
+    assert ("clients have deleted" in "".join(result["missed"])) == (len(expected) < 4)
+    assert ("12:00:10Z (without the points that clients had deleted)" in "".join(result["made_up"])) == (len(expected) == 2)
+
+
+def test_a_task_that_reads_no_bucket_lacked_no_points(tmpdir):
+    server = server_of(task("a", Script(reads="", sends=True)))
+    assert catch_up(server, tmpdir)["missed"] == [] and times(server, "a") == [10]
 
 
 @pytest.mark.parametrize("record", [{"every": "1h"}, {"every": "1m", "offset": "7s"}, {"createdAt": 42}])
@@ -143,11 +166,14 @@ def test_a_task_that_keeps_failing_is_given_up(tmpdir):
     assert (times(server, "a"), result["made_up"], len(result["missed"]), result["has_failures"]) == ([10, 20, 30], [], 1, True)
 
 
-@pytest.mark.parametrize("record,policy", [({}, {"enabled": False}), ({"updatedAt": 14}, {})])
-def test_work_that_may_not_run_is_named(tmpdir, record, policy):
+@pytest.mark.parametrize(
+    "record,policy,expected",
+    [({}, {"enabled": False}, "1 run for 2026-12-29T12:00:10Z (skipped;"), ({"updatedAt": 14}, {}, "4 runs")],
+)
+def test_work_that_may_not_run_is_named(tmpdir, record, policy, expected):
     server = server_of(task("a", **record))
     [missed] = catch_up(server, tmpdir, **policy)["missed"]
-    assert server.started == [] and "4 runs" in missed
+    assert server.started == [] and expected in missed
 
 
 @pytest.mark.parametrize("source", ["org", "script", "notifications"])
