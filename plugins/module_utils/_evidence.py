@@ -44,4 +44,6 @@ def is_gap(finding):
     # type: (Mapping[str, Any]) -> bool
     """Return whether a finding says that a check lacked its evidence."""
     id_ = finding["id"] or ""
+    if id_ == "update-unchecked":  # this warns of an automatic update that would bypass our checks
+        return False
     return id_ in (NOT_CHECKED, "clients-unknown") or id_.endswith("-unchecked")

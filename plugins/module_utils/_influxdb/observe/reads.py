@@ -160,7 +160,7 @@ class InfluxdbReads(answers.Source):
         if self._was_dropped(request):
             return answers.BY_CLIENT
         was_all_local = len(recorded["mark"]) == len(request["shards"])
-        # Observed: InfluxDB Cluster 1.2.0 cannot read the shards of a 1.1.2 node. The last data node compares all replicas.
+        # Observed: InfluxDB Cluster 1.2.0 can fail to read the shards of a 1.1.2 node. The last data node compares all replicas.
         if self._is_mixed and not was_all_local and self._is_listed(request):
             return answers.MIXED_VERSIONS
         if loss.error or not self._directories:
