@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import getpass
 import os
+import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -104,33 +105,54 @@ def test_an_upgrade_differs_only_as_predicted_while_operators_and_clients_work(s
     assert service.compare() == {}
 
 
-@pytest.mark.parametrize(("password", "expected"), [("bob-password", []), ("changed", ["jobs-stopped"])])
-def test_a_job_whose_user_could_not_log_in_during_maintenance_mode_has_not_stopped(
-    start_couchdb, tmp_path, password, expected
-):
-    server = start_couchdb(NEW)
+def open_shop(server, *users):
+    for name in users:
+        server.put(
+            f"/_users/org.couchdb.user:{name}", {"name": name, "password": "secret", "type": "user", "roles": []}
+        )
+    server.put("/shop?q=1")
+    server.put("/shop/_security", {"members": {"names": users}, "admins": {"names": users}})
+    server.put("/shop/_design/a", {"filters": {"all": "function () { return true; }"}})
+
+
+def change_password(server, name):
+    path = f"/_users/org.couchdb.user:{name}"
+    server.put(path, {**server.get(path), "password": "changed"})
+
+
+def test_a_failed_login_in_maintenance_mode_is_excused_only_if_this_server_admits_it_now(start_couchdb, old, tmp_path):
+    server = start_couchdb(NEW, config={"cluster": {"q": 1}})
     service = Service(server, tmp_path)
-    user = {"name": "bob", "password": "bob-password", "type": "user", "roles": []}
-    revision = server.put("/_users/org.couchdb.user:bob", user)["rev"]
-    server.put("/shop")
-    server.put("/shop/_security", {"members": {"names": ["bob"]}, "admins": {"names": ["bob"]}})
-    replicate(server, "copy", source=server.url.replace("//", "//bob:bob-password@") + "/shop")
+    open_shop(server, "ann", "bob")
+    open_shop(old, "bob")
+    sources = {
+        "plain": (server, "bob"),
+        "filtered": (server, "bob"),
+        "changed": (server, "ann"),
+        "remote": (old, "bob"),
+    }
+    for name, (source, user) in sources.items():
+        options = {"filter": "a/all"} if name == "filtered" else {}
+        replicate(server, name, source=source.url.replace("//", f"//{user}:secret@") + "/shop", **options)
 
-    def job_is(*states):
-        return server.request("GET", "/_scheduler/docs/_replicator/copy")[1].get("state") in states
+    def all_jobs_are(*states):
+        return [job["state"] in states for job in server.get("/_scheduler/docs")["docs"]] == [True] * len(sources)
 
-    wait_until("the job runs", lambda: job_is("running"))
+    wait_until("the jobs run", lambda: all_jobs_are("running"))
     service.record()
-    server.put("/_users/org.couchdb.user:bob", {**user, "_rev": revision, "password": password})
+    change_password(server, "ann")
+    change_password(old, "bob")
     server.put(f"{CONFIG}/couchdb/maintenance_mode", "true")
     server.start()
-    wait_until("the job has failed", lambda: "unauthorized" in server.log.read_text())
+    wait_until(
+        "the jobs have failed", lambda: server.log.read_text().count("auth plugin initialization") >= len(sources)
+    )
     server.put(f"{CONFIG}/couchdb/maintenance_mode", "false")
-    wait_until("the failure is shown", lambda: job_is("crashing", "error"))
+    wait_until("the failures are shown", lambda: all_jobs_are("crashing", "error"))
     result = baseline.compare(Observer, service.params, False)
-    assert list(messages(result)) == expected
-    assert len(result["not_checked"]) == 1 - len(expected)
-    assert "bob-password" not in str(result)
+    assert re.findall(r"_replicator/(\w+)", str(messages(result))) == ["changed", "remote"]
+    assert re.findall(r"_replicator/(\w+)", str(result["not_checked"])) == ["filtered", "plain"]
+    assert "secret@" not in str(result)
 
 
 def test_a_database_that_is_deleted_while_the_shards_are_recorded_is_not_lost(new, tmp_path, monkeypatch):

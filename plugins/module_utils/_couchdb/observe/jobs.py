@@ -8,7 +8,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import base64
 import json
 import re
 
@@ -20,7 +19,7 @@ from ..api.api import url_path
 from ..api.paging import documents
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -29,22 +28,21 @@ ALL = "?limit=1000000"
 PREFIX = "the replication "
 TRANSIENT = "the replication {0}, which has no document and ends with a restart"
 UNAUTHORIZED = "crashes: unauthorized"
-RETRIES = u"Could not check {0}: its login failed while the node was starting. It works now, and CouchDB retries the job within minutes"
-LOGIN_IN_URL = re.compile(r"https?://([^:/@]+):([^/]*)@")
+RETRIES = u"Could not check {0}: its login failed while the node was starting, and works now. CouchDB retries the job within minutes"
 REJECTED = re.compile(r"unauthorized|forbidden|tls_alert|bad_cert|compilation_error|invalid_")
 """Errors that a retry does not cure. After others, such as those that the node's own restart causes, a job backs off for minutes."""
 
 
-def observe(client, is_own_user=None):
-    # type: (Any, Optional[Callable[[str, str], bool]]) -> Dict[str, Any]
+def observe(client, is_outdated=None):
+    # type: (Any, Optional[Callable[[str, Dict[str, Any]], bool]]) -> Dict[str, Any]
     """Return jobs, unchecked, and job_documents with a digest of what the client wrote into each document.
 
     A job is named after its document, because it moves between the nodes.
-    is_own_user, after a restart, returns whether a name and a password are those of a user in this server's users database.
+    is_outdated, after a restart, is that of job_logins.JobLogins.
     """
     found = {"jobs": {}, "job_documents": {}, "unchecked": []}  # type: Dict[str, Any]
     for database in [name for name in client.all_dbs() if name.rpartition("/")[2] == "_replicator"]:
-        client.unless_deleted(database, lambda name: _read(client, name, found, is_own_user))
+        client.unless_deleted(database, lambda name: _read(client, name, found, is_outdated))
     if client.api() >= SCHEDULER:
         own = client.node_name()
         for job in client.request("GET", "/_scheduler/jobs" + ALL)["jobs"]:
@@ -53,48 +51,29 @@ def observe(client, is_own_user=None):
     return found
 
 
-def _read(client, database, found, is_own_user):
-    # type: (Any, str, Dict[str, Any], Optional[Callable[[str, str], bool]]) -> None
+def _read(client, database, found, is_outdated):
+    # type: (Any, str, Dict[str, Any], Optional[Callable[[str, Dict[str, Any]], bool]]) -> None
     scheduled = client.find(url_path("_scheduler", "docs", database) + ALL) if client.api() >= SCHEDULER else None
     entries = {entry["doc_id"]: entry for entry in (scheduled or {}).get("docs", ())}
     for document in documents(client, database):
         if not document["_id"].startswith("_design/") and document.get("_replication_state") != "completed":
             name = u"{0}{1}/{2}".format(PREFIX, database, document["_id"])
             written = {key: value for key, value in document.items() if not key.startswith("_")}
-            found["jobs"][name] = state(document, entries.get(document["_id"]) or {})
+            entry = entries.get(document["_id"]) or {}
+            found["jobs"][name] = state(document, entry)
             found["job_documents"][name] = digest(json.dumps(written, sort_keys=True))
-            # The node starts in maintenance mode, in which it cannot read its users. Such a job then backs off for minutes.
-            if is_own_user and found["jobs"][name] == UNAUTHORIZED and any(is_own_user(*login) for login in logins(document)):
+            if is_outdated and found["jobs"][name] == UNAUTHORIZED and is_outdated(_error(entry), document):
                 found["jobs"][name] = rule.RUNS
                 found["unchecked"].append(RETRIES.format(name))
 
 
-def logins(document):
-    # type: (Dict[str, Any]) -> List[Tuple[str, str]]
-    """Return the user names and passwords of a job's source and target, in each of the three forms that CouchDB takes."""
-    pairs = []
-    for endpoint in (document.get("source"), document.get("target")):
-        if not isinstance(endpoint, dict):
-            endpoint = {"url": endpoint}
-        basic = (endpoint.get("auth") or {}).get("basic") or {}
-        if basic.get("username"):
-            pairs.append((to_native(basic["username"]), to_native(basic.get("password", ""))))
-        for header, value in (endpoint.get("headers") or {}).items():
-            if header.lower() == "authorization" and value.startswith("Basic "):
-                pairs += _decoded(value[len("Basic ") :])
-        in_url = LOGIN_IN_URL.match(to_native(endpoint.get("url") or ""))
-        if in_url:
-            pairs.append((in_url.group(1), in_url.group(2)))  # the replicator does not decode them
-    return pairs
-
-
-def _decoded(credentials):
-    # type: (str) -> List[Tuple[str, str]]
-    try:
-        user, _colon, password = to_native(base64.b64decode(credentials)).partition(":")
-    except (ValueError, TypeError):
-        return []
-    return [(user, password)]
+def _error(entry):
+    # type: (Dict[str, Any]) -> str
+    """Return the error of a scheduler entry. Before 3.0, it is the whole info."""
+    info = entry["info"]
+    if isinstance(info, dict):
+        info = info.get("error", "")
+    return str(to_native(info))
 
 
 def state(document, entry):

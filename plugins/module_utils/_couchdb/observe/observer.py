@@ -18,17 +18,18 @@ from ..._host.account import has_access
 from ..._host.store import native
 from ..._packages import staging
 from ..._runtime.current import runtime
-from ..._service import rule
+from ..._service import listeners, rule
 from ..._service.observer import Observer, conceal, digest
 from ..api.client import LOCAL_ALIAS, connect_locally
 from ..config import config, defaults, erlang, ini, live_file, ports
 from ..config.own_settings import FORMATS, FORMATS_TEXT, READS_BOTH, release
 from . import jobs, logins, search
 from .clients import CouchdbReader
+from .job_logins import JobLogins
 from .reads import CouchdbReads
 
 try:
-    from typing import Any, Callable, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 
     Settings = Dict[Tuple[str, str], str]
     Version = Tuple[int, ...]
@@ -142,7 +143,7 @@ class CouchdbObserver(CloudantObserver):
         # type: (Found, Found) -> None
         super(CouchdbObserver, self).__init__(params, baseline)
         self._live = {}  # type: Settings
-        self._tried_logins = {}  # type: Dict[Tuple[str, str], bool]
+        self._job_logins = None  # type: Optional[JobLogins]
 
     def parts(self):
         # type: () -> List[Callable[[], Found]]
@@ -154,21 +155,14 @@ class CouchdbObserver(CloudantObserver):
 
     def _jobs(self):
         # type: () -> Found
-        is_own_user = self._is_own_user if self.baseline else None
-        return self._in_service(lambda: jobs.observe(self.client, is_own_user))
-
-    def _is_own_user(self, user, password):
-        # type: (str, str) -> bool
-        """Return whether a login of the users database works. Each is tried once, because failures count toward a lockout."""
-        if ("admins", user) in self._live:
-            return False
-        if (user, password) not in self._tried_logins:
-            try:
-                session = connect_locally(dict(self._address, username=user, password=password)).request("GET", "/_session")
-                self._tried_logins[user, password] = bool(session["userCtx"]["name"])
-            except FleetError:
-                self._tried_logins[user, password] = False
-        return self._tried_logins[user, password]
+        if not (self.baseline and self.processes):
+            return super(CouchdbObserver, self)._jobs()
+        # It lasts for all observations of a comparison, so that a wrong password is sent only once.
+        if not self._job_logins:
+            sockets = listeners.sockets_of(self.processes[0]["pid"])
+            self._job_logins = JobLogins(self._address, sockets, _administrators(self._live))
+        is_outdated = self._job_logins.is_outdated
+        return self._in_service(lambda: jobs.observe(self.client, is_outdated))
 
     def _features(self):
         # type: () -> Found
