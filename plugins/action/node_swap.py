@@ -83,6 +83,8 @@ class ActionModule(FollowingAction):
         if is_running or crashed(result):
             self._show_step(result.get("step", ""))
             self._deadline.observe(result.get("progress", 0))
+        elif result.get("outcome") == "unchanged":  # its downtime is that of an earlier swap
+            self._print(OUTCOMES["unchanged"])
         elif result.get("outcome") in OUTCOMES:
             # If the service was down before, the swap knows only a part of the downtime.
             downtime = boolean(self._arguments.get("serving", True), strict=False) and result.get("downtime")

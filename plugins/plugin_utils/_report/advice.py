@@ -191,7 +191,7 @@ def _unverified(node: NodeReport, context: _Context) -> list[str]:
 
 
 def _rollback_failed(node: NodeReport, context: _Context) -> list[str]:
-    if (node["swap"] or {}).get("outcome") == "restored":
+    if status.is_restored(node, context.back):
         return [
             "The old version was restored and started, but a later step failed. Check first whether the node serves clients.",
             _backup_location(node, context),

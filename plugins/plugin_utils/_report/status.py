@@ -51,6 +51,12 @@ def missed_deadline(node: Facts) -> bool:
     return bool(node["status"] == "later" and node["phase"] == "gate")
 
 
+def is_restored(node: Facts, back: bool) -> bool:
+    """Return whether a swap has started the old version. In a rollback or a recovery, an earlier run's swap counts too."""
+    outcome = (node["swap"] or {}).get("outcome")
+    return outcome == "restored" or (back and outcome == "unchanged" and not node["one_way"])
+
+
 def was_changed(node: Facts) -> bool:
     """Return whether the run started to change a node."""
     return any(entry["phase"] in _CHANGING and entry["status"] != "skipped" for entry in node["timeline"])

@@ -32,6 +32,10 @@ _FAILURES = {
     "refused": ("was refused", "were refused"),
     "held": ("was held back", "were held back"),
 }
+_RESTORED_ONLY = (
+    "has the old version again, but did not finish its rollback",
+    "have the old version again, but did not finish their rollback",
+)
 
 # Verification results, strongest first.
 _NODE_CLAIMS = {
@@ -252,6 +256,8 @@ def _failure_clause(group: Nodes, back: bool) -> str:
     phrase = _verb(group, *_FAILURES[node["status"]])
     if back and node["status"] == "rollback_failed":
         phrase = "could not be recovered" if any(node["one_way"] for node in group) else "could not be rolled back"
+    if node["status"] == "rollback_failed" and all(status.is_restored(member, back) for member in group):
+        phrase = _verb(group, *_RESTORED_ONLY)
     if len(group) == 1 and node["status"] in ("rolled_back", "rollback_unverified") and node["from"]:
         phrase = f"was rolled back to {node['to' if back else 'from']} and serves"
     if node["status"] in ("unverified", "rollback_unverified"):

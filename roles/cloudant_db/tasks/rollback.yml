@@ -12,7 +12,7 @@
         - name: Take the node out of service
           ansible.builtin.include_tasks: leave_service.yml
 
-        - name: Restore the old version, or finish the installation of Cloudant Local
+        - name: Restore the installation
           dbfleet.upgrade.fleet_step: {step: cloudant_db.undo}
 
         - name: Return the node to service

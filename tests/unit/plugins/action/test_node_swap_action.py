@@ -78,6 +78,12 @@ def test_a_part_of_the_downtime_is_not_shown() -> None:
     assert node.said == ["the new version serves"]
 
 
+def test_the_downtime_of_an_earlier_swap_is_not_shown() -> None:
+    node = Node([dict(DONE, outcome="unchanged")])
+    node.follow()
+    assert node.said == ["nothing to do"]
+
+
 def test_a_line_only_when_the_step_changes() -> None:
     node = Node([RUNNING, RUNNING, dict(RUNNING, step="ready"), DONE])
     assert node.follow() == dict(DONE, disconnected=0.0)

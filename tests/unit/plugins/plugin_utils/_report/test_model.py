@@ -363,6 +363,24 @@ def test_the_verdict_of_a_rollback(direction: str, rows: list[Any], nodes: list[
 
 
 @pytest.mark.parametrize(
+    ("direction", "swap", "is_restored"),
+    [
+        ("upgrade", "restored", True),
+        ("upgrade", "unchanged", False),
+        ("recover", "unchanged", True),
+        ("rollback", "restored", True),
+        ("rollback", "swapped", False),
+    ],
+)
+def test_a_failed_rollback_says_whether_the_old_version_is_back(direction: str, swap: str, is_restored: bool) -> None:
+    facts = {**bad("a", "rollback_failed"), "swap": {"outcome": swap}}
+    report = build(RUN, plan(row("a"), direction=direction), [facts])
+    assert ("has the old version again, but did not finish its rollback" in report["verdict"]) is is_restored
+    assert ("could not be rolled back" in report["verdict"]) is not is_restored
+    assert ("assume that it is down" in str(report)) is not is_restored
+
+
+@pytest.mark.parametrize(
     ("direction", "read"), [("recover", "recover"), ("rollback", "rollback"), (None, "upgrade"), ("away", "upgrade")]
 )
 def test_the_direction(direction: Any, read: str) -> None:
