@@ -22,6 +22,12 @@ def begin(fleet: Fleet, is_exact: bool = True, ends_with_swap: bool = False) -> 
         fleet.outage = {**fleet.outage, "is_held": True}
 
 
+def resume(fleet: Fleet, since: float) -> None:
+    """Continue an outage that an earlier run left open, unless this run already counts one."""
+    if not fleet.outage:
+        _open(fleet, min(since, time.time()), is_exact=False)
+
+
 def _open(fleet: Fleet, since: float, is_exact: bool) -> None:
     known = fleet.outage
     at_least = bool(known.get("at_least") or not (is_exact or known.get("since")))

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import partial
 
 from ansible.utils.display import Display
@@ -66,6 +66,8 @@ def write_record(db: CloudantDb) -> None:
     db.swap_admits = db.is_couchdb and len(node["nodes"]) == 1
     db.admitted = db.is_nolb = False
     if db.up_status != "ok" and not is_lockout(db.response.get("msg", "")):
+        if since := node["resume"].get("out_since"):
+            outage.resume(db.fleet, since)
         outage.begin(db.fleet, is_exact=False, ends_with_swap=db.swap_admits)
     if db.is_couchdb and len(node["nodes"]) > 1 and not node["resume"] and db.up_status == "ok":
         # If the replicas agree now, a difference after the restart is a change that this node missed.
@@ -251,5 +253,20 @@ def clear_records(db: CloudantDb) -> None:
 
 def mark_unverified(db: CloudantDb) -> None:
     """While the maintenance record has this mark, later runs compare with the same baseline, even if the node is back in service."""
-    db.fleet.record_open("cloudant_db", {**(db.maintenance or db.node["resume"]), "unverified": True})
+    db.fleet.record_open("cloudant_db", {**_current_record(db), "unverified": True})
     db.unverified = True
+
+
+def record_outage(db: CloudantDb) -> None:
+    """Record since when a node that this run leaves out of service has been out, for the downtime of the next run."""
+    record, since = _current_record(db), db.fleet.outage.get("since")
+    if record and since:
+        with suppress(ModuleError):  # it must not hide the failure
+            db.fleet.record_open("cloudant_db", {**record, "unverified": db.unverified, "out_since": since})
+
+
+def _current_record(db: CloudantDb) -> Result:
+    """Return the maintenance record without the outage of an earlier run, which may have ended."""
+    record = dict(db.maintenance or db.node["resume"])
+    record.pop("out_since", None)
+    return record

@@ -14,7 +14,16 @@ from ..health import not_serving
 from ..lockout import is_lockout
 from ..scope import CloudantDb
 from .flavours import FLAVOURS
-from .maintenance import DOWN, IN_MAINTENANCE, NO_ROLLBACK, OUT_OF_ROTATION, clear_state, mark_unverified, settle_config
+from .maintenance import (
+    DOWN,
+    IN_MAINTENANCE,
+    NO_ROLLBACK,
+    OUT_OF_ROTATION,
+    clear_state,
+    mark_unverified,
+    record_outage,
+    settle_config,
+)
 from .rejoin import sync_missed_security, sync_over_http
 from .upgrade import load_state
 
@@ -77,6 +86,7 @@ def report_failure(db: CloudantDb) -> None:
     clear_state(db)
     db.fleet.out_of_service = db.up_status != "ok"
     if db.fleet.out_of_service:
+        record_outage(db)
         raise FleetError(f"{db.rollback_error} {_state_out_of_service(db)}")
     raise FleetError(db.rollback_error)
 

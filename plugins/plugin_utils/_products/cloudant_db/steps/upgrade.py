@@ -18,6 +18,7 @@ from ..scope import CloudantDb
 from ..verification import verified_summary
 from .couchdb import is_unusable
 from .flavours import FLAVOURS
+from .maintenance import record_outage
 
 
 def stage(db: CloudantDb) -> None:
@@ -67,6 +68,8 @@ def fail_upgrade(db: CloudantDb) -> None:
     fleet = db.fleet
     if fleet.safe_state and db.is_couchdb and fleet.rollback == "auto" and is_unusable(db):
         fleet.safe_state = ""
+    if fleet.safe_state:  # no rollback follows
+        record_outage(db)
     raise FleetError(reason(db.variables["ansible_failed_result"]))
 
 

@@ -19,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api.trans
     http_error,
 )
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import outage
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db import (
     balancers,
     formats,
@@ -165,6 +166,25 @@ def test_a_failed_rollback_reports_the_state_of_the_node(flavour, response, stat
         rollback.report_failure(db)
     assert str(error.value) == f"No start. {state}".strip()
     assert (db.fleet.out_of_service, "file" in modules.names) == (bool(state), not state)
+
+
+@pytest.mark.parametrize("last_step", [rollback.report_failure, upgrade.fail_upgrade])
+@pytest.mark.parametrize(("status", "downtime"), [("maintenance_mode", 600), ("ok", None)])
+def test_the_next_run_counts_the_time_that_a_node_was_left_out_of_service(monkeypatch, last_step, status, downtime):
+    variables = {"ansible_failed_result": {"msg": "Lost"}, "fleet_standing": maintenance.IN_MAINTENANCE}
+    first, modules = node({"cloudant_node_info": server("maintenance_mode")}, fleet_swap={"outcome": ""}, **variables)
+    first.unverified = True
+    monkeypatch.setattr(time, "time", lambda: 1000.0)
+    outage.begin(first.fleet)
+    with pytest.raises(FleetError):
+        last_step(first)
+    [record] = written(modules)
+    assert record["unverified"]
+
+    monkeypatch.setattr(time, "time", lambda: 1600.0)
+    second, _modules = node({"cloudant_node_info": server(status)}, cloudant_db_node={**NODE, "resume": record})
+    maintenance.write_record(second)
+    assert outage.total(second.fleet)["downtime"] == downtime
 
 
 @pytest.mark.parametrize(
