@@ -35,7 +35,6 @@ from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant
 )
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils import evidence
 from dbfleet_lab.couch_binaries import NEW
-from dbfleet_lab.shell import wait_until
 
 VIEWS = {"views": {"all": {"map": "function (d) { emit(d._id, 1); }"}}}
 CONNECTION = {"ssl": False, "validate_certs": True, "ca_path": None, "timeout": 9, "auth": "basic", "retries": 0}
@@ -134,8 +133,8 @@ def test_the_security_gate(nodes, responses):
 def compared(new, tmp_path):
     """A function that returns the comparison of a node in maintenance mode with its baseline."""
     create(new, "shop")
-    # The server writes this soon after a reset, and a later write would excuse another _security.
-    wait_until("_users has its design document", lambda: new.request("GET", "/_users/_design/_auth")[0] == 200)
+    # The server writes its design document seconds after a reset, and such a write would excuse another _security.
+    new.delete("/_users")
     call(cloudant_baseline, new, state="recorded", state_dir=str(tmp_path))
     new.put(MAINTENANCE, "true")
     return lambda: call(cloudant_baseline, new, state="compared", state_dir=str(tmp_path))
