@@ -77,6 +77,7 @@ ROUTES = {
 }
 ROUTES.update((prefix + name, _route()) for prefix, names in UNCHANGED.items() for name in names.split())
 
+NOT_A_STRING = '[^"].*'
 BEHAVIOR = [
     Row(
         "replicate-anonymous",
@@ -103,6 +104,20 @@ BEHAVIOR = [
         "match rows by their key, or use _all_docs",
         changes=[Across((3, 4))],
         sign=AnyOf(Sign(method="POST"), Sign(parameters={"keys": ".+"})),
+    ),
+    Row(
+        "ids-not-strings",
+        ["/DB/_all_docs"],
+        "returns no rows, in place of all, from _all_docs for a key or an upper bound that is not a string, such as endkey={}",
+        "send ids as JSON strings, and leave out a bound that is open",
+        changes=[Across((3, 4))],
+        sign=AnyOf(
+            Sign(parameters={"key": NOT_A_STRING}),
+            Sign(parameters={"endkey": NOT_A_STRING}),
+            Sign(parameters={"end_key": NOT_A_STRING}),
+            Sign(parameters={"startkey": NOT_A_STRING, "descending": "true"}),
+            Sign(parameters={"start_key": NOT_A_STRING, "descending": "true"}),
+        ),
     ),
     Row(
         "explain-format",
