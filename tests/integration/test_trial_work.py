@@ -22,6 +22,7 @@ import pytest
 from trial import Trial
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._clients.usage import new_usage, new_use
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.server import rehearsal
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import clone, control, service_limits
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.server import Server
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial.subscriptions import EmptyServer
@@ -43,6 +44,7 @@ def run(server, tmp_path):
     trial, numbers = Trial(server, tmp_path / "state"), itertools.count()
 
     def run_trial(**options):
+        options = {"process": server.process.pid, **options}  # a test may have restarted it
         result = trial.call(
             verify_files=False, replace=True, user=getpass.getuser(), run_id=str(next(numbers)), **options
         )
@@ -64,6 +66,13 @@ def conversion(tmp_path):
     setup = {"org": "org", "username": "operator", "password": "long-enough"}
     files = {"program": str(binary_of("2.9.1")), "config": str(tmp_path / "config.toml")}
     return {"conversion": setup, "token": "operator-token", **files}
+
+
+def require_login(server):
+    server.query(f"CREATE USER {ADMIN[0]} WITH PASSWORD '{ADMIN[1]}' WITH ALL PRIVILEGES")
+    server.config["http"] = {"auth-enabled": True}
+    server.credentials = ADMIN
+    server.restart()
 
 
 def set_limit(monkeypatch, kind, amount):
@@ -183,11 +192,17 @@ def destinations(server, run):
 
 
 @pytest.mark.usefixtures("destinations")
-def test_points_pass_through_each_protocol_and_reach_no_real_destination(run):
+def test_points_pass_through_each_protocol_and_reach_no_real_destination(server, run, monkeypatch):
+    def with_subscriber(directory, real=rehearsal.isolating_environment):
+        """Before 1.2, the subscriber cannot be turned off."""
+        return real(directory) | {"INFLUXDB_SUBSCRIBER_ENABLED": "true"}
+
+    require_login(server)
+    monkeypatch.setattr(rehearsal, "isolating_environment", with_subscriber)
     result = run()
     if result["version"] == "1.12.4":
         pytest.skip("1.12.4 truncates the points that it sends over UDP")
-    assert (result["passed"], result["messages"]) == (["subscriptions over http and https and udp"], {})
+    assert (result["passed"], result["messages"]) == (["1 login", "subscriptions over http and https and udp"], {})
 
 
 @extra
@@ -229,6 +244,32 @@ def test_a_login_that_worked_without_a_grant_is_refused_after_a_conversion(serve
 
 
 @extra
+def test_a_login_without_grants_is_refused_only_after_a_conversion(server, run, conversion):
+    server.query("CREATE USER probe WITH PASSWORD 'long-enough'")
+    require_login(server)
+    usage = usage_of(("probe", "/query", ""))
+    assert run(usage=usage)["passed"] == ["1 login"]
+    message = run(**conversion, usage=usage)["messages"]["trial-logins"]
+    assert message.endswith('user "probe", who has no grants, cannot log in')
+    server.query("GRANT READ ON db TO probe")
+    assert run(**conversion, usage=usage)["passed"] == ["1 login"]
+
+
+@extra
+def test_a_database_that_is_absent_only_during_the_cloning_is_no_finding(server, run, monkeypatch):
+    def clone_between(*arguments, real=clone.clone):
+        monkeypatch.setattr(clone, "clone", real)  # the later rounds find the database
+        server.query("DROP DATABASE db")
+        real(*arguments)
+        server.query("CREATE DATABASE db")
+
+    require_login(server)
+    monkeypatch.setattr(clone, "clone", clone_between)
+    result = run()
+    assert (result["problem"], result["messages"], result["served"]["differences"]) == ("", {}, [])
+
+
+@extra
 def test_a_grant_that_is_revoked_only_during_the_cloning_is_no_finding(server, run, conversion, monkeypatch):
     def clone_between(*arguments, real=clone.clone):
         server.query("REVOKE ALL ON db FROM agent")
@@ -242,11 +283,8 @@ def test_a_grant_that_is_revoked_only_during_the_cloning_is_no_finding(server, r
 
 
 def test_a_grant_that_the_restart_loses_is_named(server, run):
-    server.query(f"CREATE USER {ADMIN[0]} WITH PASSWORD '{ADMIN[1]}' WITH ALL PRIVILEGES")
     server.query("""CREATE USER "we'ird ü" WITH PASSWORD 'secret'""")
-    server.config["http"] = {"auth-enabled": True}
-    server.credentials = ADMIN
-    server.restart()
+    require_login(server)
     without_grant = (server.meta_dir / "meta.db").read_bytes()
     server.query("""GRANT ALL ON db TO "we'ird ü\"""")
     assert run()["passed"] == ["2 logins"]
@@ -290,6 +328,6 @@ def test_a_field_named_time_is_no_surplus_after_a_conversion(server, run, conver
     server.binary = REAL_1_12
     server.restart()
     server.client().request("POST", "/write", {"db": "db"}, b"tf v=1,time=5 1")
-    result = run(**conversion, process=server.process.pid)
+    result = run(**conversion)
     assert result["messages"] == {}
     assert (result["problem"], result["served"]["differences"], result["served"]["before"]["values"]) == ("", [], 1)

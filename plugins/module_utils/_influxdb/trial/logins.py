@@ -4,8 +4,11 @@
 
 """Checks that the logins in use keep their rights on a trial server.
 
-1.x logs the user of each request. Each such user gets a temporary password in the clone, and then writes and reads there as its clients
-do. If the log does not show all clients, every user is tried with its grants. The real passwords are unknown, so they are not tested.
+1.x logs the user of each request. Each such user gets a temporary password in the clone, and then sends writes and reads there. If the
+log does not show all clients, every user is tried with its grants. The real passwords are unknown, so they are not tested.
+
+A write has only an invalid line, which every version rejects after it has checked the login. A point must never be stored: before 1.2,
+the server ignores [subscriber] enabled, and would pass it on to the real destinations of the clone's subscriptions.
 
 2.x does not show which tokens are in use, so the permissions of all of them are compared.
 
@@ -41,7 +44,10 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 ID = "trial-logins"
 READ, WRITE = "READ", "WRITE"
+LOG_IN = "LOG IN"
+"""All that a user without grants can do. It suffices for SHOW DATABASES, which health checks send."""
 MEASUREMENT = "dbfleet_trial"
+INVALID_LINE = b"dbfleet_trial value="
 REFUSALS = (401, 403, 404)
 MAX_RIGHTS = 200
 """2.x hashes the password for each request."""
@@ -92,6 +98,8 @@ def _used(user, use, databases, granted, requires_login):
     if use["endpoint"] not in (routes.QUERY, routes.WRITE):  # the client findings cover the endpoints that need tokens
         return []
     action = WRITE if use["endpoint"] == routes.WRITE else READ
+    if action == READ and requires_login and databases and not granted:
+        return [Right(user["name"], LOG_IN, u"", u"")]
     if use["resource"]:
         allowed = [database for database in databases if not requires_login or _may(user, action, database)]
         return [Right(user["name"], action, *place) for place in _places(allowed, use["resource"])]
@@ -128,6 +136,16 @@ def _has_grant(users, right):
         if to_text(user["name"]) == right.user:
             grants = {to_text(name): privilege for name, privilege in user["grants"].items()}
             return _may(dict(user, grants=grants), right.action, {"name": right.database})
+    return False
+
+
+def _has_policy(databases, right):
+    # type: (List[Dict[str, Any]], Right) -> bool
+    """Return whether the databases of a meta.db have the retention policy that a right refers to."""
+    for database in databases:
+        if to_text(database["name"]) == right.database:
+            names = [to_text(policy["name"]) for policy in database["retention_policies"]]
+            return (right.policy or to_text(database["default_policy"])) in names
     return False
 
 
@@ -168,13 +186,17 @@ class Users(object):
 
     def _granted_since_clone(self, rights):
         # type: (List[Right]) -> List[Right]
-        """Return the rights that the clone lacks only because it was made between a REVOKE and a GRANT."""
+        """Return the rights that the clone lacks only because it was made between a REVOKE and a GRANT, or a DROP and a CREATE."""
         current = _meta_db(os_path(self._params["meta_dir"]))
         if current == self._cloned_meta_db:
             return []
         # The server saves all of its metadata with each change, so a restart would no longer lose a grant.
-        cloned = meta_file.parse_metastore(self._cloned_meta_db)["users"]
-        return [right for right in rights if right in self._granted_before and not _has_grant(cloned, right)]
+        cloned = meta_file.parse_metastore(self._cloned_meta_db)
+        lacking = []
+        for right in self._granted_before.intersection(rights):
+            if not _has_grant(cloned["users"], right) or not _has_policy(cloned["databases"], right):
+                lacking.append(right)
+        return lacking
 
     def _needed(self):
         # type: () -> Set[Right]
@@ -189,7 +211,7 @@ class Users(object):
 
     def check(self, trial, params, version, outcome):
         # type: (Any, Dict[str, Any], str, Any) -> None
-        """This changes the trial server's data and passwords, so it must be its last use. params: those of the trial server."""
+        """This changes the trial server's passwords, so it must be its last use. params: those of the trial server."""
         if not self._params["conversion"] and not _requires_login(params):
             return
         # Writes come first: a client that may not write loses data.
@@ -234,6 +256,9 @@ def _sentences(rights):
         databases[right.user, right.action].add(u'"{0}"'.format(right.database))
     sentences = []
     for (user, action), names in sorted(databases.items()):
+        if action == LOG_IN:
+            sentences.append('user "{0}", who has no grants, cannot log in'.format(to_native(user)))
+            continue
         verb = "read" if action == READ else "write to"
         sentences.append('user "{0}" cannot {1} {2}'.format(to_native(user), verb, name_list(sorted(names), 3)))
     return sentences
@@ -262,9 +287,12 @@ class _Session(object):
         login = basic_auth(right.user, self._passwords[right.user])
         place = {"db": right.database, "rp": right.policy}
         if right.action == WRITE:
-            response = send(self._params, "POST", "/write", place, to_bytes(MEASUREMENT + " value=1"), login)
-            # A point that exceeds a limit of the database has passed the login.
-            is_served = response.status == 204 or "partial write" in response.text
+            response = send(self._params, "POST", "/write", place, INVALID_LINE, login)
+            is_served = response.status == 400 and "unable to parse" in response.text
+        elif right.action == LOG_IN:
+            response = send(self._params, "GET", "/query", {"q": "SHOW DATABASES"}, None, login)
+            # Early versions of 1.x accept the login, but show the databases only to administrators.
+            is_served = response.status == 200 or "requires admin" in response.text
         else:
             query = dict(place, q="SELECT value FROM {0} WHERE time = 0".format(MEASUREMENT))
             response = send(self._params, "GET", "/query", query, None, login)

@@ -132,13 +132,14 @@ class Comparison(object):
         record = {"name": self.query.name, "live": self.before.facts, "trial": in_trial.facts}
         if self.before.facts["error"]:
             return dict(record, result="invalid")
-        if in_trial.error:
-            return dict(record, result="fails")
         if in_trial.digest == self.before.digest:
             return dict(record, result="same")
 
-        # Rows differ only if the live server returns the same before and after the clone.
+        # The trial server does worse only if the live server returns the same before and after the clone.
         after = Reading(self._live, self.query)
+        if in_trial.error:
+            is_dropped = "not found" in after.error  # a client has removed the database or policy
+            return dict(record, result="changing" if is_dropped else "fails")
         only_live, only_trial = unmatched(after.rows, in_trial.rows)
         if not (after.error or only_live or only_trial):
             return dict(record, result="same")

@@ -82,6 +82,17 @@ def test_a_continuous_query_without_evidence_does_not_pass(variant):
     assert outcome.findings or not variant.sources.get("shown")  # that is how a server says that it has none
 
 
+@pytest.mark.parametrize("is_dropped, expected", [(True, "not-checked"), (False, "trial-continuous-queries")])
+def test_a_query_whose_database_a_client_has_dropped_is_no_finding(is_dropped, expected):
+    not_found = json.dumps({"results": [{"error": "database not found: db"}]}).encode("ascii")
+    live, outcome = Server(ANSWERS["shown"], ROWS), Outcome()
+    queries = ContinuousQueries(live, 10**9)
+    if is_dropped:
+        live.bodies["SELECT"] = not_found
+    queries.check(Server(b"", not_found), "1.12.4", outcome)
+    assert [finding["id"] for finding in outcome.findings] == [expected]
+
+
 def test_two_empty_results_are_not_checked():
     outcome = check_queries(dict(ANSWERS, live=b"{}", trial=b"{}"))
     assert (outcome.passed, [finding["id"] for finding in outcome.findings]) == ([], ["not-checked"])
@@ -138,6 +149,13 @@ USAGE = new_usage([new_use(1, endpoint="/write", user="agent", resource="db")], 
 def test_the_rights_that_a_use_needs(use, requires_login, expected):
     usage = dict(USAGE, uses=[dict(USAGE["uses"][0], **use)])
     assert sorted(logins.rights_in_use(METADATA, usage, requires_login)) == expected
+
+
+def test_a_user_without_grants_needs_its_login_only_if_it_is_in_use():
+    metadata = dict(METADATA, users=[{"name": "probe", "admin": False, "grants": {}}])
+    in_use = new_usage([new_use(1, endpoint="/query", user="probe")], ["the log"])
+    assert logins.rights_in_use(metadata, in_use, True) == {("probe", logins.LOG_IN, "", "")}
+    assert logins.rights_in_use(metadata, USAGE, True) == set()
 
 
 @pytest.mark.parametrize("usage", [{}, dict(USAGE, sources=[]), dict(USAGE, gaps=["the request log is off"])])
