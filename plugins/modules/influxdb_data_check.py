@@ -88,7 +88,7 @@ unqueried:
 unseen:
   description:
     - What the files could not be compared with.
-    - V(open_files) if no process named C(influxd) is visible, and V(wal_segments) if the server does not report its WAL.
+    - V(open_files) if no process named C(influxd) is visible, and V(wal_segments) if a server before 2.0 does not report its WAL.
   type: list
   elements: str
   returned: success

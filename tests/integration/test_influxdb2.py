@@ -86,7 +86,7 @@ def edit_bolt(server, edit):
 
 def test_an_upgrade_and_its_rollback_are_verified_and_keep_later_points_and_the_tokens(server2, change2):
     checked = change2.check()
-    assert (checked["damage"], checked["unserved"]) == ([], [])
+    assert (checked["damage"], checked["unserved"], checked["unseen"]) == ([], [], [])
     assert [name.split('"')[1] for name in checked["unqueried"]] == [fixture.SECOND_BUCKET]
     [downgrade], _snapshots = change2.hooks()
     downgrade.before_install()

@@ -175,7 +175,8 @@ class Check(ScreeningJob):
         unseen = []  # type: List[str]
         if paths and not integrity.sees_open_files():
             unseen.append("open_files")
-        if paths and memory.open_shards(self.api) is None:
+        # 2.x never reports its segments. The trial finds a missing one, and the report names a change without a trial.
+        if paths and "bolt" not in self.dirs and memory.open_shards(self.api) is None:
             unseen.append("wal_segments")
         return unseen
 
