@@ -278,6 +278,7 @@ def _check_finished(db: InfluxDB2, change: Change, edited: list[str]) -> None:
         fleet.findings += conversion.start_findings(node["custom_start_files"], change["source"])
         db.lost_settings = _settings_since(db, change, edited)
         fleet.findings += conversion.rollback_findings(requires_login, db.lost_settings)
+        _note_series_limits(db)
     elif not db.restores:
         fleet.findings += checks.metadata_findings(node, change["source"])
     if not node["server"]:
@@ -292,6 +293,17 @@ def _check_finished(db: InfluxDB2, change: Change, edited: list[str]) -> None:
         now = estimates.size_of(db.data_check, then.get("databases", 1))
         fleet.findings += estimates.rollback(then, now, db.servers["old"]["settings"]["index_version"])
     _preview_staging(db, change)
+
+
+def _note_series_limits(db: InfluxDB2) -> None:
+    """List under "Not checked" that the series written under 2.x may exceed the limits of 1.x."""
+    old = db.servers["old"]
+    # Only the index inmem enforces them, and the snapshot has no series of 2.x.
+    if db.restores or old["settings"]["index_version"] != "inmem":
+        return
+    question = "whether the data has outgrown max-series-per-database or max-values-per-tag of 1.x"
+    cause = f"2.x has no such limits. If 1.x refuses new series, set both to 0 in {old['config_path']} and restart it"
+    db.fleet.findings += [not_checked(question, cause)]
 
 
 def _preview_staging(db: InfluxDB2, change: Change) -> None:
