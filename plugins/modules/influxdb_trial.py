@@ -17,8 +17,11 @@ description:
     Clients may keep working, because a difference counts only if fresh clones confirm it.
   - The trial server listens on loopback only and has a memory limit. Inputs, subscriptions, continuous queries, retention and usage
     reporting are off. The server and its data are removed before the result is returned.
-  - It also has the resource limits of O(service). The SELECT of each continuous query runs on both servers, and the logins in use are
-    tried. A further server without data sends points through each kind of subscription to a sink on loopback.
+  - It also has the limits that O(service) will have with the new package. Those on open files, address space, data size and file size are
+    enforced, with room for the live server's connections. Those on tasks, processes and memory are compared with its use during the start.
+  - The SELECT of each continuous query runs on both servers, over about a week at most. The logins in use are tried with temporary
+    passwords; without a complete request log, every grant is. A further server without data sends points through each kind of
+    subscription to a sink on loopback.
   - The task fails if the node lacks memory or disk space. If the trial itself fails, see RV(problem) and RV(comparison).
 author:
   - dbfleet contributors (@dbfleet)
