@@ -19,15 +19,24 @@ import pytest
 from trial import Trial, close_segment
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import census, doubts
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import served as comparison
 from dbfleet_lab.clients.production_clients import Clients
 from dbfleet_lab.shell import LabError
 
 extra = pytest.mark.extra
+with_all_rounds = pytest.mark.parametrize("rounds", [comparison.ROUNDS])
 
 
 @pytest.fixture
-def served(server, tmp_path, monkeypatch):
+def rounds():
+    """Each round starts a server. One confirmation suffices, unless clients delete or overwrite."""
+    return 2
+
+
+@pytest.fixture
+def served(server, tmp_path, monkeypatch, rounds):
     """A function that runs the trial of an upgrade and returns its comparison. No shard is counted merely because it is small or recent."""
+    monkeypatch.setattr(comparison, "ROUNDS", rounds)
     monkeypatch.setattr(doubts, "ALWAYS_COUNTED", 0)
     monkeypatch.setattr(doubts, "BUDGET_SECONDS", 0)
     trial, numbers = Trial(server, tmp_path / "state"), itertools.count()
@@ -75,7 +84,8 @@ def forget(server, lines):
     segment.write_bytes(before)
 
 
-def test_points_in_memory_only_are_lost_although_clients_append_to_their_series(server, served):
+def test_points_in_memory_only_are_lost_although_clients_append_to_their_series(server, served, monkeypatch):
+    monkeypatch.setattr(census, "MAX_VALUES", 0)  # the strings only fill the segment
     now = time.time_ns()
     server.write("db", [f"m,host=a v=1 {now - 2 * 10**10 - moment}" for moment in range(3)])
     closed = close_segment(server, now)
@@ -200,6 +210,7 @@ def test_large_queries_are_split_without_naming_series(server, served, limit, mo
     assert b"x" * 64 not in log
 
 
+@with_all_rounds
 @pytest.mark.parametrize("index", [pytest.param("inmem", marks=extra), "tsi1"])
 def test_a_healthy_server_passes_under_production_clients(server, model, served):
     with Clients(server.client(), model, interval=0.01):
@@ -209,6 +220,7 @@ def test_a_healthy_server_passes_under_production_clients(server, model, served)
 
 
 @extra
+@with_all_rounds
 def test_clients_that_drop_and_rewrite_the_same_data_cause_no_loss(server, served):
     lines = [f"m,n={number} v=1 {moment}" for number in range(20) for moment in range(5)]
 
