@@ -93,6 +93,14 @@ def test_a_query_whose_database_a_client_has_dropped_is_no_finding(is_dropped, e
     assert [finding["id"] for finding in outcome.findings] == [expected]
 
 
+def test_rows_that_a_client_changes_during_the_trial_are_not_checked():
+    live, outcome = Server(ANSWERS["shown"], ROWS), Outcome()
+    queries = ContinuousQueries(live, 10**9)
+    live.bodies["SELECT"] = response("m", ["time", "mean"], [0, 3.0])
+    queries.check(Server(b"", response("m", ["time", "mean"], [0, 2.0])), "1.12.4", outcome)
+    assert (outcome.passed, [finding["id"] for finding in outcome.findings]) == ([], ["not-checked"])
+
+
 def test_two_empty_results_are_not_checked():
     outcome = check_queries(dict(ANSWERS, live=b"{}", trial=b"{}"))
     assert (outcome.passed, [finding["id"] for finding in outcome.findings]) == ([], ["not-checked"])
@@ -102,6 +110,18 @@ def test_destinations_are_grouped_by_their_form():
     urls = ["http://a:1", "HTTP://b:2/", "https://u:p@c:3/prefix", "udp://d:4", "tcp://e:5"]
     kinds = subscriptions.kinds_in_use([{"name": "s", "_name": "db", "retention_policy": "rp", "destinations": urls}])
     assert set(kinds) == {("http", False, False), ("https", True, True), ("udp", False, False), None}
+
+
+@pytest.mark.parametrize("failing, expected", [(["new"], "trial-subscriptions"), (["new", "running"], "not-checked")])
+def test_a_subscription_is_a_finding_only_if_the_running_version_delivers(monkeypatch, failing, expected):
+    def problems(_self, binary, _config, kinds):
+        return dict.fromkeys(kinds, "no point arrives") if binary in failing else {}
+
+    monkeypatch.setattr(subscriptions.Subscriptions, "_problems", problems)
+    live = Server(response("db", ["retention_policy", "name", "destinations"], ["rp", "s", ["udp://127.0.0.1:1"]]), b"")
+    params, outcome = {"program": "running", "config": "", "running_config": ""}, Outcome()
+    subscriptions.Subscriptions(params, "", 0, None).check(live, "new", "1.12.4", outcome)
+    assert (outcome.passed, [finding["id"] for finding in outcome.findings]) == ([], [expected])
 
 
 Received = collections.namedtuple("Received", ["lines", "requests"])
