@@ -29,6 +29,12 @@ backup-kind:
   severity: error
   meaning: The running version cannot make this kind of backup. `portable` needs 1.5.
   action: Change `influxdb_backup`.
+clients-delete:
+  severity: [warning, blocker]
+  meaning: >-
+    Clients send `DELETE`, or `DROP MEASUREMENT` for a target before 2.9. 2.x reports success, but deletes only in the default retention policy.
+    A blocker if a program keeps sending them.
+  action: Delete in each policy as the finding says, and accept it.
 clients-endpoint:
   severity: blocker
   meaning: Clients use an endpoint or a database that the other version lacks.
@@ -43,8 +49,10 @@ clients-management:
   action: Update the scripts that send them.
 clients-precision:
   severity: [warning, blocker]
-  meaning: A client writes with the precision `u`, `m` or `h`. 2.x accepts its points, and stores them in 1970.
-  action: Change it to `s`, `ms` or `n` before the conversion.
+  meaning: >-
+    A client writes with a precision that the target reads differently. 2.x stores points with `u`, `m` or `h` in 1970, and from 1.10
+    a write with an unknown precision stores nothing.
+  action: Change the precision as the finding says, before the upgrade.
 clients-statement:
   severity: [warning, blocker]
   meaning: >-

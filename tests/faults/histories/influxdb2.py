@@ -55,7 +55,7 @@ class InfluxDB2(InfluxDB):
 
     def variables(self) -> dict[str, Any]:
         """The operator accepts only those losses of a rollback that the history has caused."""
-        v1, accepted = self._v1 or self.model, ["passwords-short", "clients-statement"]
+        v1, accepted = self._v1 or self.model, ["passwords-short", "clients-statement", "clients-delete"]
         accepted += ["clients-unchecked"]  # every restart of 2.x resets the counters that show its clients
         if v1.passwords != self.model.passwords:
             accepted += ["metadata-since", "access-privileges"]

@@ -57,7 +57,7 @@ ROWS = [
         "after the change, delete in each policy: by /api/v2/delete?bucket=DATABASE/POLICY, or from 2.9 by DELETE FROM POLICY.MEASUREMENT",
         changes=CONVERSION,
         sign=Sign(statement="DELETE "),
-        finding="clients-statement",
+        finding="clients-delete",
         severity=RECURRING,
     ),
     Row(
@@ -148,7 +148,7 @@ ROWS = [
         "delete in the other policies by /api/v2/delete?bucket=DATABASE/POLICY, or upgrade to 2.9",
         changes=[Across(V2, until=(2, 9))],
         sign=Sign(statement="DROP MEASUREMENT "),
-        finding="clients-statement",
+        finding="clients-delete",
         severity=RECURRING,
         only_with=SEVERAL_POLICIES,
     ),

@@ -326,3 +326,14 @@ def test_the_counters_of_2_x_must_cover_the_time_since_the_conversion(uptime, up
     if upgraded:
         usage["before_upgrade"] = {"time": time.time() - upgraded, "uses": []}
     assert bool(blockers(ROLLBACK.findings(usage))) is blocks
+
+
+@pytest.mark.parametrize("statement", ["DELETE+FROM+m", "DROP+MEASUREMENT+m"])
+def test_accepting_a_statement_that_fails_does_not_accept_one_that_silently_deletes_less(server, statement):
+    ages = (60, HOUR, 2 * HOUR)
+    purges = [request(age, f"/query?db=db&q={statement}", agent="purge/1", status=200) for age in ages]
+    panels = [request(age, "/query?db=db&q=SHOW+QUERIES", agent="panel/1", status=200) for age in ages]
+    server.log([*hourly(0, DAY), *purges, *panels])
+    decisions = blockers(server.plan(Move("1.8.10", "2.7.12", "u", buckets={"db/a": "", "db/b": ""})))
+    assert sorted(decisions) == ["clients-delete", "clients-statement"]
+    assert "purge/1" in decisions["clients-delete"]["message"]
