@@ -119,7 +119,7 @@ STATEMENTS = [
 """What 2.x does not implement. Each counts as an endpoint."""
 ROUTES.update(dict.fromkeys(STATEMENTS, _route((0,), ABSENT)))
 
-_QUOTED = re.compile(r"""'(?:[^'\\]|\\.)*'?|"(?:[^"\\]|\\.)*"?|~\s*/(?:[^/\\]|\\.)*/?|--.*""")
+_QUOTED = re.compile(r"""'(?:[^'\\]|\\.)*'?|"(?:[^"\\]|\\.)*"?|~\s*/(?:[^/\\]|\\.)*/?|--.*|/\*[\s\S]*?\*/""")
 
 
 def endpoint_of(path):
@@ -137,7 +137,7 @@ def endpoint_of(path):
 
 def statements_of(query):
     # type: (str) -> List[str]
-    """Return the statements of a query in upper case, without quoted text, and with one space after each word."""
+    """Return the statements of a query in upper case, without quoted text and comments, and with one space after each word."""
     statements = []
     for statement in _QUOTED.sub(" ", query).upper().split(";"):
         if statement.strip():
@@ -153,7 +153,7 @@ def endpoints_of_query(text):
 
 def _endpoint_of_statement(statement):
     # type: (str) -> str
-    if statement.startswith("SELECT "):
+    if re.match(r"SELECT\b", statement):
         return SELECT_INTO if re.search(r"\bINTO\b", statement) else QUERY
     for name in STATEMENTS:
         if statement.startswith(name + " "):

@@ -37,6 +37,8 @@ def test_every_format_gives_the_same_request(text):
         ("SELECT \" into \" FROM m WHERE t = '; DROP USER x' AND u =~ / into /", ["/query"]),
         ('select mean(v)into"n" from m; DROP MEASUREMENT m', ["/query", "SELECT INTO"]),
         ("SHOW SERIES EXACT CARDINALITY", ["/query"]),
+        ("/* the job's\n name */ DROP SERIES FROM /.*/; /* b */ SHOW USERS", ["DROP SERIES", "SHOW USERS"]),
+        ("SELECT*INTO n FROM m", ["SELECT INTO"]),
     ],
 )
 def test_only_keywords_name_a_statement(text, expected):
