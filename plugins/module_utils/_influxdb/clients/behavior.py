@@ -264,7 +264,7 @@ ROWS = [
         "reserved-tags",
         [WRITE, WRITE_V2],
         "drops a whole batch that has a tag named _field or _measurement",
-        "rename such tags",
+        "rename tags named _field or _measurement",
         changes=CONVERSION,
     ),
     Row(
@@ -277,8 +277,8 @@ ROWS = [
     Row(
         "long-strings",
         [WRITE, WRITE_V2],
-        "drops a point that has a string of more than 1 MiB",
-        "shorten such strings",
+        "by default drops a point that has a string of more than 1 MiB",
+        "shorten strings over 1 MiB, or within 1.x set skip-field-size-validation = true in [data] before the upgrade",
         changes=[Across((1, 9, 4))],
     ),
     Row(

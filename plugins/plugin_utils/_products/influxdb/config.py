@@ -421,8 +421,6 @@ class _Merger:
             yield self._backup_address(changed["bind-address"])
         yield from self._row_limit()
         yield from limits.limit_findings(self._new_limits(), self.target)
-        if not unwrap(self.old.values.get(limits.LONG_STRINGS)):
-            yield from limits.unchecked_limits(self.source, self.target)
         yield from self._admin()
         yield from self._losses()
         yield from self._newly_effective_variables()

@@ -15,7 +15,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ....module_utils._evidence import not_checked
 from ..._node.checks import finding
 from ..._records import Finding
 from ..._versions import Release, dotted
@@ -24,8 +23,7 @@ from .keys import Place
 
 UNLIMITED = 0
 LONG_STRINGS: Place = ("data", "skip-field-size-validation")
-STRING_LIMIT_SINCE = (1, 9, 4)
-"""The first version that refuses string values over 1 MiB (influxdata/influxdb v1.9.4 tsdb/field_validator.go)."""
+"""This limit stays on: few clients reach it, and turning it off would edit every file of 1.8. The client tables announce it."""
 
 
 @dataclass(frozen=True)
@@ -76,13 +74,4 @@ def limit_findings(turned_off: Sequence[Limit], target: Release) -> Iterator[Fin
             "warning",
             f"By default, {dotted(target)} would {' and '.join(texts)}. The upgrade sets 0, which is unlimited, as today",
             "if configuration management writes the file, make the same edit there. To use a limit, set it after the upgrade",
-        )
-
-
-def unchecked_limits(source: Release, target: Release) -> Iterator[Finding]:
-    """Yield a note for the limit on strings. It stays on: few clients reach it, and turning it off would edit every file of 1.8."""
-    if source < STRING_LIMIT_SINCE <= target:
-        yield not_checked(
-            f"whether clients write string values over 1 MiB, which {dotted(target)} refuses",
-            "no server reports their size. If yours do, set skip-field-size-validation = true in [data] before the upgrade",
         )

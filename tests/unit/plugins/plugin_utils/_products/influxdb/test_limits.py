@@ -69,10 +69,10 @@ def test_a_limit_in_the_environment_is_a_decision():
     assert severities["config-environment"] == "blocker" and "series-limits" not in severities
 
 
-@pytest.mark.parametrize(("settings", "ids"), [("", ["not-checked"]), ("skip-field-size-validation = true\n", [])])
-def test_the_limit_on_strings_is_named_unless_it_was_turned_off_ahead(settings, ids):
+@pytest.mark.parametrize("settings", ["", "skip-field-size-validation = true\n"])
+def test_the_limit_on_strings_stays_as_the_file_has_it(settings):
     result = upgrade("1.8.10", "1.12.4", settings, keep=True)
-    assert result.is_kept and [item["id"] for item in result.findings] == ids
+    assert result.is_kept and not result.findings
 
 
 @pytest.mark.parametrize(("value", "is_refused"), [(0, False), (50, True)])

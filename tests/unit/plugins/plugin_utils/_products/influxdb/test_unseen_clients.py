@@ -337,3 +337,8 @@ def test_accepting_a_statement_that_fails_does_not_accept_one_that_silently_dele
     decisions = blockers(server.plan(Move("1.8.10", "2.7.12", "u", buckets={"db/a": "", "db/b": ""})))
     assert sorted(decisions) == ["clients-delete", "clients-statement"]
     assert "purge/1" in decisions["clients-delete"]["message"]
+
+
+def test_the_limit_on_strings_is_named_with_the_setting_that_lifts_it(server):
+    [note] = [finding for finding in server.plan(ORDINARY) if "1 MiB" in finding["message"]]
+    assert is_gap(note) and "skip-field-size-validation = true" in note["remedy"]
