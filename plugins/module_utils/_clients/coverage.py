@@ -20,7 +20,7 @@ __metaclass__ = type
 import collections
 
 from .._evidence import not_checked, unknown
-from .usage import client_name, endpoints_of, listing, served, span
+from .usage import client_name, endpoints_of, listing, rounded_down, served, span
 
 try:
     from typing import Any, Dict, Iterable, List, Optional, Sequence, Set  # noqa: F401 (read by type comments)
@@ -113,7 +113,8 @@ def _further_back(usage, horizons, seen):
     # type: (Dict[str, Any], List[Dict[str, Any]], float) -> str
     """Return how to move the horizons out of the period. seen: the seconds that are complete."""
     # The next reading of a large log may end a little sooner.
-    shorter = "if every client connects more often, set fleet_clients_period={0}".format(max(1, int(0.8 * seen)))
+    period = max(1, rounded_down(0.8 * seen))
+    shorter = "if every client connects at least once in {0}, set fleet_clients_period={1}".format(span(period), period)
     for horizon in horizons:
         if horizon["read_time"]:
             share = max(1, usage["time"] - horizon["time"]) / (usage["time"] - _needed_since(usage))

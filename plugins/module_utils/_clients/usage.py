@@ -55,6 +55,7 @@ UNKNOWN_LOGIN = "no user name"
 MAX_NAME = 80
 RECENT = 60
 """The number of active seconds from which a pause is taken."""
+UNITS = ((86400, "day"), (3600, "hour"), (60, "minute"))
 UNSAFE = re.compile(r"[^\w .,:;/@+=()$#&!*'~-]", re.UNICODE)
 
 
@@ -186,10 +187,19 @@ class Tally(object):
 def span(seconds):
     # type: (float) -> str
     """Return a rounded duration, such as "3 hours"."""
-    for size, unit in ((86400, "day"), (3600, "hour"), (60, "minute")):
+    for size, unit in UNITS:
         if seconds >= 2 * size:
             return str(plural(int(seconds // size), unit))
     return str(plural(int(max(0, seconds)), "second"))
+
+
+def rounded_down(seconds):
+    # type: (float) -> int
+    """Return the duration that span() shows, in seconds."""
+    for size, _unit in UNITS:
+        if seconds >= 2 * size:
+            return int(seconds // size) * size
+    return int(seconds)
 
 
 def client_name(use):

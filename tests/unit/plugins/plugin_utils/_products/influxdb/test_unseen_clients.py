@@ -342,3 +342,8 @@ def test_accepting_a_statement_that_fails_does_not_accept_one_that_silently_dele
 def test_the_limit_on_strings_is_named_with_the_setting_that_lifts_it(server):
     [note] = [finding for finding in server.plan(ORDINARY) if "1 MiB" in finding["message"]]
     assert is_gap(note) and "skip-field-size-validation = true" in note["remedy"]
+
+
+def test_the_advised_period_is_the_one_that_the_operator_is_asked_about():
+    remedy = blockers(ROLLBACK.findings(usage_of_v2(METRICS, 624)))["clients-unchecked"]["remedy"]
+    assert "at least once in 8 minutes, set fleet_clients_period=480;" in remedy
