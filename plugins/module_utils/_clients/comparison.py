@@ -21,6 +21,7 @@ import time
 from .._evidence import not_checked
 from .usage import (
     UNKNOWN_LOGIN,
+    client_listing,
     client_name,
     endpoints_of,
     is_counter,
@@ -41,9 +42,9 @@ MAX_PAUSE = 11
 RECONNECT = 10
 """Seconds that a client may back off after the downtime."""
 POLL = 1.0
-SILENT = "they have sent no request since the start, or it is not visible"
+SILENT = "no such request has been seen since the start"
 SHARED = "a counter shows only that one of them is"
-MIXED = "some of their requests succeed, and others now get {0}"
+MIXED = "some succeed, and others now get {0}"
 
 
 def look_again(before, read, since, has_traffic=True, clock=time):
@@ -80,37 +81,42 @@ def look_again(before, read, since, has_traffic=True, clock=time):
             successes = [match for match in current if is_served(match)]
             outcome.add_state(use, successes)
             outcome.add_doubt(use, _doubt(successes, refusals, earlier))
-    notes = _lines(outcome.states) + ["Not visible: " + gap for gap in after["gaps"]]
-    return {"problems": _lines(outcome.problems), "notes": notes, "findings": _gap_findings(before, after) + outcome.findings()}
+    problems = ["{0}: {1}".format(text, listing(names)) for text, names in sorted(outcome.problems.items())]
+    notes = outcome.notes() + ["Not visible: " + gap for gap in after["gaps"]]
+    return {"problems": problems, "notes": notes, "findings": _gap_findings(before, after) + outcome.findings()}
 
 
 class _Outcome(object):
-    """The names of clients, by the text that describes what became of them."""
+    """The names of the clients with a problem, and the uses of the others, by the text that describes what became of them."""
 
     def __init__(self):
         # type: () -> None
         self.problems = collections.defaultdict(list)  # type: Dict[str, List[str]]
-        self.states = collections.defaultdict(list)  # type: Dict[str, List[str]]
-        self._doubts = collections.defaultdict(list)  # type: Dict[str, List[str]]
+        self._states = collections.defaultdict(list)  # type: Dict[str, List[Dict[str, Any]]]
+        self._doubts = collections.defaultdict(list)  # type: Dict[str, List[Dict[str, Any]]]
 
     def add_state(self, use, successes):
         # type: (Dict[str, Any], List[Dict[str, Any]]) -> None
         """Note whether an earlier use without a problem is served again."""
         if not successes:
-            self.states["Not seen yet"].append(client_name(use) + " on " + use["endpoint"])
+            self._states["Not seen yet"].append(use)
         # The name is that of the success, because a counter does not show which client of a program it was.
         for success in successes:
-            self.states["Served again"].append(client_name(success) + " on " + use["endpoint"])
+            self._states["Served again"].append(dict(success, endpoint=use["endpoint"]))
 
     def add_doubt(self, use, cause):
         # type: (Dict[str, Any], str) -> None
         if cause:
-            self._doubts[cause].append(client_name(use) + " on " + use["endpoint"])
+            self._doubts[cause].append(use)
+
+    def notes(self):
+        # type: () -> List[str]
+        return ["{0}: {1}".format(state, client_listing(uses)) for state, uses in sorted(self._states.items())]
 
     def findings(self):
         # type: () -> List[Dict[str, str]]
-        question = "whether these clients are served after the change ({0})"
-        return [not_checked(question.format(listing(names, 5)), cause) for cause, names in sorted(self._doubts.items())]
+        question = "whether the requests of {0} are served after the change"
+        return [not_checked(question.format(client_listing(uses)), cause) for cause, uses in sorted(self._doubts.items())]
 
 
 def _gap_findings(before, after):
@@ -139,11 +145,6 @@ def _doubt(successes, refusals, earlier):
         if not is_counter(success) or len(clients) == 1:
             return ""
     return SHARED
-
-
-def _lines(groups):
-    # type: (Dict[str, List[str]]) -> List[str]
-    return ["{0}: {1}".format(text, listing(groups[text])) for text in sorted(groups)]
 
 
 def _refused_name(earlier, refusal):

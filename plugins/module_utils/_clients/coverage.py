@@ -20,7 +20,7 @@ __metaclass__ = type
 import collections
 
 from .._evidence import not_checked, unknown
-from .usage import client_name, endpoints_of, listing, rounded_down, served, span
+from .usage import client_listing, endpoints_of, listing, rounded_down, served, span
 
 try:
     from typing import Any, Dict, Iterable, List, Optional, Sequence, Set  # noqa: F401 (read by type comments)
@@ -163,9 +163,6 @@ def _note(question, cause, remedy=""):
 
 def _seen(usage):
     # type: (Dict[str, Any]) -> Dict[str, str]
-    endpoints = collections.defaultdict(list)
-    for use in served(usage):
-        endpoints[client_name(use)].append(use["endpoint"])
-    clients = listing("{0} ({1})".format(name, listing(used, 3)) for name, used in endpoints.items())
+    clients = client_listing(served(usage))
     message = "Clients in {0}: {1}".format(" and ".join(usage["sources"]), clients or "none")
     return {"id": "clients-seen", "severity": "info", "message": message, "remedy": ""}

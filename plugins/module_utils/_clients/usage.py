@@ -34,6 +34,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import re
 import time
 
@@ -217,9 +218,25 @@ def client_name(use):
 
 def listing(texts, limit=10):
     # type: (Iterable[str], int) -> str
-    """Return the first distinct texts in alphabetical order, and the number of the others."""
-    distinct = sorted(set(texts))
-    shown = ", ".join(distinct[:limit])
-    if len(distinct) > limit:
-        return "{0} and {1} more".format(shown, len(distinct) - limit)
+    """Return some distinct texts in alphabetical order, and the number of the others."""
+    # Texts with the same first word take turns with the others, so that a hundred agents do not hide one script.
+    turns = collections.defaultdict(int)  # type: Dict[str, int]
+    by_turn = []
+    for text in sorted(set(texts)):
+        first_word = text.partition(" ")[0]
+        turns[first_word] += 1
+        by_turn.append((turns[first_word], text))
+    chosen = [text for _turn, text in sorted(by_turn)[:limit]]
+    shown = ", ".join(sorted(chosen))
+    if len(by_turn) > limit:
+        return "{0} and {1} more".format(shown, len(by_turn) - limit)
     return shown
+
+
+def client_listing(uses):
+    # type: (Iterable[Dict[str, Any]]) -> str
+    """Return a text such as "Grafana/10 (/query), curl/8 (/query, /write)", which has each client once."""
+    endpoints = collections.defaultdict(list)
+    for use in uses:
+        endpoints[client_name(use)].append(use["endpoint"])
+    return listing("{0} ({1})".format(name, listing(used, 3)) for name, used in endpoints.items())

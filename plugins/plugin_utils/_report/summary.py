@@ -66,7 +66,8 @@ def _list(title: str, entries: Sequence[Facts]) -> list[str]:
 def _clients(report: Report) -> Iterator[str]:
     if report["clients"]:
         yield from ("", f"WARNING: {clients.TITLE}")
-        yield from (f"  {fmt.client_problem(entry)}" for entry in report["clients"])
+        for entry in report["clients"]:
+            yield from _WRAPPER.wrap(fmt.client_problem(entry))
         yield f"  {clients.LEAD}"
 
 

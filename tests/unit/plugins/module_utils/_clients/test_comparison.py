@@ -72,7 +72,7 @@ def test_only_a_new_refusal_or_the_silence_of_a_steady_writer_is_a_problem(befor
 
 
 def test_a_counter_vouches_only_for_the_program():
-    assert look_again(usage(logged(STEADY)), lambda: usage(counted(1)), NOW)["notes"] == ["Served again: Telegraf on /write"]
+    assert look_again(usage(logged(STEADY)), lambda: usage(counted(1)), NOW)["notes"] == ["Served again: Telegraf (/write)"]
 
 
 def test_a_drained_node_is_silent():
@@ -99,7 +99,7 @@ def test_a_counter_that_has_not_risen_since_preflight_is_not_watched():
         (usage(logged(STEADY)), usage(logged([NOW])), ""),
         (usage(logged(STEADY)), usage(counted(1)), ""),
         (usage(logged(STEADY)), usage(logged([NOW], refusal="HTTP 503") + logged([NOW + 1])), ""),
-        (usage(logged([5])), usage([]), "no request since the start"),
+        (usage(logged([5])), usage([]), "no such request"),
         (usage(logged(STEADY) + logged(STEADY, address="10.0.0.8")), usage(counted(1)), "only that one of them"),
         (usage(logged(STEADY)), usage(logged([NOW], refusal="HTTP 401") + logged([NOW + 1])), "others now get HTTP 401"),
         (usage([], ["the log was off"]), usage(logged([NOW])), "the log was off"),
@@ -145,3 +145,13 @@ def test_a_tally_that_drops_users_has_a_gap():
 def test_a_long_stream_keeps_its_first_time_and_its_recent_pause():
     [use] = logged(reversed([5] + list(range(1000, NOW + 1, 10))))
     assert (use["first"], use["last"], use["pause"]) == (5, NOW, 10)
+
+
+def test_neither_a_client_with_many_endpoints_nor_many_agents_hide_a_script():
+    uses = logged([5], program="curl/8")
+    for number in range(12):
+        uses += logged([5], program="Grafana/10", endpoint="SHOW {0}".format(number))
+        uses += logged([5], address="10.0.1.{0}".format(number))
+    [finding] = look_again(usage(uses), lambda: usage([]), NOW, clock=Clock())["findings"]
+    assert finding["message"].count("Grafana") == 1
+    assert "curl/8 at 10.0.0.7 (/write) and 4 more" in finding["message"]

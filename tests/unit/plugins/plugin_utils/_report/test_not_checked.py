@@ -82,3 +82,12 @@ def test_missed_work_stands_before_the_work_that_was_made_up():
 def test_a_change_that_an_earlier_run_made_is_reported_from_its_own_source():
     report = report_with(fleet_outcome={"status": "done", "source": "1.8.10"})
     assert report["nodes"][0]["from"] == "1.8.10"
+
+
+def test_the_terminal_wraps_a_long_list_of_clients():
+    clients = ", ".join(f"agent at 10.0.0.{number}" for number in range(20))
+    report = report_with(fleet_findings=[note(clients, "no log")])
+    report["clients"] = [{"nodes": ["a"], "problem": f"Writes have stopped: {clients}"}]
+    text = summary(report, None)
+    assert text.count("10.0.0.19") == 2
+    assert max(len(line) for line in text.splitlines()) <= 120
