@@ -15,7 +15,7 @@ from ..._records import Facts
 from ..._versions import release
 
 V2 = (2,)
-LOGINS_TO_V2 = ("login-none", "login-header", "login-api-v2", "login-untested", "internal-database")
+LOGINS_TO_V2 = ("login-none", "login-header", "login-api-v2", "internal-database")
 LOGINS_TO_V1 = ("login-api-token", "precision-us")
 
 
@@ -62,13 +62,9 @@ def login_to_v2(use: Facts) -> str:
 
 
 def rows_of(use: Facts, source: str, target: str) -> set[str]:
-    """Return the names of the rows that a use matches. A counter of 2.x matches those that it cannot rule out."""
+    """Return the names of the rows that a use matches. The differential test asks this, and only for upgrades."""
     endpoint = use["endpoint"]
     matches = {endpoint}
     if endpoint in routes.ROUTES:
         matches.add(login_to_v2(use))
-        if routes.ROUTES[endpoint].v2 in (routes.LEGACY, routes.TOKEN):
-            matches.add("login-api-token")
-        if endpoint == routes.WRITE:
-            matches.add("precision-us")
     return matches & row_names(source, target)
