@@ -93,6 +93,10 @@ subscriptions:
   severity: blocker
   meaning: 2.x has no subscriptions.
   action: Write to the subscribers too, or create a replication after the upgrade.
+subscriptions-missed:
+  severity: warning
+  meaning: The subscriptions return with a rollback to 1.x, but get none of the points that were written under 2.x.
+  action: If a subscriber needs them, export that period with `influx_inspect export`, and import it there.
 tasks-failing:
   severity: warning
   meaning: The last run of a task, check or notification rule has failed, although it has succeeded before.

@@ -137,6 +137,12 @@ regain_access:
   type: list
   elements: str
   returned: with O(backup_dir)
+subscriptions:
+  description: The subscriptions of 1.x, which get none of the points that were written under 2.x.
+  type: list
+  elements: str
+  returned: with the O(backup_dir) of a conversion after which 2.x has served, without O(restore)
+  version_added: 0.4.0
 loses_token:
   description: Whether the snapshot lacks O(token).
   type: bool

@@ -254,6 +254,8 @@ def _losses_of_return(record, dirs, backup_dir, discards):
     has_served = record["phase"] == conversion.CONVERTED and not conversion.is_placeholder(dirs["bolt"])
     if has_served:
         result = losses.of_rollback(record, dirs, backup_dir, discards)
+        if not discards:
+            result["subscriptions"] = losses.subscriptions_of_1x(record, backup_dir)
     copies = Backup(os.path.join(backup_dir, "swap"))
     return dict(result, edited=[path for path in sorted(copies.placed()) if copies.was_edited(path)])
 

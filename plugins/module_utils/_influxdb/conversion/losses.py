@@ -61,6 +61,17 @@ def of_rollback(record, dirs, backup_dir, discards):
     return {"lost": [name for name, _admits in changes], "regain_access": [name for name, admits in changes if admits]}
 
 
+def subscriptions_of_1x(record, backup_dir):
+    # type: (Dict[str, Any], str) -> List[str]
+    """Return the names of the subscriptions that return with 1.x. Their destinations can hold passwords."""
+    names = []
+    for database in meta_file.parse_metastore(_meta_db_of_1x(record, backup_dir))["databases"]:
+        for policy in database["retention_policies"]:
+            for subscription in policy["subscriptions"]:
+                names.append('"{0}" on "{1}"."{2}"'.format(subscription["name"], database["name"], policy["name"]))
+    return names
+
+
 def _meta_db_of_1x(record, backup_dir):
     # type: (Dict[str, Any], str) -> bytes
     """Return the content of the meta.db on which 1.x would start. Raises FleetError if it is damaged."""

@@ -184,6 +184,13 @@ def loss_findings(losses: Facts, source: str) -> list[Finding]:
         for id_, lead, names, remedy in kinds
         if names
     ]
+    if subscriptions := losses.get("subscriptions"):
+        message = (
+            f"{source} keeps the points that were written under 2.x, but does not send them to these subscriptions:"
+            f" {name_list(subscriptions, 20)}"
+        )
+        remedy = "if a subscriber needs them, export that period with influx_inspect export, and import it there"
+        found.append(finding("subscriptions-missed", "warning", message, remedy))
     if losses.get("loses_token"):
         remedy = "set it to an operator token from before the upgrade; if that is revoked now, add api-credentials to fleet_accept"
         found.append(finding("snapshot-unusable", "error", "The snapshot does not have influxdb_token", remedy))

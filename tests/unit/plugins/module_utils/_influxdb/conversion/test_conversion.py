@@ -201,18 +201,27 @@ def test_a_rollback_names_the_objects_of_2_x_and_the_logins_that_return(server):
     server.convert()
     params = {"{0}_{1}".format(part, "dir" if part in ("data", "wal") else "path"): path for part, path in server.new.items()}
     params.update(backup_dir=str(server.backup), restore=False)
-    assert inspection.rollback_losses(params) == {"lost": [], "regain_access": [], "edited": []}
+    nothing = {"lost": [], "regain_access": [], "edited": [], "subscriptions": []}
+    assert inspection.rollback_losses(params) == nothing
     found = store.Store(server.new["bolt"], whole=True)
     stores.change(found, store.TASKS, "02", name="stündlich")
     stores.change(found, store.V1_USERS, min(found.records(store.V1_USERS)), status="inactive")
     found.write(found.path, stores.OWNER)
     login = 'The login of user "jürgen"'
-    assert inspection.rollback_losses(params) == {"lost": ['Task "stündlich" (02)', login], "regain_access": [login], "edited": []}
+    assert inspection.rollback_losses(params) == dict(nothing, lost=['Task "stündlich" (02)', login], regain_access=[login])
 
 
-def losses(server, backup_dir):
+def losses(server, backup_dir, restore=False):
     params = {conversion.snapshot.option(part): path for part, path in server.new.items()}
-    return inspection.rollback_losses(dict(params, backup_dir=str(backup_dir), restore=False, token=""))
+    return inspection.rollback_losses(dict(params, backup_dir=str(backup_dir), restore=restore, token=""))
+
+
+def test_a_rollback_that_keeps_the_later_points_names_the_subscriptions(server):
+    subscription = stores.message((1, b"kap"), (2, b"ANY"), (3, b"http://ann:secret@kapacitor"))
+    database = stores.database("fed", "räw", stores.policy("räw") + meta_file.encode(6, subscription))
+    server.v1.join("meta/meta.db").write_binary(stores.awkward() + meta_file.encode(*database))
+    assert losses(server.convert(), server.backup)["subscriptions"] == ['"kap" on "fed"."räw"']
+    assert "subscriptions" not in losses(server, server.backup, restore=True)
 
 
 def test_a_deleted_bucket_is_named_and_does_not_make_its_users_regain_access(server):

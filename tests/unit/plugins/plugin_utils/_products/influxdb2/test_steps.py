@@ -272,6 +272,13 @@ def test_a_rollback_names_what_it_loses_before_it_acts(found, results, data, exp
     assert (refusals(db), db.fleet.has_finding("snapshot-restore")) == (expected, data == "snapshot")
 
 
+def test_a_rollback_to_1_x_warns_of_the_points_that_subscribers_have_missed():
+    results = {"influxdb2_change_info": {**NO_LOSSES, "subscriptions": ['"kap" on "db"."raw"']}}
+    db, _modules = checked(inspected("2.9.1", [CONVERSION]), results, "rollback")
+    [warning] = [finding for finding in db.fleet.findings if finding["id"] == "subscriptions-missed"]
+    assert '"kap" on "db"."raw"' in warning["message"] and not refusals(db)
+
+
 @pytest.mark.parametrize(
     ("saved", "package", "converts"), [(UPGRADE, "influxdb2", False), (CONVERSION, "influxdb", True)]
 )
