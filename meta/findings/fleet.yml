@@ -55,8 +55,12 @@ clients-unchecked:
   severity: blocker
   meaning: >-
     The change is known to break some clients, and not all could be seen. The log or the counters are off, filtered or unreadable, or cover
-    only a part of `fleet_clients_period`.
-  action: Turn them on, raise `fleet_clients_read_time`, or shorten the period. Or check the clients yourself, and accept the finding.
+    only a part of `fleet_clients_period`: the log is too large, was rotated away or lost lines to journald's rate limit, or a restart has reset
+    the counters, which alone show the clients of InfluxDB 2 and of the inputs of 1.x. A log that is older than the data is enough. A rollback
+    needs only the time since its upgrade, and is not stopped if the server is down.
+  action: >-
+    Turn them on and wait until every client has connected, raise `fleet_clients_read_time`, or shorten the period if every client connects
+    that often. Or check the clients yourself, and accept the finding.
 clients-unknown:
   severity: [info, warning]
   meaning: Some clients, or some of their requests, cannot be seen in the log and the counters, and the change needs no decision for that.
