@@ -298,8 +298,8 @@ ROWS = [
     Row(
         "tag-comparison",
         [QUERY],
-        "returns rows for a tag that is compared with another tag or with < or >, even if they do not match",
-        "compare tags only with constants, by =, != or a regular expression",
+        "may return more or fewer rows for a tag that is compared with another tag, with < or >, or inside & or |",
+        "compare tags only with constants, by =, != or a regular expression, and join conditions with AND or OR",
         changes=CONVERSION,
     ),
     Row(

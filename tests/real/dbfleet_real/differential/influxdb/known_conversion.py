@@ -97,6 +97,7 @@ STATEMENTS = [
         "wildcard-tags", CONVERSIONS, ["select: *tags that differ by policy", "afterwards: *"], [f"drops {SERIES}/#/*"]
     ),
     row("tag-comparison", CONVERSIONS, ["where: two tags", "where: tag order"], [f"adds {SERIES}"]),
+    row("tag-comparison", CONVERSIONS, ["where: tag inside &", "where: tag inside |"], [f"drops {SERIES}/#/values/#"]),
     row(
         "policy-durations",
         CONVERSIONS,

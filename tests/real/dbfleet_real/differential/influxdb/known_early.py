@@ -53,6 +53,7 @@ FROM_1_4 = [
         ["flux: *", "write v2: *", "* /health", "GET /metrics", "OPTIONS /api/v2/*"],
         ["now succeeds", "status 404 to *", "error: *", "stores more"],
     ),
+    harmless("1.4 refused this condition, so no client sends it.", TO_1_8, ["where: tag inside *"], ["now succeeds"]),
     harmless(
         "1.4 did not know the function, the kind of parameter or the way to log in.",
         TO_1_8,
