@@ -62,7 +62,8 @@ def mark_out_of_service(lb: Balancer) -> None:
             remedy="bring another one up and run again. This one serves as before",
         )
     if not lb.mark:  # The failover restarts HAProxy, so a run that finds the record keeps the baseline.
-        if lb.states[0]["error"] and not fleet.failure:
+        # A rollback may be the cure for statistics that fail.
+        if lb.states[0]["error"] and fleet.direction == "upgrade" and not fleet.failure:
             problem = f"The servers behind this balancer cannot be recorded: {lb.states[0]['error']}"
             raise FleetError(problem, remedy="fix that and run again. The balancer serves as before")
         _observe_service(lb, "recorded", fleet.backup_dir)
@@ -73,6 +74,8 @@ def mark_out_of_service(lb: Balancer) -> None:
             "installer": fleet.installer,
         }
         lb.mark = {**records.mark(lb.states[0], lb.alone, change), "backup_id": entry["backup_id"]}
+        if lb.states[0]["error"]:
+            lb.mark = {**lb.mark, "lacks_servers": True}
     if fleet.failure and not peer_serves:  # An automatic rollback then runs without a failover.
         lb.mark = {**lb.mark, "keepalived": False}
     fleet.record_open("cloudant_lb", lb.mark)
@@ -124,10 +127,24 @@ def verify_backends(lb: Balancer, before: Facts) -> None:
     response = _await_response(lb, lb.url, 5, lb.ready_timeout)
     if not is_success(response):
         raise ModuleError(response)
+    if before.get("lacks_servers"):
+        before = poll(lb.host, own_state, _why_unusable, lb.ready_timeout)
+        if problem := _why_unusable(before):
+            raise FleetError(f"Through this balancer: {problem}. It gets no traffic until that is fixed")
+        cause = "its statistics did not respond before the rollback"
+        lb.fleet.findings += [not_checked("whether the balancer has the same servers", cause)]
     now = poll(lb.host, own_state, lambda now: "; ".join(peers.server_differences(before, now)), lb.ready_timeout)
     lb.fleet.fingerprint = found = records.compared(before, now)
     if found["differences"]:
         raise FleetError(f"Through this balancer: {found['sentence']}. It gets no traffic until that is fixed")
+
+
+def _why_unusable(state: Facts) -> str:
+    if state["error"]:
+        return str(state["error"])
+    if not state["up"]:
+        return "no server is up"
+    return ""
 
 
 def compare_service(lb: Balancer) -> None:

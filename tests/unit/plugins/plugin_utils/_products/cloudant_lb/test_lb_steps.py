@@ -388,6 +388,23 @@ def test_a_balancer_whose_servers_cannot_be_recorded_stays_in_service():
         failover.mark_out_of_service(lb)
 
 
+@pytest.mark.parametrize("is_up", [True, False])
+def test_a_balancer_without_statistics_is_rolled_back_and_returns_if_a_server_is_up(is_up):
+    def statistics_of_peer_only(call):
+        return statistics() if call["url"] == "http://b/" else {"failed": True, "msg": "refused"}
+
+    results = {"haproxy_info": statistics_of_peer_only, "node_service": {}, "node_record": {}, "node_journal": {}}
+    lb, _modules = balancer(results, direction="rollback", cloudant_lb_mark={})
+    failover.mark_out_of_service(lb)
+    restored, _modules = balancer({"haproxy_info": statistics(is_up), "http_info": OK}, cloudant_lb_ready_timeout=1)
+    if is_up:
+        failover.verify_backends(restored, lb.mark)
+        assert [gap["id"] for gap in restored.fleet.findings] == ["not-checked"]
+    else:
+        with pytest.raises(FleetError, match="no server is up"):
+            failover.verify_backends(restored, lb.mark)
+
+
 @pytest.mark.parametrize("listing", evidence.spoiled(OTHER), ids=str)
 def test_missing_addresses_do_not_show_that_a_balancer_lacks_the_virtual_one(listing):
     with pytest.raises(FleetError, match="did not report its addresses"):
