@@ -29,6 +29,8 @@ PREFIX = "the replication "
 TRANSIENT = "the replication {0}, which has no document and ends with a restart"
 UNAUTHORIZED = "crashes: unauthorized"
 RETRIES = u"Could not check {0}: its login failed while the node was starting, and works now. CouchDB retries the job within minutes"
+UNDECIDED = u"Could not check {0}: it waits to retry after an error. See /_scheduler/docs in a few minutes"
+BACKING_OFF = ("crashing", "error")
 REJECTED = re.compile(r"unauthorized|forbidden|tls_alert|bad_cert|compilation_error|invalid_")
 """Errors that a retry does not cure. After others, such as those that the node's own restart causes, a job backs off for minutes."""
 
@@ -65,6 +67,8 @@ def _read(client, database, found, is_outdated):
             if is_outdated and found["jobs"][name] == UNAUTHORIZED and is_outdated(_error(entry), document):
                 found["jobs"][name] = rule.RUNS
                 found["unchecked"].append(RETRIES.format(name))
+            elif found["jobs"][name] == rule.RUNS and entry.get("state") in BACKING_OFF:
+                found["unchecked"].append(UNDECIDED.format(name))
 
 
 def _error(entry):
@@ -81,7 +85,7 @@ def state(document, entry):
     """Return whether a job runs, or why not. The server's own text can contain credentials."""
     if "failed" in (entry.get("state"), document.get("_replication_state")):
         return "has failed"
-    rejected = REJECTED.search(json.dumps(entry.get("info"))) if entry.get("state") in ("crashing", "error") else None
+    rejected = REJECTED.search(json.dumps(entry.get("info"))) if entry.get("state") in BACKING_OFF else None
     return "crashes: {0}".format(rejected.group(0).rstrip("_")) if rejected else rule.RUNS
 
 

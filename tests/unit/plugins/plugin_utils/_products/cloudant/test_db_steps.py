@@ -260,6 +260,14 @@ def test_a_rejected_single_node_answers_direct_clients_only_if_that_is_safe(upgr
     assert modes_and_comparisons(modules) == calls
 
 
+@pytest.mark.parametrize(("swap", "restarted"), [({}, False), ({"outcome": "swapped"}, True)])
+def test_cloudant_needs_its_baseline_once_the_installer_has_run(swap, restarted):
+    results = {"cloudant_baseline": {}, "node_service": objecting("")}
+    db, modules = node(results, cloudant_db_flavour="cloudant", fleet_swap=swap)
+    rejoin.compare_node(db)
+    assert modules.arguments("node_service")[0]["restarted"] is restarted
+
+
 def test_cloudant_goes_back_into_maintenance_mode_if_its_service_differs():
     results = {"cloudant_cluster_info": HEALTHY, "cloudant_maintenance": {}, "node_service": objecting("any")}
     db, modules = node(results, cloudant_db_flavour="cloudant", cloudant_db_record=HEALTHY)

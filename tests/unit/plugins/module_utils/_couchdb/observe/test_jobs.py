@@ -1,0 +1,51 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.observe import jobs
+
+
+class Scheduler(object):
+    """A server with one replication."""
+
+    def __init__(self, entry):
+        self.entry = dict(entry, doc_id="copy")
+
+    def all_dbs(self):
+        return ["_replicator"]
+
+    def unless_deleted(self, database, read):
+        return read(database)
+
+    def api(self):
+        return (3, 3)
+
+    def node_name(self):
+        return "a"
+
+    def find(self, _path):
+        return {"docs": [self.entry]}
+
+    def request(self, _method, _path):
+        return {"jobs": []}
+
+
+@pytest.mark.parametrize(
+    ("entry", "state", "gaps"),
+    [
+        ({"state": "running"}, "runs", 0),
+        ({"state": "crashing", "info": {"error": "unauthorized: no"}}, "crashes: unauthorized", 0),
+        ({"state": "crashing", "info": {"error": "session_request_failed"}}, "runs", 1),
+        ({"state": "error", "info": None}, "runs", 1),
+    ],
+)
+def test_a_job_with_an_unknown_error_is_not_checked(monkeypatch, entry, state, gaps):
+    monkeypatch.setattr(jobs, "documents", lambda _client, _database: [{"_id": "copy"}])
+    observed = jobs.observe(Scheduler(entry))
+    assert (list(observed["jobs"].values()), len(observed["unchecked"])) == ([state], gaps)
