@@ -37,6 +37,15 @@ ROWS = [
         ["drops /rows/#"],
     ),
     row(
+        "ids-not-strings",
+        TO_3_5,
+        [
+            f"GET /shop/_all_docs?{options}"
+            for options in ("key=1", "key=null", "endkey=1", "endkey={}", "startkey={}&descending=true")
+        ],
+        ["drops /rows/#", "changes /offset"],
+    ),
+    row(
         "explain-format",
         TO_3_5,
         ["find: explain"],

@@ -63,6 +63,8 @@ def files(text=""):
         (served("POST /_replicate"), "3.3.1", "3.5.2", None),
         (served("GET /a/_changes?filter=_design"), "3.3.1", "3.5.2", "clients-behavior"),
         (served("GET /a/_changes"), "3.3.1", "3.5.2", None),
+        (served("GET /a/_all_docs?startkey=%22a%22&endkey=%7B%7D"), "3.3.1", "3.5.2", "clients-behavior"),
+        (served("GET /a/_all_docs?startkey=1&endkey=%22b%22"), "3.3.1", "3.5.2", None),
         (served("PUT /a/s3cret"), "3.3.1", "3.5.2", None),
     ],
 )
