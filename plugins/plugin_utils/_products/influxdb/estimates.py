@@ -56,14 +56,18 @@ def upgrade(check: Facts, downtime: float = 0) -> list[Finding]:
     census = size["index_bytes"] / doubts.INDEX_RATE + progress["bytes_total"] / doubts.BYTE_RATE
     if check.get("full_census") or not size.get("is_reported", True):
         trial += census
+        possible_counts = 0.0
     else:
-        trial += min(census, doubts.BUDGET_SECONDS)
+        # Only the trial finds out which shards have changed since the server's start.
+        possible_counts = min(census, doubts.BUDGET_SECONDS)
         # A conversion gives each shard an index of its own.
         trial += size["series"] / LISTING_RATE + (size["series"] if downtime else progress["series_done"]) / rate
     message = (
         f"For {gigabytes(progress['bytes_total'])} of data, expect roughly {rough(start)} of downtime and {rough(verification)} of"
         f" verification while the server runs. A trial, where one runs, adds {rough(trial)} to staging"
     )
+    if possible_counts >= 1:
+        message += f", and up to {rough(possible_counts)} more for recently changed shards"
     if inputs := sorted({use["endpoint"] for use in check.get("usage", {}).get("uses", ())} & STALLS_STOP):
         message += f". The stop can take 30 s longer while clients send to {' and '.join(inputs)}"
     return [finding("estimate", "info", message, "")]

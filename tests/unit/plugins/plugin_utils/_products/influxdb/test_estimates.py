@@ -25,7 +25,7 @@ def test_an_upgrade_is_estimated_from_the_check():
     assert "For 100.0 GB of data, expect roughly 20 s of downtime and 3 min of verification" in found["message"]
     [tsi1] = estimates.upgrade({**check, "size": {**size, "inmem_index_bytes": 0}})
     assert "roughly 2 s of downtime" in tsi1["message"]
-    assert found["message"].endswith("adds 55 s to staging")
+    assert found["message"].endswith("adds 40 s to staging, and up to 15 s more for recently changed shards")
     usage = {"uses": [{"endpoint": estimates.INPUTS["collectd"]}]}
     assert "30 s longer" in estimates.upgrade({**check, "usage": usage})[0]["message"]
     for counted in ({"full_census": True}, {"size": {**size, "is_reported": False}}):
