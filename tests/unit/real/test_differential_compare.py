@@ -5,9 +5,12 @@
 
 from __future__ import annotations
 
+import socket
+import threading
+
 import pytest
 from dbfleet_real.differential.differences import Outcome, aspects
-from dbfleet_real.differential.protocol import Request, decode
+from dbfleet_real.differential.protocol import HOST, Request, decode, send
 
 ROWS = {"results": [{"series": [{"values": [[1, 2.5], [2, 3.5]]}]}]}
 ERROR = {"results": [{"error": "not implemented"}]}
@@ -80,3 +83,14 @@ def test_placeholders_are_encoded_only_in_the_target():
     request = Request("PUT", "/db/__OWN__", '{"id": "__OWN__", "tag": "__name__"}', {"Destination": "__OWN__"})
     expected = Request("PUT", "/db/a%2Fb", '{"id": "a/b", "tag": "__name__"}', {"Destination": "a/b"})
     assert request.filled({"OWN": "a/b"}) == expected
+
+
+def test_a_refusal_counts_although_the_server_closes_before_it_has_read_the_body():
+    def refuse():
+        with listener.accept()[0] as connection:
+            connection.recv(1024)
+            connection.sendall(b"HTTP/1.1 401 Unauthorized\r\nContent-Length: 0\r\n\r\n")
+
+    with socket.create_server((HOST, 0)) as listener:
+        threading.Thread(target=refuse, daemon=True).start()
+        assert send(listener.getsockname()[1], Request("PUT", "/", bytes(32 << 20))).status == 401

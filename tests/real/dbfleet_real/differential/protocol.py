@@ -14,7 +14,7 @@ import io
 import json
 import re
 from collections.abc import Mapping
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import quote
@@ -108,8 +108,10 @@ def send(port: int, request: Request) -> Response:
     with closing(http.client.HTTPConnection(HOST, port, timeout=TIMEOUT)) as connection:
         # Outside the try: a server that has died must end the run, and not count as a difference.
         connection.connect()
-        try:
+        # A server may refuse a request and close before it has read the body. Its response can still be read.
+        with suppress(ConnectionError):
             connection.request(request.method, request.target, iter([body]) if request.streamed else body, headers)
+        try:
             response = connection.getresponse()
             content = response.read()
         except (http.client.HTTPException, ConnectionError):
