@@ -156,6 +156,7 @@ def test_what_2_cannot_do_is_a_blocker_and_the_rest_is_carried(fleet: Callable[.
     blockers = {
         "anonymous-clients": "no valid login",
         "continuous-queries": "live 5s",
+        "passwords-unchecked": "as admin",
         "subscriptions": "nobody",
         "inputs-unsupported": "127.0.0.1:8089",
         "settings-dropped": "[coordinator] query-timeout, [http] max-body-size",
