@@ -12,7 +12,6 @@ import hmac
 import http.client
 import io
 import json
-import socket
 import re
 from collections.abc import Mapping
 from contextlib import closing, suppress
@@ -110,12 +109,8 @@ def send(port: int, request: Request) -> Response:
         # Outside the try: a server that has died must end the run, and not count as a difference.
         connection.connect()
         # A server may refuse a request and close before it has read the body. Its response can still be read.
-        # A body that arrives after the close resets the connection and loses that response, so all is sent at once.
-        stream = connection.sock
-        stream.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
         with suppress(ConnectionError):
             connection.request(request.method, request.target, iter([body]) if request.streamed else body, headers)
-        stream.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 0)
         try:
             response = connection.getresponse()
             content = response.read()
