@@ -15,7 +15,10 @@ minor_changes:
   - influxdb - an upgrade sets the limits that the old version lacks to 0 (unlimited), such as ``max-values-per-tag`` and ``max-body-size``.
   - Conversions and migrations read back what they create, and compare it with the source.
   - influxdb_to_enterprise - checks the cluster port, and anti-entropy before a restore.
-  - influxdb_enterprise - warns of the policies whose queries can fail while the data nodes run different versions (``queries-interrupted``).
+  - influxdb_enterprise - warns of the queries and deletes that can fail while the data nodes run different versions (``queries-interrupted``,
+    ``deletes-interrupted``).
+  - influxdb2 - a conversion names the clients whose ``DELETE`` would reach only the default retention policy (``clients-delete``). Its rollback warns that
+    subscriptions get none of the points written under 2.x (``subscriptions-missed``).
   - cloudant_to_new_cluster - warns if session cookies, proxy tokens or JSON web tokens end with the switch (``sessions-end``).
   - The plan names a process that holds the lock of dpkg or rpm (``package-locked``).
   - influxdb_info - add ``members`` to ``gather``.
@@ -32,3 +35,9 @@ bugfixes:
     causes ``trial-surplus``.
   - influxdb - a run that verifies an interrupted change reports that change and its downtime.
   - status - a node whose inspection failed halfway no longer passes ``fleet_status_strict``.
+  - The backup includes a configuration file or meta directory that is a symbolic link.
+  - A rollback package is no longer rebuilt without files if dpkg has lost the package's file list.
+  - A migration, a join and the upgrade of a data node refuse a server whose open shards are outside its configured directories. A migration or join also
+    needs a decision if the server serves deleted files.
+  - cloudant_db - the report of a rollback that restored the old version and then failed says so, and the downtime of ``recover`` includes the time since then.
+  - cloudant_lb - a balancer whose statistics page fails can be rolled back.
