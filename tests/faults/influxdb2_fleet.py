@@ -89,7 +89,10 @@ def start(fleet: Callable[..., Any], version: str, *options: str, auth: bool = T
     """Start nodes of 1.x or 2.x."""
     if version == V1:
         options = ("--version", V1, *(["--auth"] if auth else []), *options)
-        return fleet(*options, "--data", "production", kind=Fleet2, fleet_accept=ACCEPTED, **SETUP)
+        accepted = list(ACCEPTED)
+        if NEW not in vendor_packages.versions("influxdb2"):
+            accepted.append("clients-unchecked")  # the simulator of 2.x has no request counters
+        return fleet(*options, "--data", "production", kind=Fleet2, fleet_accept=accepted, **SETUP)
     return fleet("--product", "influxdb2", "--version", version, "--data", "production", *options, kind=Fleet2)
 
 
