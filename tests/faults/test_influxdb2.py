@@ -75,9 +75,9 @@ def count(influx: Influx, database: str) -> int:
 @needs_real_servers
 def test_the_chain_from_1_to_the_latest_2_and_back(fleet: Callable[..., Fleet]) -> None:
     one = start(fleet, V1)
-    # The load deletes with DROP SERIES in 1.x, and with /api/v2/delete in 2.x.
+    # The load deletes with DELETE, with DROP SERIES in 1.x, and with /api/v2/delete in 2.x.
     # The hops within 2.x reset its counters, so the rollback to 1.x cannot see every client.
-    accepted = ["clients-statement", "clients-endpoint", "clients-unchecked"]
+    accepted = ["clients-delete", "clients-statement", "clients-endpoint", "clients-unchecked"]
     one.variables["fleet_accept"] = [*one.variables["fleet_accept"], *accepted]
     admin = one.client()
     admin.query("CREATE DATABASE metrics")
