@@ -104,6 +104,8 @@ def test_a_data_node_whose_new_version_fails_serves_with_the_old_one(cluster: Cl
 
 
 def test_a_loss_is_reported_for_the_data_node_that_has_it(cluster: Cluster) -> None:
+    """The sampled reads would stop the run at data1. With their difference accepted, the files must show the loss."""
+    cluster.variables["fleet_accept"] = ["answers-differ"]
     directory = "/etc/systemd/system/influxdb.service.d"
     fault = "[Service]\nExecStartPre=/bin/rm -rf /var/lib/influxdb/wal/metrics /var/lib/influxdb/data/metrics"
     cluster.sh("data1", f"mkdir -p {directory}; echo '{fault}' > {directory}/fault.conf; systemctl daemon-reload")

@@ -93,7 +93,7 @@ def test_cluster(fleet: Start) -> None:
     crash(cluster, first, "influxdb-meta")
     run = cluster.run()
     assert verified(run, first) >= {"settings", "listeners"}
-    assert verified(run, "data1") == {"settings", "listeners", "tls", "anonymous", "administrators", "jobs"}
+    assert verified(run, "data1") == {"settings", "listeners", "tls", "anonymous", "administrators", "jobs", "answers"}
 
     config, options = "/etc/influxdb/influxdb.conf", {"playbook": "rollback", "fleet_hosts": "influxdb_enterprise"}
     cluster.sh("data1", f"echo '  log-enabled = false' >> {config}; systemctl restart influxdb")
