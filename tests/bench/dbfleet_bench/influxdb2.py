@@ -32,7 +32,10 @@ PARTS = {V1: "meta data wal", OLD: "influxd.bolt influxd.sqlite engine"}
 VARIABLES = {
     "influxdb_token": TOKEN,
     "influxdb_org": ORG,
-    "fleet_accept": ["continuous-queries", "passwords-short"],
+    # The copied data is older than the request log of the fresh node.
+    "fleet_accept": ["continuous-queries", "passwords-short", "clients-unchecked"],
+    # Only 1.x has continuous queries, and their catch-up would add its wait to the baseline of the verification.
+    "influxdb_catch_up": False,
 }
 BY_VENDOR = f"""set -e
 systemctl stop influxdb; dpkg -r influxdb; dpkg -i {STAGED_PACKAGE}
