@@ -262,6 +262,7 @@ def test_a_continuous_query_that_a_limit_keeps_from_being_planned_is_not_checked
             raise QueryFailed("max-select-series limit exceeded")
         return query(api, text, database)
 
+    service.server.write("db", "cpu v=1 1")
     service.call("recorded")
     monkeypatch.setattr(Api, "query", limited)
     result = service.call("compared")
