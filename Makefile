@@ -7,8 +7,9 @@ CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/dbfleet-tools
 LAB := tests/lab/lab
 export PYTHONDONTWRITEBYTECODE := 1
 
-# The phases of "make test", in order. "b:a" runs b only if a passed; "b+c" runs both in parallel.
-PHASES ?= lint+docs-lint+package+sanity+lab units+integration:lab molecule:lab+smoke:lab
+# The phases of "make test", in order. "b:a" runs b only if a passed; "b+c,d" runs b in parallel with c and then d.
+# The integration tests mostly wait, so they never run alone.
+PHASES ?= lint+docs-lint+package+sanity+lab units,molecule:lab+integration:lab,smoke:lab
 # What "make test-all" adds.
 EXTRA_PHASES := units-extra+sanity-extra+integration-extra sample-extra:lab
 

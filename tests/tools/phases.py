@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run Makefile targets as phases and print a table of timings.
 
-Usage: phases.py NAME[:PREREQUISITE][+NAME[:PREREQUISITE]]...
+Usage: phases.py GROUP...
 
-Phases joined by "+" run in parallel. A failure skips only the phases that depend on it, which count as failed. Errors
+Groups run one after the other. A group is lanes joined by "+", which run in parallel. A lane is phases joined by ",", and
+a phase is NAME or NAME:PREREQUISITE. A failure skips only the phases that depend on it, which count as failed. Errors
 are repeated below the table, because CI may show only the end of the log.
 """
 
@@ -16,6 +17,7 @@ import time
 from collections import deque
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
+from functools import partial
 
 import common
 
@@ -45,34 +47,59 @@ class Row:
     failures: tuple[str, ...] = ()
 
 
-def parse(words: list[str]) -> list[list[Phase]]:
-    """Return the groups of parallel phases. A prerequisite must be in an earlier group."""
+Lane = list[Phase]
+Group = list[Lane]
+
+
+def parse(words: list[str]) -> list[Group]:
+    """Return the groups. A prerequisite must be in an earlier one."""
     earlier: set[str] = set()
     groups = []
     for word in words:
-        pairs = [phase.partition(":") for phase in word.split("+")]
-        groups.append([Phase(name, prerequisite) for name, _colon, prerequisite in pairs])
-        for phase in groups[-1]:
+        group = [parse_lane(text) for text in word.split("+")]
+        for phase in phases_of(group):
             if phase.prerequisite and phase.prerequisite not in earlier:
                 raise common.ToolError(
                     f"{phase.name}:{phase.prerequisite} needs a phase {phase.prerequisite} that comes before it"
                 )
-        earlier.update(phase.name for phase in groups[-1])
+        earlier.update(phase.name for phase in phases_of(group))
+        groups.append(group)
     return groups
 
 
-def run_phases(groups: list[list[Phase]]) -> list[Row]:
+def parse_lane(text: str) -> Lane:
+    lane = []
+    for phase in text.split(","):
+        name, _colon, prerequisite = phase.partition(":")
+        lane.append(Phase(name, prerequisite))
+    return lane
+
+
+def phases_of(group: Group) -> list[Phase]:
+    return [phase for lane in group for phase in lane]
+
+
+def run_phases(groups: list[Group]) -> list[Row]:
     """Run all phases and return a row for each."""
-    rows: dict[str, Row] = {}
+    rows: list[Row] = []
     for group in groups:
-        missing = {phase for phase in group if phase.prerequisite and rows[phase.prerequisite].result != "passed"}
-        for phase in missing:
-            rows[phase.name] = Row(phase.name, f"failed: not run, {phase.prerequisite} did not pass", 0.0)
-        names = [phase.name for phase in group if phase not in missing]
+        passed = {row.name for row in rows if row.result == "passed"}
+        run = partial(run_lane, passed=passed, mark=len(group) > 1)
         with ThreadPoolExecutor(max_workers=len(group)) as pool:
-            mark = len(names) > 1
-            rows.update((row.name, row) for row in pool.map(lambda name, mark=mark: run_phase(name, mark), names))
-    return [rows[phase.name] for group in groups for phase in group]
+            for lane_rows in pool.map(run, group):
+                rows += lane_rows
+    return rows
+
+
+def run_lane(lane: Lane, passed: set[str], mark: bool) -> list[Row]:
+    """Run phases in order. passed: the names of those that have passed in earlier groups."""
+    rows = []
+    for phase in lane:
+        if phase.prerequisite and phase.prerequisite not in passed:
+            rows.append(Row(phase.name, f"failed: not run, {phase.prerequisite} did not pass", 0.0))
+        else:
+            rows.append(run_phase(phase.name, mark))
+    return rows
 
 
 def run_phase(name: str, mark: bool) -> Row:
