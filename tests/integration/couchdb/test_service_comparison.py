@@ -124,7 +124,8 @@ def test_a_failed_login_in_maintenance_mode_is_excused_only_if_this_server_admit
     server = start_couchdb(NEW, config={"cluster": {"q": 1}})
     service = Service(server, tmp_path)
     open_shop(server, "ann", "bob")
-    open_shop(old, "bob")
+    open_shop(old)
+    old.put(f"{CONFIG}/admins/bob", "secret")  # a user of _users would stay in the login cache for a while
     sources = {
         "plain": (server, "bob"),
         "filtered": (server, "bob"),
@@ -141,7 +142,7 @@ def test_a_failed_login_in_maintenance_mode_is_excused_only_if_this_server_admit
     wait_until("the jobs run", lambda: all_jobs_are("running"))
     service.record()
     change_password(server, "ann")
-    change_password(old, "bob")
+    old.delete(f"{CONFIG}/admins/bob")
     server.put(f"{CONFIG}/couchdb/maintenance_mode", "true")
     server.start()
     wait_until(
