@@ -123,6 +123,8 @@ def test_restarted_node_catches_up(cluster: Cluster) -> None:
     with stopped(cluster, third):
         write(first, 20)
     wait_for(lambda: over_http(cluster, third.name)["in_sync"], "the node did not catch up")
+    # The node may still have to checkpoint what it has just received, and the two verdicts must see one state.
+    wait_until_synced(cluster)
     assert both(cluster, third)["pairs"] == {"done": 8, "total": 8}
 
 
