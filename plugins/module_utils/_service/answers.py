@@ -25,7 +25,7 @@ from .._host.store import native
 from .._text import plural
 
 try:
-    from typing import Any, Dict, Iterator, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Sequence, Tuple  # noqa: F401 (read by type comments)
 
     Answer = Dict[str, str]
     Request = Dict[str, Any]

@@ -44,7 +44,9 @@ def test_the_findings_about_the_host(node, variables, expected):
     assert [(item["id"], item["severity"]) for item in fleet.findings] == expected
 
 
-def outcome(direction="upgrade", ended="swapped", version="1.12.4", unverified=(CHANGE,), comparison=VERIFIED):
+def outcome(direction="upgrade", ended="swapped", version="1.12.4", unverified=(CHANGE,), comparison=None):
+    if comparison is None:
+        comparison = VERIFIED
     swap = {"id": CHANGE, "finished": True, "outcome": ended, "downtime": 2.5, "was_down": False}
     fleet = host(
         {"state": {"swap": swap, "unproved": [{"id": name} for name in unverified]}},

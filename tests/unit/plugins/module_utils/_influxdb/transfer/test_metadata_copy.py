@@ -161,8 +161,8 @@ def read_back(monkeypatch, *answers):
     return server, ""
 
 
-def stored(policy=FOREVER, query=QUERY, **user):
-    database = dict(METRICS, retention_policies=[policy, WEEK], continuous_queries=[query])
+def stored(policy=None, query=None, **user):
+    database = dict(METRICS, retention_policies=[policy or FOREVER, WEEK], continuous_queries=[query or QUERY])
     return {"databases": [database], "users": [dict(SOURCE["users"][0], **user)]}
 
 
