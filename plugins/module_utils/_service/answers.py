@@ -129,7 +129,7 @@ class Comparison(object):
         """Send the reads that have neither held nor been explained yet."""
         for read in self._reads:
             name = read["name"]
-            if name in self._results and self._causes.get(name) != UNEXPLAINED:
+            if self._is_settled(name):
                 continue
             loss = _loss(source, read)
             if loss.missing or loss.changed:
@@ -138,6 +138,11 @@ class Comparison(object):
             else:
                 self._results[name] = _amount(read)
                 self._causes.pop(name, None)
+
+    def _is_settled(self, name):
+        # type: (str) -> bool
+        was_sent = name in self._results
+        return was_sent and self._causes.get(name) != UNEXPLAINED
 
     def sides(self):
         # type: () -> Tuple[Dict[str, str], Dict[str, str]]

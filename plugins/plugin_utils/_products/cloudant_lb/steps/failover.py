@@ -130,13 +130,17 @@ def verify_backends(lb: Balancer, before: Facts) -> None:
     if before.get("lacks_servers"):
         before = poll(lb.host, own_state, _why_unusable, lb.ready_timeout)
         if problem := _why_unusable(before):
-            raise FleetError(f"Through this balancer: {problem}. It gets no traffic until that is fixed")
+            raise _backends_error(problem)
         cause = "its statistics did not respond before the rollback"
         lb.fleet.findings += [not_checked("whether the balancer has the same servers", cause)]
     now = poll(lb.host, own_state, lambda now: "; ".join(peers.server_differences(before, now)), lb.ready_timeout)
     lb.fleet.fingerprint = found = records.compared(before, now)
     if found["differences"]:
-        raise FleetError(f"Through this balancer: {found['sentence']}. It gets no traffic until that is fixed")
+        raise _backends_error(found["sentence"])
+
+
+def _backends_error(problem: str) -> FleetError:
+    return FleetError(f"Through this balancer: {problem}. It gets no traffic until that is fixed")
 
 
 def _why_unusable(state: Facts) -> str:
