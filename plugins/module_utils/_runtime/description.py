@@ -1,0 +1,315 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Turns an engine's description of a container into named settings, so that two containers can be compared.
+
+Every field of Config and HostConfig becomes a setting, also one that this file does not know. A field is left out only if it differs
+between any two containers, or has another setting that says the same. Values get one spelling, so that a container that was only
+created equals the same one running, whichever client asked for it.
+
+It cannot see which anonymous volume is mounted, nor whether a mount is relabelled: Podman forgets that at the start.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import json
+import os
+import re
+
+from .._host import procfs
+from .engine import ANONYMOUS, labels, name_of, variables
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+NAME, USER, COMMAND, ENTRY_POINT, HEALTH_CHECK = "the name", "the user", "the command", "the entry point", "the health check"
+HOST_NAME, NETWORK_MODE = "the host name", "the network mode"
+VARIABLE, LABEL, MOUNT, PORT = "the variable ", "the label ", "the mount at ", "the published port "
+NETWORK, ALIASES, OPTION, FIELD = "the network ", "the aliases on ", "the option ", "the setting "
+ANONYMOUS_VOLUME = "an anonymous volume"
+ANY_PORT = "any"
+
+_READ_BY_NAME = (
+    "Binds", "Cmd", "Entrypoint", "Env", "ExposedPorts", "Healthcheck", "Hostname", "Labels", "MacAddress", "Mounts", "NetworkMode",
+    "PortBindings", "StopSignal", "User", "Volumes", "WorkingDir",
+)
+_OF_THE_CLIENT = (
+    "ArgsEscaped", "AttachStderr", "AttachStdin", "AttachStdout", "ConsoleSize", "ContainerIDFile", "CreateCommand", "Image", "OnBuild",
+    "StdinOnce",
+)
+"""These say how the container was requested, and not what it is."""
+_ENGINE_DEFAULTS = ("CgroupnsMode", "CgroupManager", "IpcMode", "LogConfig", "MaskedPaths", "ReadonlyPaths")
+"""These change with an engine's version or its own configuration, and no client notices them."""
+_BOOKKEEPING = re.compile(r"com\.docker\.compose\.|desktop\.docker\.io/|PODMAN_SYSTEMD_UNIT$")
+_GENERATED_ANNOTATION = re.compile(r"io\.(container|kubernetes|podman)\.|org\.(opencontainers|systemd)\.")
+_HEALTH_DEFAULTS = {"Interval": 30 * 10**9, "Timeout": 30 * 10**9, "Retries": 3}
+_UNSHOWN_OPTIONS = ("--ip", "--ip6", "--mac-address", "--secret")
+"""Podman's description lacks these until the start."""
+_DERIVED_MAC = "02:42:"
+
+
+def settings(container):
+    # type: (Dict[str, Any]) -> Dict[str, str]
+    """Return the text of each setting by its name. An empty setting is absent. A text can be secret: see is_public()."""
+    named = _config_settings(container)
+    named[NAME] = name_of(container)
+    named.update(_other_fields(container))
+    named.update(_mounts(container))
+    named.update(_published_ports(container))
+    named.update(_networks(container))
+    for option in _UNSHOWN_OPTIONS:
+        named[OPTION + option] = " ".join(_podman_values(container, option))
+    for name in _added_at_start(container):
+        named.pop(VARIABLE + name, None)
+    return {name: text for name, text in named.items() if text}
+
+
+def image_settings(image):
+    # type: (Dict[str, Any]) -> Dict[str, str]
+    """Return the settings that an image gives a container without any of its own."""
+    config = dict(image["Config"])
+    # Podman has the health check beside Config.
+    config["Healthcheck"] = config.get("Healthcheck") or image.get("Healthcheck") or image.get("HealthCheck")
+    named = _config_settings({"Config": config})
+    for path in config.get("Volumes") or ():
+        named[MOUNT + os.path.normpath(path)] = ANONYMOUS_VOLUME
+    named[FIELD + "Shell"] = _text(config.get("Shell"))
+    return {name: text for name, text in named.items() if text}
+
+
+def differing(before, after, defaults_before, defaults_after):
+    # type: (Dict[str, str], Dict[str, str], Dict[str, str], Dict[str, str]) -> List[str]
+    """Return the names of the settings that differ. A setting that each container has from its image is no difference."""
+    names = []
+    for name in sorted(set(before).union(after)):
+        follows_image = before.get(name) == defaults_before.get(name) and after.get(name) == defaults_after.get(name)
+        if before.get(name) != after.get(name) and not follows_image:
+            names.append(name)
+    return names
+
+
+def is_public(name):
+    # type: (str) -> bool
+    """Return whether a setting's text may be shown."""
+    return name in (NAME, USER, HOST_NAME) or name.startswith((MOUNT, PORT, NETWORK, ALIASES))
+
+
+def is_harmless(name):
+    # type: (str) -> bool
+    """Return whether a setting follows the engine's defaults, and has no effect on clients."""
+    return name in [FIELD + field for field in _ENGINE_DEFAULTS]
+
+
+def fixed_mac_address(container, network):
+    # type: (Dict[str, Any], str) -> str
+    """Return the MAC address that the operator gave a Docker container on a network, or "" if the engine chooses it."""
+    if _is_podman(container):
+        return ""
+    # From version 25 on, Docker tells the two apart in its own record. From 28 on, the addresses that it chooses are random.
+    stored = _stored_endpoint(container, network)
+    if "DesiredMacAddress" in stored:
+        return str(stored["DesiredMacAddress"])
+    shown = container["NetworkSettings"]["Networks"][network].get("MacAddress") or container["Config"].get("MacAddress") or ""
+    return "" if shown.startswith(_DERIVED_MAC) else str(shown)
+
+
+def _stored_endpoint(container, network):
+    # type: (Dict[str, Any], str) -> Dict[str, Any]
+    # A container that shares another's network, or has never run, does not show its directory.
+    directory = os.path.dirname(container.get("HostnamePath") or "")
+    if os.path.basename(directory) != container["Id"]:
+        return {}
+    try:
+        stored = json.loads(procfs.read_text(os.path.join(directory, "config.v2.json")))
+        return dict(stored["NetworkSettings"]["Networks"][network])
+    except (ValueError, KeyError, TypeError):
+        return {}
+
+
+def _is_podman(container):
+    # type: (Dict[str, Any]) -> bool
+    return "OCIRuntime" in container
+
+
+def _text(value):
+    # type: (Any) -> str
+    """Return one spelling of a value, which is "" for all that are empty."""
+    value = _without_empty(value)
+    if not value:
+        return ""
+    # The ids of the container itself, of its pod and of its neighbors end with them.
+    return re.sub(r"[0-9a-f]{64}", "ID", json.dumps(value, sort_keys=True))
+
+
+def _without_empty(value):
+    # type: (Any) -> Any
+    if isinstance(value, list):
+        return [_without_empty(item) for item in value]
+    if not isinstance(value, dict):
+        return value
+    reduced = {key: _without_empty(item) for key, item in value.items()}
+    return {key: item for key, item in reduced.items() if item}
+
+
+def _config_settings(described):
+    # type: (Dict[str, Any]) -> Dict[str, str]
+    """Return the settings that both an image and a container have."""
+    config = described["Config"]
+    entry_point = config.get("Entrypoint") or ""
+    if isinstance(entry_point, list):  # Podman 4 shows one string
+        entry_point = " ".join(entry_point)
+    health_check = config.get("Healthcheck") or {}
+    named = {
+        USER: config.get("User") or "",
+        COMMAND: json.dumps(config["Cmd"]) if config.get("Cmd") else "",
+        ENTRY_POINT: entry_point,
+        HEALTH_CHECK: _text({key: value for key, value in health_check.items() if value != _HEALTH_DEFAULTS.get(key)}),
+        FIELD + "WorkingDir": (config.get("WorkingDir") or "").rstrip("/"),
+    }
+    if str(config.get("StopSignal") or "15") not in ("15", "SIGTERM"):
+        named[FIELD + "StopSignal"] = str(config["StopSignal"])
+    for name, value in variables(described).items():
+        if not name.startswith("affinity:"):  # docker-compose 1 adds this when it recreates a container
+            named[VARIABLE + name] = "=" + value
+    for name, value in labels(described).items():
+        if not _BOOKKEEPING.match(name):
+            named[LABEL + name] = "=" + value
+    for port in config.get("ExposedPorts") or ():
+        named["the exposed port " + port] = "exposed"
+    return named
+
+
+def _other_fields(container):
+    # type: (Dict[str, Any]) -> Dict[str, str]
+    fields = dict(container["HostConfig"], Pod=container.get("Pod"), **container["Config"])
+    annotations = fields.get("Annotations") or {}
+    fields["Annotations"] = {key: value for key, value in annotations.items() if not _GENERATED_ANNOTATION.match(key)}
+    if (fields.get("RestartPolicy") or {}).get("Name") == "no":
+        fields["RestartPolicy"] = None
+    if fields["NetworkMode"].startswith("container:"):  # the start copies it from the other container
+        fields["Domainname"] = None
+    named = {}
+    for field, value in fields.items():
+        if field in _READ_BY_NAME or field in _OF_THE_CLIENT:
+            continue
+        if isinstance(value, list) and not field.startswith("Dns"):  # the order of resolvers matters
+            value = sorted(value, key=_text)
+        named[FIELD + field] = _text(value)
+    return named
+
+
+def _mounts(container):
+    # type: (Dict[str, Any]) -> Dict[str, str]
+    requests = {os.path.normpath(mount["Target"]): mount for mount in container["HostConfig"].get("Mounts") or ()}
+    named = {}
+    for mount in container["Mounts"]:
+        target = os.path.normpath(mount["Destination"])
+        request = requests.get(target, {})
+        subpath = mount.get("SubPath") or (request.get("VolumeOptions") or {}).get("Subpath") or ""
+        parts = [_mount_source(mount), subpath.strip("/"), _text(request.get("TmpfsOptions"))]
+        if not mount["RW"]:
+            parts.append("read-only")
+        if mount.get("Propagation") not in (None, "", "rprivate"):
+            parts.append(mount["Propagation"])
+        named[MOUNT + target] = ", ".join(part for part in parts if part)
+    return named
+
+
+def _mount_source(mount):
+    # type: (Dict[str, Any]) -> str
+    if mount["Type"] == "bind":
+        return str(os.path.realpath(mount["Source"]))
+    if mount["Type"] != "volume":
+        return "{0} {1}".format(mount["Type"], mount.get("Source") or "").strip()
+    if not mount["Name"] or ANONYMOUS.match(mount["Name"]):
+        return ANONYMOUS_VOLUME
+    return "the volume " + str(mount["Name"])
+
+
+def _published_ports(container):
+    # type: (Dict[str, Any]) -> Dict[str, str]
+    named = {}
+    for port, bindings in (container["HostConfig"].get("PortBindings") or {}).items():
+        addresses = set()
+        for binding in bindings or ():
+            host_port = binding.get("HostPort")
+            if host_port in (None, "", "0") or _podman_chooses(container, port):
+                host_port = ANY_PORT
+            addresses.add("{0}:{1}".format(binding.get("HostIp") or "0.0.0.0", host_port))
+        named[PORT + (port if "/" in port else port + "/tcp")] = ", ".join(sorted(addresses))
+    return named
+
+
+def _podman_chooses(container, port):
+    # type: (Dict[str, Any], str) -> bool
+    """Return whether Podman chose the host's port. Unlike Docker, it shows its choice as if it had been requested."""
+    if not _is_podman(container):
+        return False
+    number = port.partition("/")[0]
+    requests = [value.partition("/")[0] for value in _podman_values(container, "-p") + _podman_values(container, "--publish")]
+    own = [request for request in requests if request.rpartition(":")[2] == number]
+    if not own:
+        return bool({"-P", "--publish-all"}.intersection(container["Config"].get("CreateCommand") or ()))
+    return any(request == number or request.endswith("::" + number) for request in own)
+
+
+def _networks(container):
+    # type: (Dict[str, Any]) -> Dict[str, str]
+    mode = container["HostConfig"]["NetworkMode"]
+    if mode.startswith("container:"):
+        return {NETWORK_MODE: "that of another container"}
+    endpoints = container["NetworkSettings"].get("Networks") or {}
+    named = {}
+    if not container["Id"].startswith(container["Config"].get("Hostname") or ""):
+        named[HOST_NAME] = container["Config"]["Hostname"]
+    if mode in ("host", "none") or not endpoints:
+        named[NETWORK_MODE] = "bridge" if mode == "default" else mode
+        return named
+    # A container is always known by these.
+    own_names = (name_of(container), container["Id"][:12], container["Config"].get("Hostname"))
+    for network, endpoint in endpoints.items():
+        named[NETWORK + network] = ", ".join(["connected"] + _fixed_properties(container, network, endpoint))
+        named[ALIASES + network] = ", ".join(sorted(set(endpoint.get("Aliases") or ()).difference(own_names)))
+    return named
+
+
+def _fixed_properties(container, network, endpoint):
+    # type: (Dict[str, Any], str, Dict[str, Any]) -> List[str]
+    """Return the addresses and options that were requested for a connection to a network."""
+    properties = [fixed_mac_address(container, network), _text(endpoint.get("IPAMConfig")), _text(endpoint.get("DriverOpts"))]
+    for value in _podman_values(container, "--network") + _podman_values(container, "--net"):
+        name, _colon, options = value.partition(":")
+        if name == network:
+            properties.append(options)
+    return [text for text in properties if text]
+
+
+def _podman_values(container, option):
+    # type: (Dict[str, Any], str) -> List[str]
+    """Return the values of an option in the command that Podman has recorded."""
+    words = container["Config"].get("CreateCommand") or []
+    values = []
+    for word, following in zip(words, words[1:]):
+        if word == option:
+            values.append(following)
+        elif word.startswith(option + "="):
+            values.append(word[len(option) + 1 :])
+    return values
+
+
+def _added_at_start(container):
+    # type: (Dict[str, Any]) -> List[str]
+    """Return the variables that Podman adds when it starts a container."""
+    if not _is_podman(container):
+        return []
+    names = ["HOME", "HOSTNAME", "NOTIFY_SOCKET", "LISTEN_FDS", "LISTEN_FDNAMES", "LISTEN_PID", "container_uuid"]
+    for secret in _podman_values(container, "--secret"):
+        if "type=env" in secret:
+            names += re.findall(r"[^,=]+", secret)
+    given = [value.partition("=")[0] for value in _podman_values(container, "-e") + _podman_values(container, "--env")]
+    return [name for name in names if name not in given]
