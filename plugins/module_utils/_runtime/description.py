@@ -45,12 +45,11 @@ _OF_THE_CLIENT = (
 """These say how the container was requested, and not what it is."""
 _ENGINE_DEFAULTS = ("CgroupnsMode", "CgroupManager", "IpcMode", "LogConfig", "MaskedPaths", "ReadonlyPaths")
 """These change with an engine's version or its own configuration, and no client notices them."""
-_BOOKKEEPING = re.compile(r"com\.docker\.compose\.|desktop\.docker\.io/|PODMAN_SYSTEMD_UNIT$")
+_BOOKKEEPING = re.compile(r"com\.docker\.compose\.|desktop\.docker\.io/|dbfleet\.|PODMAN_SYSTEMD_UNIT$")
 _GENERATED_ANNOTATION = re.compile(r"io\.(container|kubernetes|podman)\.|org\.(opencontainers|systemd)\.")
 _HEALTH_DEFAULTS = {"Interval": 30 * 10**9, "Timeout": 30 * 10**9, "Retries": 3}
 _UNSHOWN_OPTIONS = ("--ip", "--ip6", "--mac-address", "--secret")
 """Podman's description lacks these until the start."""
-_DERIVED_MAC = "02:42:"
 
 
 def settings(container):
@@ -110,12 +109,24 @@ def fixed_mac_address(container, network):
     """Return the MAC address that the operator gave a Docker container on a network, or "" if the engine chooses it."""
     if _is_podman(container):
         return ""
-    # From version 25 on, Docker tells the two apart in its own record. From 28 on, the addresses that it chooses are random.
+    # A running container shows its address alike in both cases. From version 25 on, Docker's own record tells them apart.
     stored = _stored_endpoint(container, network)
     if "DesiredMacAddress" in stored:
         return str(stored["DesiredMacAddress"])
-    shown = container["NetworkSettings"]["Networks"][network].get("MacAddress") or container["Config"].get("MacAddress") or ""
-    return "" if shown.startswith(_DERIVED_MAC) else str(shown)
+    endpoint = container["NetworkSettings"]["Networks"][network]
+    has_run = container.get("HostnamePath")
+    if endpoint.get("MacAddress") and not has_run:
+        return str(endpoint["MacAddress"])
+    if network == first_network(container["HostConfig"]):
+        return str(container["Config"].get("MacAddress") or "")
+    return ""
+
+
+def first_network(host_config):
+    # type: (Dict[str, Any]) -> str
+    """Return the network with which Docker creates a container, or a mode such as host."""
+    mode = host_config.get("NetworkMode") or "default"
+    return "bridge" if mode == "default" else str(mode)
 
 
 def _stored_endpoint(container, network):
@@ -214,7 +225,7 @@ def _mounts(container):
         parts = [_mount_source(mount), subpath.strip("/"), _text(request.get("TmpfsOptions"))]
         if not mount["RW"]:
             parts.append("read-only")
-        if mount.get("Propagation") not in (None, "", "rprivate"):
+        if mount.get("Propagation") in ("shared", "rshared"):  # Docker chooses among the others by itself
             parts.append(mount["Propagation"])
         named[MOUNT + target] = ", ".join(part for part in parts if part)
     return named
@@ -260,7 +271,7 @@ def _podman_chooses(container, port):
 
 def _networks(container):
     # type: (Dict[str, Any]) -> Dict[str, str]
-    mode = container["HostConfig"]["NetworkMode"]
+    mode = first_network(container["HostConfig"])
     if mode.startswith("container:"):
         return {NETWORK_MODE: "that of another container"}
     endpoints = container["NetworkSettings"].get("Networks") or {}
@@ -268,13 +279,14 @@ def _networks(container):
     if not container["Id"].startswith(container["Config"].get("Hostname") or ""):
         named[HOST_NAME] = container["Config"]["Hostname"]
     if mode in ("host", "none") or not endpoints:
-        named[NETWORK_MODE] = "bridge" if mode == "default" else mode
+        named[NETWORK_MODE] = mode
         return named
     # A container is always known by these.
     own_names = (name_of(container), container["Id"][:12], container["Config"].get("Hostname"))
     for network, endpoint in endpoints.items():
         named[NETWORK + network] = ", ".join(["connected"] + _fixed_properties(container, network, endpoint))
         named[ALIASES + network] = ", ".join(sorted(set(endpoint.get("Aliases") or ()).difference(own_names)))
+        named["the links on " + network] = _text(sorted(set(endpoint.get("Links") or ())))
     return named
 
 

@@ -1,0 +1,55 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Keeps the variables that the operator's start script gives Compose, for all modules of a run and for a later rollback.
+
+They can be secret, so they pass between modules in files that only root can read.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from .._host import files
+from .._host.store import make_dir, read_json, write_json
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SAVED = "stage/variables.json"
+
+
+def run_file(view_root):
+    # type: (str) -> str
+    """Return the file with the variables that were given last. It is written in check mode too, and ends with the boot."""
+    return view_root + ".variables"
+
+
+def give(selection, variables):
+    # type: (Dict[str, Any], Dict[str, str]) -> None
+    if variables != read(selection):
+        make_dir(os.path.dirname(selection["root"]))
+        write_json(run_file(selection["root"]), variables)
+
+
+def read(selection):
+    # type: (Dict[str, Any]) -> Dict[str, str]
+    given = run_file(selection["root"])
+    if os.path.exists(given):
+        return read_json(given)
+    return read_json(os.path.join(selection["state_dir"], SAVED))
+
+
+def save(selection):
+    # type: (Dict[str, Any]) -> None
+    """Keep the variables in the state directory."""
+    path, variables = os.path.join(selection["state_dir"], SAVED), read(selection)
+    if variables:
+        write_json(path, variables, durable=True)
+    else:
+        files.remove_entry(path)
