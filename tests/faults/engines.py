@@ -148,6 +148,11 @@ class Hosts(Fleet):
     def target(self) -> dict[str, Any]:
         return {"fleet_package": {"image": f"{self.server.name}:{self.new}"}}
 
+    def use_compose(self, version: str) -> None:
+        """Give all hosts a version of Compose. "1.29" adds `docker-compose`; "2.26" or "5" replaces `docker compose`."""
+        for node in self.hosts:
+            engines.use_compose(PODMAN, container_name(self.name, node), version)
+
     def deploy(self, node: str, server: Server, define: Define) -> None:
         self.server, self.definition = server, define(server)
         binds = [source for source in server.volumes if "/" in source]

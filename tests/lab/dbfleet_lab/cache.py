@@ -20,6 +20,7 @@ PARTS = (
     "shelves",
     "packages",
     "images",
+    "programs",
     "fleets",
     "locks",
     "secrets",

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from dbfleet_lab.cache import Cache
 from dbfleet_lab.checks import runner
-from dbfleet_lab.containers import artifacts, host, package_server
+from dbfleet_lab.containers import artifacts, engines, host, package_server
 from dbfleet_lab.containers.fleet import Fleets
 from dbfleet_lab.containers.images import IMAGES
 from dbfleet_lab.containers.node import BARE, NODATA, PRODUCTION, RECORDED, SMALL
@@ -109,6 +109,13 @@ def _exec(options: argparse.Namespace) -> None:
     words = options.words[1:] if options.words[:1] == ["--"] else options.words
     command = PODMAN.argv("exec", "-i", *terminal, node.container, *(words or ["bash"]))
     os.execvp(command[0], command)
+
+
+def _compose(options: argparse.Namespace) -> None:
+    node = FLEETS.node(options.name, options.node)
+    if not node.kind.privileged:
+        raise LabError(f"{node.name} has no Docker; start it with --image engines")
+    engines.use_compose(PODMAN, node.container, options.version)
 
 
 def _data(options: argparse.Namespace) -> None:
@@ -216,6 +223,10 @@ def _parser() -> argparse.ArgumentParser:
     inside.add_argument("name", metavar="NAME")
     inside.add_argument("node", metavar="NODE")
     inside.add_argument("words", nargs=argparse.REMAINDER, metavar="-- COMMAND")
+    compose = command("compose", _compose, "choose the version of Compose on a node of the image engines")
+    compose.add_argument("name", metavar="NAME")
+    compose.add_argument("node", metavar="NODE")
+    compose.add_argument("version", metavar="VERSION", help="such as 5, 2.40 or 1.29; 2.26 is the default")
     data = command("data", _data, "load the fixture data into a node")
     data.add_argument("name", metavar="NAME")
     data.add_argument("node", metavar="NODE")

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import sys
 import tempfile
+from collections.abc import Sequence
 from pathlib import Path
 
 from dbfleet_lab.cache import Cache
@@ -18,8 +19,8 @@ RATTLER = "py-rattler==0.30.0"
 INSTALL = """
 import asyncio, os, sys, rattler
 
-async def install(spec, prefix):
-    records = await rattler.solve(["conda-forge"], [spec], virtual_packages=rattler.VirtualPackage.detect())
+async def install(prefix, *specs):
+    records = await rattler.solve(["conda-forge"], list(specs), virtual_packages=rattler.VirtualPackage.detect())
     await rattler.install(records, prefix, show_progress=False)
 
 asyncio.run(install(*sys.argv[1:]))
@@ -27,23 +28,23 @@ os._exit(0)  # Skip interpreter shutdown, which can race with rattler's threads.
 """
 
 
-def install(prefixes: dict[str, Path]) -> None:
-    """Install each specification, with its dependencies, into its directory."""
+def install(prefixes: dict[str, Path], constraints: Sequence[str] = ()) -> None:
+    """Install each specification, with its dependencies, into its directory. The constraints apply to all."""
     with tempfile.TemporaryDirectory() as scratch:
         python = f"{scratch}/bin/python"
         run([sys.executable, "-m", "venv", scratch])
         run([python, "-m", "pip", "install", "--quiet", RATTLER])
         for spec, prefix in prefixes.items():
-            run([python, "-c", INSTALL, spec, str(prefix)])
+            run([python, "-c", INSTALL, str(prefix), spec, *constraints])
 
 
-def program(name: str, version: str) -> Path:
+def program(name: str, version: str, *constraints: str) -> Path:
     """Return a package's program of the same name, which is installed on first use."""
     cache = Cache.of_user()
     prefix = cache.part("programs") / f"{name}-{version}"
     with cache.lock(prefix.name):
         if not (prefix / "complete").exists():
-            install({f"{name} {version}.*": prefix})
+            install({f"{name} {version}.*": prefix}, constraints)
             (prefix / "complete").touch()
     return prefix / "bin" / name
 
