@@ -15,8 +15,8 @@ access-anonymous:
   action: Restrict it in the configuration, or accept the finding.
 access-network:
   severity: blocker
-  meaning: The change opens a port, or binds one to more addresses.
-  action: Set the bind address in the configuration, or accept the finding.
+  meaning: The change opens a port, or binds or publishes one on more addresses.
+  action: Set the bind address in the configuration or the container's definition, or accept the finding.
 access-privileges:
   severity: blocker
   meaning: A rollback restores InfluxDB privileges that have since been revoked.
@@ -43,6 +43,10 @@ clients-behavior:
   severity: [warning, blocker]
   meaning: Clients send requests that the other version also takes, but treats differently.
   action: Change the clients as the finding says.
+clients-cut-off:
+  severity: blocker
+  meaning: After the start, a container's API no longer answers at a published address, or under one of its names.
+  action: Check the server's bind address, the engine's DNS and the firewall, or accept the finding.
 clients-ended:
   severity: warning
   meaning: Clients sent no login before authentication was turned on, so the server already refuses them.
@@ -84,6 +88,10 @@ container-ambiguous:
   severity: error
   meaning: Several containers have a server, or the state directory belongs to another one.
   action: Set `fleet_container`, and give each its own `fleet_state_dir`.
+container-changed:
+  severity: blocker
+  meaning: After the start, the new container differs from its predecessor in more than the image.
+  action: Correct the definition, or accept the finding.
 container-definition:
   severity: error
   meaning: The image cannot be changed safely in what defines the container.
@@ -116,10 +124,18 @@ container-pending:
   severity: [error, blocker]
   meaning: The container's definition has edits that a new container would apply.
   action: Undo them, or apply them with the running image.
+container-port-moves:
+  severity: warning
+  meaning: The engine chose a published port, so a new container can get another.
+  action: Name the host's port in the definition.
 container-storage:
   severity: error
   meaning: Data or settings are not in a lasting mount on a local disk.
   action: Copy them into a named volume or a bind mount before any stop.
+container-unhealthy:
+  severity: warning
+  meaning: The engine reports that the container's health check fails.
+  action: Correct the check or the server. A failing check cannot verify the change.
 container-unsupported:
   severity: error
   meaning: The container is rootless, belongs to an orchestrator, or has an unsupported product.
@@ -152,6 +168,10 @@ file-fixed:
   severity: error
   meaning: A file to be replaced is a mount point or immutable, or a directory of the package is read-only.
   action: Run the command in the finding.
+health-failed:
+  severity: blocker
+  meaning: The container's health check fails with the other image, and did not fail before.
+  action: Make the check work with both images, or accept the finding.
 hold-unsupported:
   severity: [blocker, warning]
   meaning: >-

@@ -17,6 +17,8 @@ description:
   - Observes what clients and peers depend on, which is settings, listening addresses, TLS, access without credentials, administrators,
     logins and background work. Secret values are never returned.
   - For InfluxDB 0.10 and later, CouchDB and Cloudant Local, it also sends the same few reads before and after the change.
+  - For a server in a container, it also observes the container's settings, the addresses that the host publishes, whether the API
+    answers there and under the container's names, and the health check.
   - A difference does not fail the task. Check RV(objection) and RV(findings).
 extends_documentation_fragment:
   - dbfleet.upgrade.attributes
@@ -91,6 +93,11 @@ options:
     description: With O(state=recorded), keep the reads of the earlier baseline, because the change returns to the data of that time.
     type: bool
     default: false
+  only_container:
+    description: With O(state=recorded), observe only the server's container again, and keep the rest of the earlier baseline.
+    type: bool
+    default: false
+    version_added: 0.4.0
   restarted:
     description:
       - With O(state=compared), the server was restarted, so a missing baseline is an RV(objection).
@@ -236,6 +243,7 @@ ARGUMENTS = {
     "password": {"type": "str", "no_log": True},
     "token": {"type": "str", "no_log": True},
     "keep_answers": {"type": "bool", "default": False},
+    "only_container": {"type": "bool", "default": False},
     "restarted": {"type": "bool", "default": False},
     "mixed_versions": {"type": "bool", "default": False},
     "timeout": {"type": "int", "default": 30},

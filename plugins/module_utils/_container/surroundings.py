@@ -11,6 +11,7 @@ __metaclass__ = type
 import re
 
 from .._host.command import run_command
+from .._runtime import health, published
 from .._runtime.engine import image_of, labels, name_of, pid_of, variables
 
 try:
@@ -32,6 +33,19 @@ def network(container, others, port):
     ports = {key[: -len("/tcp")]: int(found[0]["HostPort"] or 0) for key, found in bindings.items() if found and key.endswith("/tcp")}
     addresses = sorted(one["IPAddress"] for one in (owner["NetworkSettings"].get("Networks") or {}).values() if one.get("IPAddress"))
     return {"ports": ports, "address": "" if str(port) in ports else "".join(addresses[:1])}
+
+
+def for_clients(container, described):
+    # type: (Any, Dict[str, Any]) -> Dict[str, Any]
+    """Return the engine's verdict on a container's health, and the published ports that a new container may not keep."""
+    owner = published.network_owner(container.engine, described)
+    # Another container keeps its ports. Only a unit's pod can end with its last container.
+    is_recreated = owner is described or bool(described.get("Pod") and container.selection["unit"])
+    moving = {}
+    if is_recreated:
+        bindings = published.bindings(container.engine, owner, container.selection["files"])
+        moving = {binding.port: binding.host_port for binding in bindings if binding.is_chosen}
+    return {"health": health.engine_status(described), "moving_ports": moving}
 
 
 def dependents(container, others):

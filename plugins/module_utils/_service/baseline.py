@@ -20,6 +20,7 @@ from .._clients.usage import new_usage
 from .._errors import FleetError, problem_of
 from .._host import lock, procfs
 from .._host.store import make_dir, read_json, write_json
+from .._runtime.current import runtime
 from .._verdict import accepted_ids
 from . import answers, rule
 from .observer import concealed, digest
@@ -95,8 +96,13 @@ def record(observer_class, params, check_mode):
     """Save the baseline. That of a restart that was never verified stays, because a new one would hide what it changed."""
     earlier = _read(params)
     observer = observer_class(params, {})
-    observation = observer.observe()
+    container = _container_observer(observer)
+    if params.get("only_container"):
+        return _record_container(container, earlier, params, check_mode)
+    observation = _observe(observer, container)
     announced = params["announced"]
+    if container:  # a later run, which finishes this change, no longer finds what preflight has named
+        announced = announced + container.announcements()
     usage = _usage(observer, observation, for_plan=False)
     run_lock = os.path.normpath(os.path.join(params["backup_dir"], os.pardir, os.pardir, lock.NAME))
     if os.path.exists(run_lock):  # an earlier edit is the subject of preflight, not of this run
@@ -116,6 +122,37 @@ def record(observer_class, params, check_mode):
         baseline["answers"] = _record_answers(observer, observation)
     if not check_mode:
         _write(params, baseline)
+    return {"changed": True}
+
+
+def _container_observer(observer):
+    # type: (Observer) -> Any
+    """Return the observer of the server's container, or None."""
+    if not (runtime().selection and observer.includes_container):
+        return None
+    from .container import ContainerObserver  # other nodes do not compile it
+
+    return ContainerObserver(runtime(), observer)
+
+
+def _observe(observer, container):
+    # type: (Observer, Any) -> Dict[str, Any]
+    observation = observer.observe()
+    if container:
+        container.add_to(observation)
+    return observation
+
+
+def _record_container(container, baseline, params, check_mode):
+    # type: (Any, Dict[str, Any], Dict[str, Any], bool) -> Dict[str, Any]
+    """Bring the container in a baseline up to date, unless the change since then was never verified."""
+    if not (container and baseline and baseline["verified"]):
+        return {"changed": False}
+    observation = dict(baseline["observation"], errors=list(baseline["observation"]["errors"]))
+    container.add_to(observation)
+    announced = [announcement for announcement in baseline["announced"] if announcement["kind"] not in rule.CONTAINER_KINDS]
+    if not check_mode:
+        _write(params, dict(baseline, observation=observation, announced=announced + container.announcements()))
     return {"changed": True}
 
 
@@ -162,11 +199,16 @@ def compare(observer_class, params, check_mode):
     reads = answers.Comparison(_recorded_answers(baseline).get("reads", []))
     begun = time.time()
     deadline = begun + observer.patience
-    after = observer.observe()
-    result = _judge(observer, baseline, after, reads)
+    container = _container_observer(observer)
+    after = _observe(observer, container)
+    result = _judge(observer, container, baseline, after, reads)
     while result["objection"] and time.time() < deadline:
         time.sleep(PAUSE)
-        result = _judge(observer, baseline, observer.observe(), reads)
+        result = _judge(observer, container, baseline, _observe(observer, container), reads)
+    # A health check has its own start period. A node that fails anyway does not wait for that.
+    finding_ids = [finding["id"] for finding in result["findings"]]
+    if finding_ids == [rule.HEALTH_FAILED] and container.await_health():
+        result = _judge(observer, container, baseline, _observe(observer, container), reads)
     is_verified = not result["objection"] and not after.get("deferred")
     if not check_mode and baseline["verified"] != is_verified:
         _write(params, dict(baseline, verified=is_verified))
@@ -208,18 +250,24 @@ def _latest_usage(baseline, params):
     return max(usages, key=lambda usage: usage["time"])
 
 
-def _judge(observer, baseline, after, reads):
-    # type: (Observer, Dict[str, Any], Dict[str, Any], answers.Comparison) -> Dict[str, Any]
+def _judge(observer, container, baseline, after, reads):
+    # type: (Observer, Any, Dict[str, Any], Dict[str, Any], answers.Comparison) -> Dict[str, Any]
     """Repeat the reads, and compare them and an observation with the baseline."""
 
     def is_edit(difference):
         # type: (rule.Difference) -> bool
         if difference.kind == answers.KIND:
             return reads.is_edit(difference.name)
+        if difference.kind in rule.CONTAINER_KINDS:
+            return False
         return observer.is_edit(difference, after)
 
     accept = observer.params["accept"]
     before, announced = observer.expected(after, baseline["announced"])
+    if container:
+        before, after, announced = container.comparable(before, after, announced)
+    else:
+        before = {key: value for key, value in before.items() if key not in rule.CONTAINER_KINDS}
     before, after = dict(before), dict(after)
     recorded = _recorded_answers(baseline)
     source = None if after.get("deferred") else observer.answer_source(after)

@@ -88,6 +88,12 @@ def handshake(listener):
             connection = socket.create_connection((host, listener.port), HANDSHAKE_SECONDS)
     except EnvironmentError:
         return None
+    return handshake_on(connection)
+
+
+def handshake_on(connection):
+    # type: (Any) -> Optional[str]
+    """Return the result of handshake() for a connected socket, and close it."""
     try:
         context = tls_context(False)
         (context.wrap_socket(connection) if context else ssl.wrap_socket(connection)).close()

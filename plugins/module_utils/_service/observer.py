@@ -83,6 +83,8 @@ class Observer(object):
     """Matches the lines of the service's unit and environment files that change its settings."""
     patience = 10.0
     """Seconds after the first response in which the server may still be opening ports and starting jobs."""
+    includes_container = True
+    """Whether a comparison also observes the server's container, if it has one."""
 
     def __init__(self, params, baseline):
         # type: (Dict[str, Any], Dict[str, Any]) -> None
@@ -116,6 +118,11 @@ class Observer(object):
     def answer_source(self, observation):
         # type: (Dict[str, Any]) -> Any
         """Return the answers.Source of the running server, or None if the product has none."""
+
+    def is_in_service(self):
+        # type: () -> bool
+        """Return whether the server tells load balancers and health checks that it takes clients."""
+        return True
 
     def same(self, one, other):
         # type: (str, str) -> bool

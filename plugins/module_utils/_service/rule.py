@@ -16,6 +16,13 @@ An observation holds, for each kind that could be observed, a dictionary from na
     features         an optional part of the server, or an index that needs one: as for jobs
     answers          a read of answers.py: how much it returns, or what is missing
 
+A server in a container has four more, from container.py:
+
+    container        a setting of the container, such as "the mount at /data": its text
+    published        "the published port 8086/tcp": the host's addresses with their ports, separated by commas
+    reachable        an address or a name at which clients look for the API: ANSWERS, or why it does not
+    health           HEALTH_CHECK, if the container has one: PASSES, CHECK_FAILS with a reason, UNKNOWN or POSTPONED
+
 It may also have errors, for the kinds that could not be observed; unchecked, with a sentence for each single item whose state is
 unknown; and deferred, if the node is out of service and a later comparison observes the rest. A kind that is unknown on either
 side is never the same: it is listed as not compared, and after an error the operator must decide.
@@ -40,11 +47,18 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-KINDS = ("settings", "listeners", "tls", "anonymous", "administrators", "logins", "jobs", "features", "answers")
+CONTAINER_KINDS = ("container", "published", "reachable", "health")
+KINDS = ("settings", "listeners", "tls", "anonymous", "administrators", "logins", "jobs", "features", "answers") + CONTAINER_KINDS
 ALLOWED, REFUSED, ADMINISTRATOR, RUNS = "allowed", "refused", "an administrator", "runs"
 ON, OFF, FAILS = "on", "off", "handshake fails"
 ALERT = FAILS + ": the server sends a TLS alert"
 """The port uses TLS, and may require a client certificate. A port that only closes the connection may not use it at all."""
+ANSWERS = "answers"
+HOST_NETWORK = "open on the host's network"
+HEALTH_CHECK, PASSES, CHECK_FAILS, UNKNOWN = "the container's health check", "passes", "fails: ", "unknown"
+POSTPONED = "postponed"
+"""The node is out of service, which a health check may rightly report."""
+HEALTH_FAILED = "health-failed"
 SECRET = "secret "
 """Precedes the digest that stands for a secret value."""
 UNOBSERVED = "service-unchecked"
@@ -64,12 +78,17 @@ _WORDING = {
     "jobs": ("{0}", "absent"),
     "features": ("{0}", "absent"),
     "answers": ("{0}", ""),
+    "container": ("{0}", "absent"),
+    "published": ("{0}", "not published"),
+    "reachable": ("{0}", "absent"),
+    "health": ("{0}", "absent"),
 }
 """For each kind, how messages name an item, and its absence."""
 _EMPTY = ("", "0", "0s", "false", "[]")
 _LISTED, _LISTED_ANSWERS = 20, 3
 """The most differences that a finding names. The reads are a sample, and usually share one cause."""
 _RESTRICT = "restrict it in the configuration"
+_RESTRICT_PUBLISHED = "restrict it in the container's definition"
 _FINDINGS = collections.OrderedDict(
     [
         ("access-anonymous", ("Requests without credentials gain access", _RESTRICT)),
@@ -80,6 +99,9 @@ _FINDINGS = collections.OrderedDict(
         ("logins-lost", ("Users are locked out", "set these passwords again, in a format that the version can read")),
         ("jobs-stopped", ("Background work stops", "recreate or remove it")),
         ("features-lost", ("Features stop working", "run the service that they need, in a version that the server supports")),
+        ("container-changed", ("The container differs from its predecessor", "correct its definition")),
+        ("clients-cut-off", ("Clients no longer reach the server", "check its bind address, the engine's DNS and the firewall")),
+        (HEALTH_FAILED, ("The container becomes unhealthy", "make the health check work with both images")),
         ("service-changed", ("The service changes", "correct the configuration")),
     ]
 )
@@ -139,6 +161,10 @@ def _matters(difference, before, after, same):
         return old is None
     if kind == "jobs":
         return _job_differs(old, new)
+    if kind == "reachable":
+        return bool(old == ANSWERS)
+    if kind == "health":  # an image can also bring a check that the container did not have
+        return old in (PASSES, None) and (new or "").startswith(CHECK_FAILS)
     return True
 
 
@@ -210,6 +236,14 @@ def finding_id(difference):
         return "access-anonymous"
     if kind == "listeners" and _listens_wider(old or "", new or ""):
         return "access-network"
+    if kind == "published" and _is_published_wider(old or "", new or ""):
+        return "access-network"
+    if kind in ("container", "published"):
+        return "container-changed"
+    if kind == "reachable":
+        return "clients-cut-off"
+    if kind == "health":
+        return HEALTH_FAILED
     if kind == "tls" and new == OFF:
         return "access-unencrypted"
     if kind == "administrators" and old is None:
@@ -239,6 +273,24 @@ def _listens_wider(old, new):
     return any(not is_loopback(address) for address in added)
 
 
+def _is_published_wider(old, new):
+    # type: (str, str) -> bool
+    """Unlike a server's socket, an engine's binding to all addresses covers only one of IPv4 and IPv6."""
+    if new == HOST_NETWORK:
+        return True
+    old_addresses = _published_addresses(old)
+    for address in _published_addresses(new) - old_addresses:
+        every_address = "::" if ":" in address else "0.0.0.0"
+        if not is_loopback(address) and every_address not in old_addresses:
+            return True
+    return False
+
+
+def _published_addresses(text):
+    # type: (str) -> Set[str]
+    return {binding.rpartition(":")[0].strip("[]") for binding in text.split(", ") if binding}
+
+
 def describe(difference):
     # type: (Difference) -> str
     """Return a difference as text, without secrets."""
@@ -259,13 +311,17 @@ def _shown(value, absent):
 def blockers(found):
     # type: (Iterable[Difference]) -> List[Dict[str, str]]
     """Return one finding for each id among the differences."""
-    texts = collections.defaultdict(list)
+    by_id = collections.defaultdict(list)
     for difference in found:
-        texts[finding_id(difference)].append(describe(difference))
+        by_id[finding_id(difference)].append(difference)
     findings = []
     for id_, (problem, remedy) in _FINDINGS.items():
-        if texts[id_]:
-            findings.append(_finding(id_, "blocker", problem, texts[id_], "{0}, or add {1} to fleet_accept".format(remedy, id_)))
+        if not by_id[id_]:
+            continue
+        if id_ == "access-network" and all(difference.kind == "published" for difference in by_id[id_]):
+            remedy = _RESTRICT_PUBLISHED
+        texts = [describe(difference) for difference in by_id[id_]]
+        findings.append(_finding(id_, "blocker", problem, texts, "{0}, or add {1} to fleet_accept".format(remedy, id_)))
     return findings
 
 

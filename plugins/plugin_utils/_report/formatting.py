@@ -63,6 +63,10 @@ _KINDS = {
     "anonymous": "access without credentials",
     "jobs": "background work",
     "answers": "answers to reads",
+    "container": "the container's settings",
+    "published": "published ports",
+    "reachable": "access through the host and by name",
+    "health": "health check",
 }
 _SNAPSHOT_MODES = {"link": "hard links, pinning up to", "copy": "a copy of"}
 

@@ -10,7 +10,9 @@ from typing import Any, TypedDict
 
 from ...module_utils._errors import problem_of
 from ...module_utils._evidence import NOT_CHECKED, is_gap, unknown
+from ...module_utils._runtime.health import UNHEALTHY
 from ...module_utils._verdict import accepted_ids
+from .._node import container_clients
 from .._node.inventory import name_for
 from .._node.owners import owner_names, unchecked_update
 from .._plan.paths import PATHS
@@ -33,6 +35,7 @@ class Status(TypedDict):
     version: str
     health: str
     health_detail: str
+    container_health: str
     unfinished: list[str]
     pending_target: str
     rollback_to: str
@@ -65,10 +68,13 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
     account: NodeState = {}
     drifted: list[Finding] = []
     rollback_to, rollback_detail = "", ""
+    container: Facts = facts.get("fleet_runtime") or {}
     if summary:
         node = facts[f"{role}_node"]
         account = facts.get("fleet_state") or {}
         health, health_detail = _health(role, node, account)
+        if health == "ok" and container.get("health") == UNHEALTHY:
+            health, health_detail = "degraded", container_clients.unhealthy_message(container)
         rollback_to, rollback_detail = _rollback(kept, state, node, product)
     else:
         health, health_detail = _undetected(state, failure)
@@ -85,7 +91,7 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
     pending = kept.get("unfinished")
     hops = route(product, version, "influxdb" if role == "influxdb2" and version.startswith("1.") else role)
     last_version = hops[-1][1] if hops else version
-    can_convert = product == "influxdb" and last_version.startswith("1.") and not facts.get("fleet_runtime")
+    can_convert = product == "influxdb" and last_version.startswith("1.") and not container
     route_detail = ""
     if version:
         route_detail = dead_end(product, last_version)
@@ -96,6 +102,7 @@ def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
         version=version,
         health=health,
         health_detail=health_detail,
+        container_health=container.get("health", ""),
         unfinished=list(state.get("unfinished", ())),
         pending_target=pending["target"] if pending else state.get("lock_target", ""),
         rollback_to=rollback_to,

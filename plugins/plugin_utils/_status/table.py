@@ -10,6 +10,7 @@ import textwrap
 from collections.abc import Sequence
 
 from ...module_utils._errors import name_list
+from ...module_utils._runtime.health import HEALTHY, STARTING
 from .._report.formatting import columns, size
 from .node import Status
 
@@ -33,6 +34,8 @@ def _notes(node: Status) -> list[str]:
     notes = []
     if all(entry["message"] != node["health_detail"] for entry in drift):
         notes.append(node["health_detail"])
+    if node.get("container_health") in (HEALTHY, STARTING):  # an unhealthy one has a finding
+        notes.append(f"The engine reports the container as {node['container_health']}")
     notes += node["unfinished"]
     notes += [f"{entry['id']}: {entry['message']}. What to do: {entry['remedy']}" for entry in drift]
     notes += node.get("not_checked", ())

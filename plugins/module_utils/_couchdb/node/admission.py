@@ -32,7 +32,10 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-HARMLESS_TO_DATA = ("service-changed", "jobs-stopped", "features-lost", "logins-lost", ACCEPT_PARTIAL)
+HARMLESS_TO_DATA = (
+    "service-changed", "jobs-stopped", "features-lost", "logins-lost", "container-changed", "clients-cut-off", "health-failed",
+    ACCEPT_PARTIAL,
+)
 """The findings with which the server still gives the right answers, and only to those who may have them."""
 
 
@@ -44,6 +47,7 @@ def may_answer(finding_ids):
 
 class StartObserver(CouchdbObserver):
     patience = 2.0
+    includes_container = False  # the engine is slow, and this is downtime
 
 
 class Admission(Hooks):

@@ -86,6 +86,10 @@ class CloudantObserver(Observer):
         # type: (Found) -> Any
         return CouchdbReads(self.client)
 
+    def is_in_service(self):
+        # type: () -> bool
+        return self.client.up()["status"] not in ("maintenance_mode", "nolb")
+
     def _configuration(self):
         # type: () -> Found
         found = ini.effective([live_file.read(path) for path in config.ini_files(self.etc, ("local",))], self.client.api())

@@ -32,9 +32,13 @@ def prepare_rollback(db: InfluxDB) -> None:
     packages.locate_rollback_package(fleet, db.package)
     locate_metastore_backup(db)
     data.save_rollback_baseline(db)
+    if not (db.rollback_is_staged and db.node["server"]):
+        return
     # A restored snapshot, 0.10 and 0.11 have the metadata from before the upgrade, and so keep its baseline.
-    if db.rollback_is_staged and db.node["server"] and not (db.restores or has_raft(fleet.plan_node["from"])):
+    if not (db.restores or has_raft(fleet.plan_node["from"])):
         observe_service(db, "recorded", fleet.backup_dir)
+    elif fleet.runtime:  # a container keeps what its owner has changed since the upgrade
+        observe_service(db, "recorded", fleet.backup_dir, only_container=True, clients=None)
 
 
 def restore(db: InfluxDB) -> None:

@@ -8,7 +8,7 @@ __metaclass__ = type
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime import health
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime import health, health_run
 
 SECOND = 10**9
 
@@ -60,3 +60,22 @@ def test_a_successor_keeps_its_own_fields_and_inherits_the_rest():
 )
 def test_only_a_running_container_has_a_status(state, status):
     assert health.engine_status(dict(described(Test=["CMD", "true"]), State=state)) == status
+
+
+class Shell:
+    """An engine whose container is this machine."""
+
+    def command(self, _arguments):
+        return ["/bin/sh"]
+
+
+@pytest.mark.parametrize(
+    "argv, code", [(["/bin/sh", "-c", "echo 'exit code 0'; exit 3"], 3), (["/no/such/tool"], 127), (["test", "it's $x", "=", "it's $x"], 0)]
+)
+def test_a_check_runs_with_its_exact_words(argv, code):
+    assert health_run.run_check(Shell(), "db", health.Check(argv, 30, 30, 0, 3)) == code
+
+
+def test_a_check_that_hangs_is_ended():
+    check = health.Check(["sleep", "600"], -health_run.ENGINE_SECONDS, 30, 0, 3)
+    assert health_run.run_check(Shell(), "db", check) == health_run.TIMED_OUT

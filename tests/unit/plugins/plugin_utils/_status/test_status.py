@@ -21,12 +21,13 @@ NODE = {"service": {"active": True, "name": "db"}, "server": {"version": "x"}, "
 COUCHDB = {"up": {"code": 200}, "membership": {"cluster_nodes": ["a", "b"], "all_nodes": ["a"]}}
 
 
-def status(version, name="a", role="influxdb", node=None, last=None, **state):
+def status(version, name="a", role="influxdb", node=None, last=None, container=None, **state):
     facts = {
         "inventory_hostname": name,
         "fleet_role": role,
         "fleet_node": {"product": "influxdb", "version": version, "cluster": name[0]} if version else {},
         "fleet_kept": {"last": last},
+        "fleet_runtime": container,
         f"{role}_node": {**NODE, **(node or {})},
     }
     return node_status(facts, {"staged": [], **state}, {})
@@ -47,6 +48,13 @@ def test_health(role, node, health, detail):
     found = status("1.8.10", role=role, node=node)
     assert found["health"] == health
     assert detail in found["health_detail"]
+
+
+@pytest.mark.parametrize(("verdict", "health"), [("healthy", "ok"), ("starting", "ok"), ("unhealthy", "degraded")])
+def test_the_engines_health_is_shown(verdict, health):
+    node = status("1.8.10", container={"health": verdict, "selection": {"name": "db"}})
+    assert (node["health"], node["container_health"]) == (health, verdict)
+    assert f"as {verdict}" in table([node])
 
 
 def test_rollback_needs_a_backup_and_the_old_package():

@@ -1,0 +1,73 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The addresses at which the host publishes a container's ports, as the engine has bound them."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import re
+
+from .._host import procfs
+
+try:
+    from typing import Any, Dict, List, Sequence  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SHARED = "container:"
+"""Begins the network mode of a container that uses the network of another, as in a pod."""
+
+Binding = collections.namedtuple("Binding", ["port", "address", "host_port", "is_chosen"])
+"""port is the container's, as in "8086/tcp". is_chosen: the engine chose host_port, and a new container can get another."""
+
+
+def network_owner(engine, container):
+    # type: (Any, Dict[str, Any]) -> Dict[str, Any]
+    """Return the container that has this one's addresses, names and published ports."""
+    mode = container["HostConfig"]["NetworkMode"]
+    if not mode.startswith(SHARED):
+        return container
+    return engine.inspect("container", mode[len(SHARED) :]) or container
+
+
+def bindings(engine, owner, files):
+    # type: (Any, Dict[str, Any], Sequence[str]) -> List[Binding]
+    """Return the published ports of a running container. files: those that define it."""
+    bound = []
+    for port, entries in (owner["NetworkSettings"].get("Ports") or {}).items():
+        for entry in entries or ():
+            if not entry.get("HostPort"):  # a routed network opens the port without a binding
+                continue
+            host_port = int(entry["HostPort"])
+            if engine.name == "docker":
+                is_chosen = _docker_chose(owner, port, host_port)
+            else:
+                is_chosen = _podman_chose(engine, owner, host_port, files)
+            bound.append(Binding(port, entry.get("HostIp") or "0.0.0.0", host_port, is_chosen))
+    return sorted(bound)
+
+
+def _docker_chose(owner, port, host_port):
+    # type: (Dict[str, Any], str, int) -> bool
+    requests = (owner["HostConfig"].get("PortBindings") or {}).get(port) or ()
+    return str(host_port) not in [request.get("HostPort") for request in requests]
+
+
+def _podman_chose(engine, owner, host_port, files):
+    # type: (Any, Dict[str, Any], int, Sequence[str]) -> bool
+    """Podman shows its own choice as if it had been requested. That is an ephemeral port which no command or file names."""
+    first, last = map(int, procfs.read_text("/proc/sys/net/ipv4/ip_local_port_range").split() or (32768, 60999))
+    if not first <= host_port <= last:
+        return False
+    texts = list(owner["Config"].get("CreateCommand") or ())
+    texts += [procfs.read_text(path) for path in files]
+    if owner.get("Pod"):
+        texts.append(engine.attempt(["pod", "inspect", "--format={{.CreateCommand}}", owner["Pod"]]).out)
+    for lowest, highest in re.findall(r"(\d+)(?:-(\d+))?", "\n".join(texts)):
+        if int(lowest) <= host_port <= int(highest or lowest):
+            return False
+    return True

@@ -1,0 +1,156 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Whether a server in a container answers where its clients look for it: at the host's published addresses, and under its names.
+
+Only the API's port is tried, with a request that needs no login. An accepted connection is not enough, because an engine's proxy
+accepts before the server does. A name is looked up in the engine's DNS from within the container's network namespace, so no image
+needs a tool, and no container is started.
+
+Nothing is contacted but the container's own addresses, those at which the host publishes it, and the engine's DNS.
+It cannot see a firewall between the server and another container or host.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import contextlib
+import socket
+
+from ansible.module_utils.common.text.converters import to_bytes
+
+from .._host import procfs
+from .._host.start_needs import bind_error
+from .._http.connection import USER_AGENT
+from .._runtime.current import runtime
+from .._runtime.engine import name_of
+from . import dns, listeners
+from .rule import ALERT, ANSWERS, ON
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SECONDS = 2.0
+DOCKER_DNS = "127.0.0.11"
+DOCKER_DEFAULT_NETWORK = "bridge"
+"""It has no DNS."""
+LOOPBACK_OF = {"0.0.0.0": "127.0.0.1", "::": "::1"}
+"""The address at which the host reaches a port that is published on all of its addresses."""
+
+Api = collections.namedtuple("Api", ["port", "path", "uses_tls"])
+"""port is the container's. path is that of a cheap GET."""
+
+
+def through_host(api, bindings):
+    # type: (Api, List[Any]) -> Dict[str, str]
+    """Return by address of the host whether the API answers there. bindings: those of _runtime/published.py."""
+    results = {}  # type: Dict[str, str]
+    for binding in bindings:
+        if binding.port != "{0}/tcp".format(api.port):
+            continue
+        address = LOOPBACK_OF.get(binding.address, binding.address)
+        name = "port {0} through the host's address {1}".format(api.port, address)
+        # An address can publish the API at several ports, and each must answer.
+        if results.get(name, ANSWERS) == ANSWERS:
+            results[name] = _request(api, socket.socket, address, binding.host_port)
+    return results
+
+
+def on_networks(api, engine_name, owner):
+    # type: (Api, str, Dict[str, Any]) -> Dict[str, str]
+    """Return for each network whether the API answers at the container's address, and under each of its names."""
+    results = {}
+    for network, endpoint in (owner["NetworkSettings"].get("Networks") or {}).items():
+        address = endpoint.get("IPAddress") or endpoint.get("GlobalIPv6Address")
+        if not address:
+            continue
+        at_address = _request(api, _socket_in_container, address, api.port)
+        results["port {0} on the network {1}".format(api.port, network)] = at_address
+        resolver = _resolver(engine_name, owner, network)
+        if not resolver:
+            continue
+        for name in _names(owner, endpoint):
+            problem = _lookup_problem(resolver, name, network, address)
+            results['the name "{0}" on the network {1}'.format(name, network)] = problem or at_address
+    return results
+
+
+def _names(owner, endpoint):
+    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    """Return the names under which clients can know a container. Its id is not among them, because each new one has another."""
+    names = set(endpoint.get("Aliases") or ()).union(endpoint.get("DNSNames") or ())
+    if not owner.get("IsInfra"):  # a pod has its own name as an alias
+        names.add(name_of(owner))
+    names.discard(owner["Id"][:12])
+    return sorted(names)
+
+
+def _resolver(engine_name, owner, network):
+    # type: (str, Dict[str, Any], str) -> str
+    """Return the address of the engine's DNS on a network, or "" if it has none."""
+    if engine_name == "docker":
+        return "" if network == DOCKER_DEFAULT_NETWORK else DOCKER_DNS
+    endpoint = owner["NetworkSettings"]["Networks"][network]
+    gateway = endpoint.get("Gateway") or endpoint.get("IPv6Gateway") or ""
+    if gateway not in procfs.read_text(owner.get("ResolvConfPath") or "").split():
+        return ""
+    # The gateway of a macvlan network is a router, which may also be the site's resolver.
+    if bind_error(gateway):
+        return ""
+    return str(gateway)
+
+
+def _lookup_problem(resolver, name, network, address):
+    # type: (str, str, str, str) -> str
+    """Return why a name does not lead to the container's address on a network, or ""."""
+    family = dns.family_of(address)
+    try:
+        addresses = dns.resolve(resolver, name, family)
+        # Docker answers for the first network that has the name, unless the query names another.
+        if resolver == DOCKER_DNS and addresses and address not in addresses:
+            addresses = dns.resolve(resolver, name + "." + network, family)
+    except EnvironmentError as error:
+        return "the engine's DNS fails ({0})".format(_reason(error))
+    if not addresses:
+        return "does not resolve"
+    if address not in addresses:
+        return "resolves to another address"
+    return ""
+
+
+def _socket_in_container(family):
+    # type: (socket.AddressFamily) -> socket.socket
+    with runtime().network():
+        return socket.socket(family)
+
+
+def _request(api, new_socket, address, port):
+    # type: (Api, Any, str, int) -> str
+    """Return ANSWERS, or why the server does not. Any HTTP status is an answer, and with TLS the handshake is."""
+    try:
+        with contextlib.closing(new_socket(dns.family_of(address))) as connection:
+            connection.settimeout(SECONDS)
+            connection.connect((address, port))
+            if api.uses_tls:
+                has_answered = listeners.handshake_on(connection) in (ON, ALERT)
+            else:
+                has_answered = _speaks_http(connection, api.path)
+    except EnvironmentError as error:
+        return "no answer ({0})".format(_reason(error))
+    return ANSWERS if has_answered else "accepts the connection, but does not answer"
+
+
+def _speaks_http(connection, path):
+    # type: (Any, str) -> bool
+    connection.sendall(to_bytes("GET {0} HTTP/1.0\r\nHost: localhost\r\nUser-Agent: {1}\r\n\r\n".format(path, USER_AGENT)))
+    return bool(connection.recv(65535).startswith(b"HTTP/"))
+
+
+def _reason(error):
+    # type: (EnvironmentError) -> str
+    return (error.strerror or str(error)).lower()

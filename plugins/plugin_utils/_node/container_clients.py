@@ -1,0 +1,33 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Warnings about how clients find a container. found is the result of node_container."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from ...module_utils._errors import name_list
+from ...module_utils._runtime.health import UNHEALTHY
+from .._records import Facts, Finding
+from .checks import finding
+
+
+def unhealthy_message(found: Facts) -> str:
+    return f"The engine reports the container {found['selection']['name']} as unhealthy"
+
+
+def findings(found: Facts) -> Iterator[Finding]:
+    """Yield the warnings for a failing health check, and for host ports that the engine chose."""
+    selection = found["selection"]
+    if found.get("health") == UNHEALTHY:
+        remedy = (
+            f"read the check's output under State.Health in {selection['engine']} inspect {selection['name']}."
+            " While the check fails, it cannot show that a new version works"
+        )
+        yield finding("container-unhealthy", "warning", unhealthy_message(found), remedy)
+    if moving := found.get("moving_ports"):
+        ports = name_list([f"{port} (now {host_port})" for port, host_port in sorted(moving.items())])
+        message = f"The engine chose the host's port for {ports}. A new container can get another, which clients must then look up"
+        yield finding("container-port-moves", "warning", message, "name the host's port in the container's definition")
