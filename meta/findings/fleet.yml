@@ -170,7 +170,7 @@ file-fixed:
   action: Run the command in the finding.
 health-failed:
   severity: blocker
-  meaning: The container's health check fails with the other image, and did not fail before.
+  meaning: The container's health check did not fail before, but fails with the other image, in its test before the stop or after the start.
   action: Make the check work with both images, or accept the finding.
 hold-unsupported:
   severity: [blocker, warning]
@@ -186,6 +186,10 @@ host-managed:
   severity: info
   meaning: Configuration management, automatic updates, a pin or a watchdog can change the package, its settings or its service.
   action: Pause it for the run if needed, and give it the changes that the result lists.
+image-layout:
+  severity: error
+  meaning: The new image would start the server on other paths, without its mounted configuration, under another node name, or on another address.
+  action: State them in the container's own settings, or choose an image that is built like the running one.
 image-moving:
   severity: warning
   meaning: The tag also names later versions, so a pull can upgrade the server unchecked.
@@ -198,6 +202,14 @@ image-start:
   severity: blocker
   meaning: The new image's entry point fails with the container's settings, and the running image's does not.
   action: Correct the settings, and apply them with the running image.
+image-unchecked:
+  severity: blocker
+  meaning: The new image's start could not be tested, as when the entry point needs the network.
+  action: Check that it has the running image's paths and user, and accept the finding.
+image-variant:
+  severity: warning
+  meaning: The target is another variant, such as Debian in place of Alpine, or from another repository.
+  action: Name the running variant, or check the scripts that run in the container.
 jobs-stopped:
   severity: blocker
   meaning: A continuous query, subscription or replication job runs before the change and not after it.
