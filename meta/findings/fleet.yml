@@ -92,6 +92,10 @@ container-changed:
   severity: blocker
   meaning: After the start, the new container differs from its predecessor in more than the image.
   action: Correct the definition, or accept the finding.
+container-defaults:
+  severity: warning
+  meaning: A new container will differ in a setting that no client notices, such as its log options.
+  action: State it in the definition, if it must stay.
 container-definition:
   severity: error
   meaning: The image cannot be changed safely in what defines the container.
@@ -122,8 +126,8 @@ container-path:
   action: Stay within the major version, or move the data to a server from a package.
 container-pending:
   severity: [error, blocker]
-  meaning: The container's definition has edits that a new container would apply.
-  action: Undo them, or apply them with the running image.
+  meaning: The definition would now create a container that differs from the running one.
+  action: Give a start script's variables in `fleet_container_variables`, undo the edits, or apply them with the running image.
 container-port-moves:
   severity: warning
   meaning: The engine chose a published port, so a new container can get another.
