@@ -16,6 +16,7 @@ author:
 description:
   - Finds the Docker or Podman container, what defines it, and what a new one would lose. No value of its environment is returned.
   - Keeps a private copy of the container's configuration files in C(/run/dbfleet), also in check mode.
+  - Creates and removes a container without mounts, which never starts, to learn what the definition would create; also in check mode.
   - Loads the saved image if the server is down and its own image is gone.
 extends_documentation_fragment:
   - dbfleet.upgrade.node
@@ -37,6 +38,12 @@ options:
     description: Whether to look for pending edits, and for files that were edited in the container.
     type: bool
     default: true
+  variables:
+    description:
+      - The variables that the project's start script gives Compose. They are kept in C(/run/dbfleet) for the other modules.
+      - By default, those that were given last apply.
+    type: dict
+    version_added: 0.4.0
   wait:
     description: Seconds to wait for a running swap.
     type: int
@@ -82,13 +89,33 @@ unsaved_bytes:
   returned: success
   type: int
 pending:
-  description: The variables, mounts, ports and commands that a new container would have differently.
+  description: The differences of a new container that can cost data or clients, such as its mounts, ports, networks and variables.
   returned: success
   type: list
 pending_others:
-  description: Other pending edits.
+  description: Its other differences, such as limits and labels.
   returned: success
   type: list
+pending_defaults:
+  description: Its differences that no client notices, such as log options.
+  returned: success
+  type: list
+  version_added: 0.4.0
+pending_variables:
+  description: The variables of Compose on which RV(pending) and RV(pending_others) depend.
+  returned: success
+  type: list
+  version_added: 0.4.0
+not_compared:
+  description: Why a new container could not be compared, or empty.
+  returned: success
+  type: str
+  version_added: 0.4.0
+image_variables:
+  description: The variables of Compose on which RV(reference) depends.
+  returned: success
+  type: list
+  version_added: 0.4.0
 edited:
   description: The configuration files that were edited inside the container.
   returned: success
@@ -97,6 +124,16 @@ changing:
   description: Whether a new container would have another Erlang C(name) and C(cookie).
   returned: success
   type: dict
+health:
+  description: The engine's verdict, V(healthy), V(unhealthy) or V(starting). Empty without a health check.
+  returned: success
+  type: str
+  version_added: 0.4.0
+moving_ports:
+  description: The host's ports that the engine chose, and that a new container may not keep, by the container's port.
+  returned: success
+  type: dict
+  version_added: 0.4.0
 dependents:
   description: The containers that are tied to this one's id.
   returned: success
@@ -132,6 +169,7 @@ ARGUMENTS = {
     "programs": {"type": "list", "elements": "str", "choices": sorted(PRODUCTS), "default": sorted(PRODUCTS)},
     "image": {"type": "str"},
     "survey": {"type": "bool", "default": True},
+    "variables": {"type": "dict", "no_log": True},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "wait": {"type": "int", "default": 0},
 }

@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import os
 
+from .._container import start_variables
 from .._container.definitions import definition_of
 from .._container.discovery import BINDING
 from .._container.manager import defined_version
@@ -45,3 +46,4 @@ def remove_view(state_dir):
     name = read_json(os.path.join(state_dir, BINDING)).get("name")
     if name:
         remove_entry(os.path.join(view.DIRECTORY, name))
+        remove_entry(start_variables.run_file(os.path.join(view.DIRECTORY, name)))

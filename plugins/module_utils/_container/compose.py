@@ -2,188 +2,217 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A service of a Compose project. Compose itself judges each edit, so no YAML is parsed here."""
+"""A service of a Compose project.
+
+Compose itself judges each edit of the files, and shows which container it would create. Nothing here interprets a Compose file.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import json
+import copy
 import os
-import pwd
-import re
-import tempfile
 
-from ansible.module_utils.common.text.converters import to_bytes
-
-from .._errors import FleetError
+from .._errors import FleetError, name_list
 from .._host import procfs
-from .._host.command import run_command
-from .._host.store import native
-from .._runtime.engine import ANONYMOUS, image_of, labels, variables, with_environment
-from .._runtime.view import locked
+from .._runtime import description
+from .._runtime.engine import image_of
+from .._runtime.view import DIRECTORY, locked
+from . import compose_files, docker_api, docker_create, recorder, stand_in
+from .comparison import IMAGE, Forecast
+from .compose_project import LABEL, SUPPLY, Project
 from .definition import Definition, require_writable, unsafe
-from .reference import parse
+from .plain import Plain
+from .reference import is_valid
 
 try:
-    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-LABEL = "com.docker.compose."
-OVERLAID = ["unshare", "--mount", "sh", "-c", 'mount --make-rprivate / && mount --bind "$0" "$1" && shift && exec "$@"']
-"""Runs a command that alone sees one file in place of another."""
-INCLUDED = re.compile(r"""(?m)^[^#\n]*?[\s"'\[]([\w./-]*(?:\.ya?ml|\.env))(?=["'\],\s]|$)""")
 SET_UP_AT_START = ("configs", "secrets", "post_start")
+SETTINGS_BY_KEY = {
+    "command": (description.COMMAND,),
+    "container_name": (description.NAME,),
+    "entrypoint": (description.ENTRY_POINT,),
+    "healthcheck": (description.HEALTH_CHECK,),
+    "hostname": (description.HOST_NAME,),
+    "image": (IMAGE,),
+    "labels": (description.LABEL,),
+    "network_mode": (description.NETWORK,),
+    "networks": (description.NETWORK, description.ALIASES),
+    "ports": (description.PORT,),
+    "user": (description.USER,),
+    "volumes": (description.MOUNT,),
+}
+"""How the names of the settings begin that a key of a service decides. This only helps to name a variable."""
+TEST_VALUES = ("1", "/1", "127.0.0.2", "true", "always")
+"""Compose accepts one of these for most variables."""
 
 
-def candidates(text, old, new):
-    # type: (str, str, str) -> Iterator[str]
-    """Yield the text with one occurrence of a reference, of its tag or of its version replaced."""
-    pairs = [(old, new)] + [tuple(one[len(parse(one).repository) + 1 :] for one in (old, new))]  # type: List[Any]
-    pairs += [tuple(parse(one).tag.partition("-")[0] for one in (old, new))]
-    for before, after in [pair for pair in pairs if all(pair) and pair[0] != pair[1]]:
-        for found in re.finditer(r"(?<![\w./]){0}(?![\w./:])".format(re.escape(before)), text):
-            lead = text[: found.start()].rpartition("\n")[2]
-            if "#" not in lead and re.search(r"image|[=&]|^\s*$|^\w+:", lead):
-                yield text[: found.start()] + after + text[found.end() :]
+def of(container, described):
+    # type: (Any, Dict[str, Any]) -> Compose
+    project = Project(container, described)
+    if project.is_version_1:
+        return Compose1(container, described, project)
+    return Compose(container, described, project)
 
 
 class Compose(Definition):
-    def __init__(self, container, described):
-        # type: (Any, Dict[str, Any]) -> None
+    def __init__(self, container, described, project):
+        # type: (Any, Dict[str, Any], Project) -> None
         super(Compose, self).__init__(container, described)
-        own = self._labels = {key[len(LABEL) :]: value for key, value in labels(described).items() if key.startswith(LABEL)}
-        self._service, self._directory = own["service"], own.get("project.working_dir", "")
-        given, environments = (self._paths(own.get("project." + key, "")) for key in ("config_files", "environment_file"))
-        self._require_usable(given + environments)
-        self._environ = dict({"DOCKER_CONFIG": os.path.expanduser("~/.docker")}, **self.engine.environ)
-        self._environ.update(DOCKER_HOST=self.engine.socket(), PWD=self._directory)
-        self._base = self._program() + ["--project-name", own["project"], "--project-directory", self._directory, "--profile", "*"]
-        self._base += ["--compatibility"] * (container.name == "{project}_{service}_1".format(**own))
-        self._sources = ["--file=" + path for path in given] + ["--env-file=" + path for path in environments]
-        self.files = _with_included(given + (environments or self._paths(".env")))
-        self._known = ([], {})  # type: Tuple[List[str], Dict[str, Any]]
+        self._project = project
+        self.files = project.files
+        self.environ = project.environ
         self._replaced_with = ""
-        self._choose_home()
+        self._has_pull_option = None  # type: Optional[bool]
 
-    def _paths(self, text):
-        # type: (str) -> List[str]
-        return [os.path.join(self._directory, path) for path in text.split(",") if path]
-
-    def _require_usable(self, paths):
-        # type: (List[str]) -> None
-        remedy = "keep the project's files on this host, and start it once from there with Compose 2 (docker compose up -d)"
-        missing = [path for path in paths or ["its files"] if not os.path.isfile(path)]
-        if missing:
-            raise unsafe("The Compose project {0} lacks {1} on this host".format(self._labels["project"], missing[0]), remedy)
-        if "io.podman.compose.project" in labels(self.described):
-            raise unsafe("podman-compose made the container, and cannot replace it without its other services", remedy + ", or use Quadlet")
-
-    def _program(self):
-        # type: () -> List[str]
-        for argv in (["docker-compose"], ["docker", "compose"])[:: -1 if self.engine.name == "docker" else 1]:
-            if re.match(r"v?([2-9]|\d\d)\.|dev", run_command(argv + ["version", "--short"], self._environ).out):
-                return argv
-        raise unsafe("Compose made the container, but root has no Compose 2 or later", "install the Compose plugin of Docker")
-
-    def _choose_home(self):
-        # type: () -> None
-        """~ and $HOME are those of the user who started the project."""
-        if any(re.search(r"~/|\$\{?HOME", procfs.read_text(path)) for path in self.files):
-            sources = [one["Source"] for one in self.described["Mounts"]]
-            homes = [user.pw_dir for user in pwd.getpwall() if user.pw_uid >= 1000]
-            homes = [home for home in homes if any(one.startswith(home + "/") for one in sources)]
-            self._environ["HOME"] = (homes or [self._environ["HOME"]])[0]
-
-    def _command(self, *arguments):
-        # type: (*str) -> List[str]
-        return with_environment(self._environ, self._base + self._sources + list(arguments))
-
-    def _model(self):
+    def _service(self):
         # type: () -> Dict[str, Any]
-        texts = [procfs.read_text(path) for path in self.files]
-        if texts != self._known[0]:
-            result = run_command(self._command("config", "--format", "json"))
-            if result.rc or self._service not in _parsed(result)["services"]:
-                why = re.sub(r'"[^"]*"', '"..."', self.engine.error_of(result)) if result.rc else "it has no service " + self._service
-                raise unsafe("Compose cannot use {0}: {1}".format(self.files[0], why), "correct it until docker compose config works")
-            self._known = texts, _parsed(result)
-        return self._known[1]
-
-    def _own(self):
-        # type: () -> Dict[str, Any]
-        return dict(self._model()["services"][self._service])
-
-    def _with_image(self, reference):
-        # type: (str) -> Dict[str, Any]
-        return dict(self._model(), services=dict(self._model()["services"], **{self._service: dict(self._own(), image=reference)}))
+        return dict(self._project.model()["services"][self._project.service])
 
     def reference(self):
         # type: () -> str
-        if "build" in self._own():
+        service = self._service()
+        if "build" in service:
             remedy = "replace build by image: {0}, build the new version under its own tag, and give that as fleet_package"
-            raise unsafe("Compose builds the image of the service " + self._service, remedy.format(image_of(self.described)))
-        return str(self._own()["image"])
+            raise unsafe("Compose builds the image of the service " + self._project.service, remedy.format(image_of(self.described)))
+        if not is_valid(service["image"]):
+            problem = "The service {0} has the image {1}".format(self._project.service, service["image"])
+            raise unsafe(problem, self._where_to_name(image_of(self.described)))
+        return str(service["image"])
+
+    def image_variables(self):
+        # type: () -> List[str]
+        names = compose_files.variables_of_images("\n".join(self._project.texts()))
+        return [name for name in sorted(names) if IMAGE in self._settings_that_follow(name)]
+
+    def _where_to_name(self, reference):
+        # type: (str) -> str
+        """Return the remedy for an image that cannot be edited."""
+        own_line = "give the service a line of its own, image: " + reference
+        variables = self.image_variables()
+        if not variables:
+            return own_line
+        return "{0}; or set {1} for this service alone, in .env and not in a start script".format(own_line, name_list(variables))
+
+    def _tag_variables(self):
+        # type: () -> Set[str]
+        """Return the variables that both name the image and reach the container, as when .env is also its env_file."""
+        environment = self._service().get("environment") or {}
+        names = compose_files.variables_of_images("\n".join(self._project.texts()))
+        return {name for name in names if name in environment and str(environment[name]) in self.reference()}
+
+    def follows_image(self):
+        # type: () -> List[str]
+        return [description.VARIABLE + name for name in sorted(self._tag_variables())]
 
     def edits(self, reference):
         # type: (str) -> Dict[str, str]
-        old = self.reference()
-        others = set()  # type: Set[str]
+        old, own_name = self.reference(), self._project.service
         if old == reference:
             return {}
-        wanted = self._with_image(reference)
-        for path, text in ((one, edited) for one in self.files for edited in candidates(procfs.read_text(one), old, reference)):
-            found = self._model_with(path, text)
-            if found == wanted:
-                require_writable(path)
-                return {path: text}
-            if found["services"].get(self._service, {}).get("image") == reference:
-                others.update(name for name, one in found["services"].items() if one != wanted["services"][name])
-        effect = " without changing more, in " + ", ".join(sorted(others)) if others else ""
-        problem = "No single edit of {0} gives the service {1} the image {2}{3}".format(self.files[0], self._service, reference, effect)
-        raise unsafe(problem, "give the service a line of its own, image: " + old)
-
-    def _model_with(self, path, text):
-        # type: (str, str) -> Dict[str, Any]
-        with tempfile.NamedTemporaryFile(dir=os.path.dirname(self.container.layout.root)) as copy:
-            copy.write(to_bytes(text))
-            copy.flush()
-            return _parsed(run_command(OVERLAID + [copy.name, path] + self._command("config", "--format", "json")))
+        ignored = self._tag_variables()
+        wanted = _without_variables(self._project.model(), ignored)
+        wanted["services"][own_name]["image"] = reference
+        also_changed = set()  # type: Set[str]
+        for path in self.files:
+            for text in compose_files.candidates(procfs.read_text(path), old, reference):
+                model = _without_variables(self._project.model_with_text(path, text), ignored)
+                if model == wanted:
+                    require_writable(path)
+                    return {path: text}
+                if model["services"].get(own_name, {}).get("image") == reference:
+                    also_changed.update(name for name, service in model["services"].items() if service != wanted["services"].get(name))
+        problem = "No single edit of {0} gives the service {1} the image {2}".format(self.files[0], own_name, reference)
+        if also_changed:
+            problem += " without changing more, in " + name_list(sorted(also_changed))
+        raise unsafe(problem, self._where_to_name(old))
 
     def set_image(self, reference):
         # type: (str) -> None
-        with locked(self._directory):  # a run may change several services of one file
+        with locked(self._project.directory):  # a run may change several services of one file
             super(Compose, self).set_image(reference)
 
-    def pending(self):
-        # type: () -> Tuple[List[str], List[str]]
-        """Compose hashes a service with its env_file resolved. Another version of Compose may hash differently."""
-        self._require_reachable()
-        model = self._with_image(self.reference() if self.image().get("Id") == self.described["Image"] else image_of(self.described))
-        hashed = run_command(self._base + ["--file=-", "config", "--hash", self._service], self._environ, json.dumps(model)).out.split()
-        label = self._labels.get("config-hash")
-        if label in hashed or label in run_command(self._command("config", "--hash", self._service)).out.split():
-            return [], []
-        found = differences(model, self._service, *self.container.described())
-        return found, [] if found else ["other settings in {0}, unless only Compose was updated".format(self.files[0])]
+    def forecast(self, running):
+        # type: (Dict[str, Any]) -> Forecast
+        docker_api.send(self.engine, "GET", "/_ping")
+        self._require_detached()
+        recording = recorder.Recording(self.engine, running, hides_running=self._project.is_version_1)
+        arguments = self._recorded_arguments()
+        with recorder.listening(recording, DIRECTORY) as address:
+            result = self._project.run(arguments, {"DOCKER_HOST": address})
+        if len(recording.requests) > 1:
+            raise unsafe("The service {0} has several containers".format(self._project.service), "give each server a service of its own")
+        if recording.requests and (recording.is_complete or not result.rc):
+            described = stand_in.of_request(self.container, recording.requests[0], running["Image"])
+            return Forecast(described, recording.side_effects)
+        if recording.side_effects:
+            return Forecast({}, recording.side_effects)
+        cause = self._project.error_of(result) if result.rc else "it would create none"
+        raise unsafe("Compose could not create a new container: " + cause, "correct that until docker compose up -d works; " + SUPPLY)
 
-    def _require_reachable(self):
+    def _recorded_arguments(self):
+        # type: () -> List[str]
+        """Return the arguments of the change itself, so that an option that this Compose lacks is found now."""
+        return self._up("--no-start", "--force-recreate")
+
+    def _require_detached(self):
         # type: () -> None
-        result = run_command(self._command("ps", "--all", "--quiet", self._service))
-        if result.rc:
-            problem = "Compose cannot reach {0}: {1}".format(self.engine.socket(), self.engine.error_of(result))
-            raise unsafe(problem, "start {0}.socket, or set DOCKER_HOST for root".format(self.engine.name))
         for pid in procfs.pids():
             words = procfs.command_line(pid)
-            is_attached = "up" in words and "compose" in "".join(words[:2]) and not {"-d", "--detach", "--wait"}.intersection(words)
-            if is_attached and (procfs.try_inspect(pid, "cwd", os.readlink) == self._directory or self.files[0] in " ".join(words)):
+            if "up" not in words or "compose" not in "".join(words[:2]):
+                continue
+            if {"-d", "--detach", "--wait", "--no-start", "--help"}.intersection(words):
+                continue
+            if procfs.try_inspect(pid, "cwd", os.readlink) == self._project.directory or self.files[0] in " ".join(words):
                 problem = "Compose is attached to the project (process {0}), and can end or restart it when the server stops".format(pid)
                 raise unsafe(problem, "start it with up -d; in a unit, with Type=oneshot and RemainAfterExit=yes")
 
+    def variables_behind(self, names):
+        # type: (List[str]) -> Dict[str, List[str]]
+        beginnings = {variable: self._settings_that_follow(variable) for variable in self._project.used_variables()}
+        for variable, value in (self._service().get("environment") or {}).items():
+            if value in (None, "null"):  # the file only passes it on
+                beginnings.setdefault(variable, []).append(description.VARIABLE + variable)
+        behind = {}
+        for name in names:
+            behind[name] = [variable for variable in sorted(beginnings) if _is_among(name, beginnings[variable])]
+        return behind
+
+    def _settings_that_follow(self, variable):
+        # type: (str) -> List[str]
+        """Return how the names of the settings begin that change with a variable. Compose is asked, with another value."""
+        model, own_name = self._project.model(), self._project.service
+        for value in TEST_VALUES:
+            other = self._project.model_with_variable(variable, value)
+            if own_name in other["services"] and other != model:
+                break
+        else:
+            return []
+        beginnings = []  # type: List[str]
+        service, other_service = model["services"][own_name], other["services"][own_name]
+        for key in _differing_keys(service, other_service):
+            if key == "environment":
+                beginnings += [description.VARIABLE + name for name in _differing_keys(service[key], other_service.get(key))]
+            else:
+                beginnings += SETTINGS_BY_KEY.get(key, (description.FIELD,))
+        for key in ("networks", "volumes"):  # the project's own sections give them their names
+            if model.get(key) != other.get(key):
+                beginnings += SETTINGS_BY_KEY[key]
+        return beginnings
+
     def _up(self, *options):
         # type: (*str) -> List[str]
-        return self._command("up", "--no-deps", "--no-build", "--pull", "never", *(options + (self._service,)))
+        if self._has_pull_option is None:
+            self._has_pull_option = "--pull" in self._project.run(["up", "--help"]).out
+        if self._has_pull_option:
+            options += ("--pull", "never")
+        elif self._service().get("pull_policy") == "always":
+            raise unsafe("This Compose would pull the image during the change", "update it to 2.8 or later, or remove pull_policy")
+        return ["up", "--no-deps", "--no-build"] + list(options) + [self._project.service]
 
     def _is_outdated(self):
         # type: () -> bool
@@ -191,66 +220,102 @@ class Compose(Definition):
 
     def stop_command(self, seconds):
         # type: (int) -> List[str]
-        """Compose creates the new container before it stops the old one."""
-        self._replaced_with = self.reference() if self.image() and self._is_outdated() else ""
-        if self._replaced_with:
-            return self._up("--no-start", "--force-recreate", "--timeout", str(seconds))
+        """Return the command that also replaces the container, if it can. Compose creates the new one before it stops the old one."""
+        self._replaced_with = ""
+        replace = self._project.command(self._up("--no-start", "--force-recreate", "--timeout", str(seconds)))
+        if self.image() and self._is_outdated() and not docker_create.relabels(self.described["HostConfig"]):
+            self._replaced_with = self.reference()
+            return replace
         return super(Compose, self).stop_command(seconds)
 
     def replace(self):
         # type: () -> None
-        is_due = self._replaced_with != self.reference() and self._is_outdated()  # asking the engine is downtime
-        self._replaced_with = ""
-        result = run_command(self._up("--no-start", "--force-recreate")) if is_due else None
-        if result and result.rc:
-            raise FleetError("Compose could not replace the container: " + self.engine.error_of(result))
+        is_replaced, self._replaced_with = self._replaced_with == self.reference(), ""
+        if is_replaced or not self._is_outdated():  # asking the engine is downtime
+            return
+        result = self._project.run(self._up("--no-start", "--force-recreate"))
+        if result.rc:
+            raise FleetError("Compose could not replace the container: " + self._project.error_of(result))
 
     def start_command(self):
         # type: () -> List[str]
-        """The engine is faster."""
-        return self._up("--detach") if set(SET_UP_AT_START).intersection(self._own()) else super(Compose, self).start_command()
+        if set(SET_UP_AT_START).intersection(self._service()):
+            return self._project.command(self._up("--detach"))
+        return super(Compose, self).start_command()  # which is faster
 
 
-def _parsed(result):
-    # type: (Any) -> Dict[str, Any]
-    """Extensions only hold anchors."""
-    model = {"services": {}} if result.rc else native(json.loads(result.out))
-    return {key: value for key, value in model.items() if not key.startswith("x-")}
+class Compose1(Compose):
+    """A service that docker-compose 1 still manages.
+
+    That version cannot replace a container on current Docker, and would try to replace one that a later version has made.
+    So the successor is a copy of the container, with the hash by which docker-compose finds it up to date.
+    """
+
+    def __init__(self, container, described, project):
+        # type: (Any, Dict[str, Any], Project) -> None
+        super(Compose1, self).__init__(container, described, project)
+        self._copy = Plain(container, described, container.staged())
+
+    def _recorded_arguments(self):
+        # type: () -> List[str]
+        # It connects the networks only when it starts a container.
+        return ["up", "--no-deps", "--no-build", "--detach", self._project.service]
+
+    def rehearse(self, reference):
+        # type: (str) -> None
+        self.edits(reference)
+        self._copy.rehearse(reference)
+
+    def _create_successor(self):
+        # type: () -> None
+        self._copy.new_labels = {}
+        # A copy lacks the differences that the operator accepted. With its old hash, the next "up" still applies them.
+        if not self.container.selection.get("expected"):
+            printed = self._project.run(["config", "--hash", self._project.service]).out.split()
+            if printed[:-1] == [self._project.service]:
+                self._copy.new_labels = {LABEL + "config-hash": str(printed[-1])}
+        self._copy.set_image(self.reference())
+        self._replaced_with = self.reference()
+
+    def set_image(self, reference):
+        # type: (str) -> None
+        super(Compose1, self).set_image(reference)
+        self._create_successor()
+
+    def stop_command(self, seconds):
+        # type: (int) -> List[str]
+        return self._copy.stop_command(seconds)
+
+    def replace(self):
+        # type: () -> None
+        if self._replaced_with != self.reference():
+            self._create_successor()
+        self._replaced_with = ""
+        self._copy.replace()
+
+    def start_command(self):
+        # type: () -> List[str]
+        return self._copy.start_command()
 
 
-def _with_included(paths):
-    # type: (List[str]) -> List[str]
-    found = list(filter(os.path.isfile, paths))
-    for path in found:
-        for name in INCLUDED.findall(procfs.read_text(path)) + [".env"]:
-            other = os.path.normpath(os.path.join(os.path.dirname(path), name))
-            found += [other] if other not in found and os.path.isfile(other) else []
-    return found
+def _without_variables(model, names):
+    # type: (Dict[str, Any], Set[str]) -> Dict[str, Any]
+    """Return a copy of a model in which no service has these variables."""
+    model = copy.deepcopy(model)
+    for service in model["services"].values():
+        for name in names.intersection(service.get("environment") or ()):
+            del service["environment"][name]
+    return model
 
 
-def differences(model, name, container, image):
-    # type: (Dict[str, Any], str, Dict[str, Any], Dict[str, Any]) -> List[str]
-    """Name the variables, mounts, ports and commands in which a service differs from its container. Values may be secret."""
-    service, config = json.loads(json.dumps(model["services"][name]).replace("$$", "$")), container["Config"]
-    now = variables(container)
-    then = dict(variables(image), **{key: value for key, value in native(service.get("environment", {})).items() if value is not None})
-    added_by_engine = {key for key in now if re.match(r"(?i)(container|home|hostname|path|term|\w+_proxy)$", key)}.difference(then)
-    found = ["the variable " + key for key in sorted(set(now).union(then) - added_by_engine) if now.get(key) != then.get(key)]
-    mounts = [one for one in container["Mounts"] if not ANONYMOUS.match(one.get("Name", ""))]
-    mounted = {os.path.normpath(one["Destination"]): one.get("Name") or one["Source"] for one in mounts}
-    wanted = {
-        os.path.normpath(one["target"]): model.get("volumes", {}).get(one["source"], {}).get("name") or os.path.normpath(one["source"])
-        for one in native(service.get("volumes", []))
-        if one.get("source")
-    }
-    files = {one.get("file") for kind in ("secrets", "configs") for one in model.get(kind, {}).values()}.union([""])
-    paths = sorted(set(wanted).union(path for path in mounted if mounted[path] not in files))
-    found += ["the mount at " + path for path in paths if mounted.get(path) != wanted.get(path)]
-    bindings = container["HostConfig"].get("PortBindings") or {}
-    bound = {(port, one["HostPort"]) for port, entries in bindings.items() for one in entries or ()}
-    ports = {("{target}/{protocol}".format(**one), str(one.get("published", ""))) for one in service.get("ports", ())}
-    found += ["the port " + port for port in sorted({one[0] for one in bound ^ ports})]
-    for key, field in (("user", "User"), ("command", "Cmd")):
-        default = None if key == "command" and service.get("entrypoint") else image["Config"].get(field)
-        found += ["the " + key] * ((native(service.get(key)) or default or None) != (config.get(field) or None))
-    return found
+def _differing_keys(mapping, other):
+    # type: (Dict[str, Any], Optional[Dict[str, Any]]) -> List[str]
+    other = other or {}
+    return [key for key in set(mapping).union(other) if mapping.get(key) != other.get(key)]
+
+
+def _is_among(name, beginnings):
+    # type: (str, List[str]) -> bool
+    if name.startswith(description.VARIABLE):
+        return name in beginnings
+    return name.startswith(tuple(beginnings))

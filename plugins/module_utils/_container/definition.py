@@ -15,9 +15,10 @@ from ansible.module_utils.common.text.converters import to_bytes
 
 from .._errors import FleetError
 from .._host import files
+from . import comparison
 
 try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -52,6 +53,8 @@ class Definition(object):
         self.engine = container.engine
         self.described = described
         self.files = []  # type: List[str]
+        self.environ = {}  # type: Dict[str, str]
+        """The environment of stop_command() and start_command()."""
 
     def reference(self):
         # type: () -> str
@@ -74,14 +77,33 @@ class Definition(object):
 
     def set_image(self, reference):
         # type: (str) -> None
-        """The running container stays as it is."""
-        for path, text in sorted(self.edits(reference).items()):
+        """Make the next start run another image. The running container stays as it is."""
+        edits = self.edits(reference)
+        is_return = self.engine.inspect("image", reference).get("Id") == self.container.inspect().get("Image")
+        if self.container.server() and not is_return:
+            comparison.require_as_planned(self)
+        for path, text in sorted(edits.items()):
             rewrite(path, text)
 
-    def pending(self):
-        # type: () -> Tuple[List[str], List[str]]
-        """Name what a new container would have differently: what can change the server or its data, and the rest."""
-        return [], []
+    def forecast(self, running):
+        # type: (Dict[str, Any]) -> comparison.Forecast
+        """Return the container that this definition would create now, if it named the image of the running one."""
+        raise NotImplementedError
+
+    def image_variables(self):
+        # type: () -> List[str]
+        """Return the variables through which a start script could choose the image."""
+        return []
+
+    def follows_image(self):
+        # type: () -> List[str]
+        """Return the names of the settings that set_image() changes too."""
+        return []
+
+    def variables_behind(self, names):
+        # type: (List[str]) -> Dict[str, List[str]]
+        """Return for each of some settings the variables through which a start script could change it."""
+        return {}
 
     def stop_command(self, seconds):
         # type: (int) -> List[str]

@@ -12,6 +12,7 @@ __metaclass__ = type
 from .._host import procfs
 from .._runtime.engine import labels
 from . import compose, plain, unit
+from .compose_project import LABEL
 from .definition import unsafe
 
 try:
@@ -24,8 +25,8 @@ def definition_of(container):
     # type: (Any) -> Any
     """An image that Compose has built passes on its project and service labels, but no hash."""
     described, name = container.described()[0], container.selection["unit"]
-    if {compose.LABEL + "config-hash", "io.podman.compose.project"}.intersection(labels(described)):
-        return compose.Compose(container, described)
+    if {LABEL + "config-hash", "io.podman.compose.project"}.intersection(labels(described)):
+        return compose.of(container, described)
     paths = unit.files_of(name) if name else []
     text = "".join(procfs.read_text(path) for path in paths)
     if unit.CREATES.search(text):

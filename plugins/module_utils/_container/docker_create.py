@@ -8,75 +8,114 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import contextlib
+import collections
 import json
-import socket
 
-try:
-    from http.client import HTTPConnection, HTTPException
-except ImportError:  # Python 2.7
-    from httplib import HTTPConnection, HTTPException  # type: ignore[import-not-found, no-redef]
-
-from .._errors import FleetError
-from .._runtime.engine import ANONYMOUS
+from .._runtime import description
+from .._runtime.engine import ANONYMOUS, labels
+from . import docker_api
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-DERIVED_MAC = "02:42:"
-"""Docker derives such an address from the IP address, which can change. Any other may be the operator's."""
+Request = collections.namedtuple("Request", ["name", "body", "networks", "version"])
+"""What a client asks of the API for a new container.
+
+body is that of /containers/create. networks has the settings of each connection, by the network's name. version is the start of the
+request's path, such as "/v1.41", or "".
+"""
+DEFERRED_BINDS = "dbfleet.binds"
+"""A label with the Binds that a container gets when it takes its predecessor's place."""
 
 
-def create(engine, model, config, name, reference):
-    # type: (Any, Dict[str, Any], Dict[str, Any], str, str) -> None
-    """config: the model's own settings. Before API 1.44, a container is created with one network only."""
-    host = _with_volumes(model)
-    networks = {key: _endpoint(model, one) for key, one in (model["NetworkSettings"].get("Networks") or {}).items()}
-    mode = "bridge" if host["NetworkMode"] == "default" else host["NetworkMode"]
-    first = {mode: networks.pop(mode)} if mode in networks else {}
-    body = dict(config, Image=reference, HostConfig=host, NetworkingConfig={"EndpointsConfig": first})
-    body["ExposedPorts"] = dict(config["ExposedPorts"], **{port: {} for port in host.get("PortBindings") or ()})
-    if mode.startswith("container:"):
+def request_like(model, config, name, reference):
+    # type: (Dict[str, Any], Dict[str, Any], str, str) -> Request
+    """Return the request for a container like model. config: the model's own settings."""
+    host_config = _with_volumes(model)
+    body = dict(config, Image=reference, HostConfig=host_config, Labels=dict(config["Labels"]))  # type: Dict[str, Any]
+    if DEFERRED_BINDS in body["Labels"]:
+        host_config["Binds"] = json.loads(body["Labels"].pop(DEFERRED_BINDS))
+    body["ExposedPorts"] = dict(config["ExposedPorts"])
+    for port in host_config.get("PortBindings") or ():
+        body["ExposedPorts"][port] = {}
+    if host_config["NetworkMode"].startswith("container:"):
         body.pop("Hostname", None)
-    _post(engine, "/containers/create?name=" + name, body)
-    for network, endpoint in sorted(networks.items()):
-        _post(engine, "/networks/{0}/connect".format(network), {"Container": name, "EndpointConfig": endpoint})
+    networks = {network: _endpoint(model, network) for network in model["NetworkSettings"].get("Networks") or ()}
+    body["MacAddress"] = networks.get(description.first_network(host_config), {}).get("MacAddress", "")
+    return Request(name, body, networks, "")
+
+
+def create(engine, request):
+    # type: (Any, Request) -> None
+    # Before API 1.44, a container is created with one network only.
+    others = dict(request.networks)
+    mode = description.first_network(request.body["HostConfig"])
+    first = {}
+    if mode in others:
+        first[mode] = others.pop(mode)
+    docker_api.post(engine, "/containers/create?name=" + request.name, dict(request.body, NetworkingConfig={"EndpointsConfig": first}))
+    for network, endpoint in sorted(others.items()):
+        docker_api.post(engine, "/networks/{0}/connect".format(network), {"Container": request.name, "EndpointConfig": endpoint})
     if mode == "bridge" and not first:
-        engine.call(["network", "disconnect", mode, name])
+        engine.call(["network", "disconnect", mode, request.name])
+
+
+def relabels(host_config):
+    # type: (Dict[str, Any]) -> bool
+    """Return whether a mount has the option Z. From version 26 on, Docker then locks other containers out of it at the creation."""
+    return any(_without_relabelling(bind) != bind for bind in host_config.get("Binds") or ())
+
+
+def defer_relabelling(request):
+    # type: (Request) -> Request
+    """Return the request for a container that can exist beside one with the same mounts. request_like() reverses this."""
+    host_config = request.body["HostConfig"]
+    if not relabels(host_config):
+        return request
+    body = dict(request.body)
+    body["HostConfig"] = dict(host_config, Binds=[_without_relabelling(bind) for bind in host_config["Binds"]])
+    body["Labels"] = dict(body["Labels"], **{DEFERRED_BINDS: json.dumps(host_config["Binds"])})
+    return request._replace(body=body)
+
+
+def has_deferred_relabelling(container):
+    # type: (Dict[str, Any]) -> bool
+    return DEFERRED_BINDS in labels(container)
+
+
+def _without_relabelling(bind):
+    # type: (str) -> str
+    parts = bind.split(":")
+    if len(parts) < 3:
+        return bind
+    options = [option for option in parts[2].split(",") if option != "Z"]
+    return ":".join(parts[:2] + [",".join(options) or "rw"])
 
 
 def _with_volumes(model):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     """Return HostConfig, with the anonymous volumes by their names."""
-    host = dict(model["HostConfig"])
-    bound = [one.split(":")[0] for one in host.get("Binds") or ()]
-    volumes = {one["Destination"]: one for one in model["Mounts"] if ANONYMOUS.match(one.get("Name", "")) and one["Name"] not in bound}
-    host["Mounts"] = [one for one in host.get("Mounts") or () if one["Target"] not in volumes] + [
-        {"Type": "volume", "Source": one["Name"], "Target": path, "ReadOnly": not one["RW"]} for path, one in volumes.items()
-    ]
-    return host
+    host_config = dict(model["HostConfig"])
+    bound = [bind.split(":")[0] for bind in host_config.get("Binds") or ()]
+    anonymous = {}
+    for mount in model["Mounts"]:
+        if ANONYMOUS.match(mount.get("Name", "")) and mount["Name"] not in bound:
+            target = mount["Destination"]
+            anonymous[target] = {"Type": "volume", "Source": mount["Name"], "Target": target, "ReadOnly": not mount["RW"]}
+    others = [mount for mount in host_config.get("Mounts") or () if mount["Target"] not in anonymous]
+    host_config["Mounts"] = others + list(anonymous.values())
+    return host_config
 
 
 def _endpoint(model, network):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
-    found = {key: network[key] for key in ("IPAMConfig", "Links", "DriverOpts", "GwPriority") if network.get(key)}
-    if not (network.get("MacAddress") or DERIVED_MAC).startswith(DERIVED_MAC):
-        found["MacAddress"] = network["MacAddress"]
-    return dict(found, Aliases=[one for one in network.get("Aliases") or () if one != model["Id"][:12]])
-
-
-def _post(engine, path, body):
-    # type: (Any, str, Dict[str, Any]) -> None
-    with contextlib.closing(HTTPConnection("localhost")) as connection:
-        try:
-            connection.sock = socket.socket(socket.AF_UNIX)
-            connection.sock.connect(engine.socket().replace("unix://", "", 1))
-            connection.request("POST", path, json.dumps(body), {"Content-Type": "application/json"})
-            response = connection.getresponse()
-            problem = json.loads(response.read().decode("utf-8"))["message"] if response.status >= 300 else ""
-        except (EnvironmentError, HTTPException, ValueError) as error:
-            problem = "{0}: {1}".format(engine.socket(), error)
-    if problem:
-        raise FleetError("Docker cannot create the new container: " + engine.mask(problem))
+    # type: (Dict[str, Any], str) -> Dict[str, Any]
+    """Return what was requested for a connection to a network, without what the engine chose."""
+    shown = model["NetworkSettings"]["Networks"][network]
+    endpoint = {key: shown[key] for key in ("IPAMConfig", "Links", "DriverOpts", "GwPriority") if shown.get(key)}
+    endpoint["Aliases"] = [alias for alias in shown.get("Aliases") or () if alias != model["Id"][:12]]
+    mac_address = description.fixed_mac_address(model, network)
+    if mac_address:
+        endpoint["MacAddress"] = mac_address
+    return endpoint

@@ -18,9 +18,10 @@ from .._host.run_state import wait_for_swap
 from .._host.store import make_dir, read_json
 from .._runtime import view
 from .._runtime.container import Container
-from .._runtime.engine import labels, name_of, pid_of
+from .._runtime.engine import image_of, labels, name_of, pid_of
 from .._runtime.launcher import ENDING, ImageLauncher
-from . import compose, discovery, losses, mounts, surroundings, unit
+from . import comparison, discovery, losses, mounts, start_variables, surroundings, unit
+from .compose_project import LABEL
 from .definitions import definition_of
 from .images import ARCHIVE, SAVED_VIEW, provide, unsaved_bytes
 from .manager import defined_version
@@ -28,7 +29,7 @@ from .products import PRODUCTS, package_name, version_of
 from .reference import parse
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -41,12 +42,15 @@ def inspect(params, check_mode):
     engine, described, program, others = discovery.find(params["name"] or None, params["programs"], params["state_dir"])
     result = surroundings.network(described, others, PRODUCTS[program].port)
     container = _select(engine, described, program, params["state_dir"])
+    if params["variables"] is not None:
+        start_variables.give(container.selection, params["variables"])
     image = container.described()[1]
     if not (container.server() or check_mode or engine.inspect("image", image["Id"])):  # pruned while it had no container
         for archive in glob.glob(os.path.join(params["state_dir"], "stage", "*" + ENDING + ARCHIVE)):
             provide(engine, archive[: -len(ARCHIVE)])
     version = version_of(engine, image, program)
-    result.update(running=version, obstacle="", reference="", edits=[], pending=[], pending_others=[], edited=[], changing={})
+    result.update(running=version, obstacle="", reference="", edits=[], edited=[], changing={}, image_variables=[])
+    result.update(pending=[], pending_others=[], pending_defaults=[], pending_variables=[], not_compared="")
     container.selection.update(package=package_name(program, version), version=version, files=[])
     try:
         _add_definition(container, params, result)
@@ -58,6 +62,7 @@ def inspect(params, check_mode):
     is_replaced = params["image"] and not _is_current(engine, params["image"], image, version)
     result["unsaved_bytes"] = unsaved_bytes(container.selection, image, version) if is_replaced else 0
     result.update(dependents=surroundings.dependents(described, others))
+    result.update(surroundings.for_clients(container, described))
     result.update(account=container.invocation()["account"], command=ImageLauncher(container).prefix())
     return dict(result, selection=container.selection, changed=False)
 
@@ -73,7 +78,7 @@ def _select(engine, described, program, state_dir):
     # type: (Any, Dict[str, Any], str, str) -> Container
     """A stopped unit does not show which container it starts."""
     name, bound = name_of(described), read_json(os.path.join(state_dir, discovery.BINDING))
-    started_by = "" if compose.LABEL + "config-hash" in labels(described) else unit.find(described)
+    started_by = "" if LABEL + "config-hash" in labels(described) else unit.find(described)
     started_by = started_by or ("" if pid_of(described) else bound.get("unit", ""))
     container = Container(
         {
@@ -103,9 +108,27 @@ def _add_definition(container, params, result):
     definition = definition_of(container)
     result["reference"], version = definition.reference(), defined_version(definition)
     container.selection.update(files=definition.files, version=version or result["running"])
-    if params["survey"]:
-        result["pending"], result["pending_others"] = definition.pending()
-        written = parse(result["reference"])
-        result["pending"] += [] if version else ["the image {0}".format(written)]
-        if params["image"]:
-            result["edits"] = sorted(definition.edits(str(parse(params["image"]).spelled_like(written))))
+    if not params["survey"]:
+        return
+    differences = comparison.compare(definition)
+    if not version:  # only a registry knows it
+        differences.vital.append(comparison.IMAGE)
+        differences.values[comparison.IMAGE] = "{0} -> {1}".format(image_of(definition.described), result["reference"])
+    _add_differences(definition, differences, result)
+    container.selection["expected"] = differences.acceptable + definition.follows_image()
+    if params["image"]:
+        result["edits"] = sorted(definition.edits(str(parse(params["image"]).spelled_like(parse(result["reference"])))))
+    result["image_variables"] = definition.image_variables()
+
+
+def _add_differences(definition, differences, result):
+    # type: (Any, comparison.Differences, Dict[str, Any]) -> None
+    names = differences.vital + differences.acceptable
+    variables = {}  # type: Dict[str, List[str]]
+    if names:  # it calls Compose once for each variable
+        variables = definition.variables_behind(names)
+    result["pending"] = differences.texts(differences.vital, variables)
+    result["pending_others"] = differences.texts(differences.acceptable, variables)
+    result["pending_defaults"] = differences.harmless
+    result["pending_variables"] = sorted({variable for behind in variables.values() for variable in behind})
+    result["not_compared"] = differences.gap

@@ -11,12 +11,12 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import json
-
-from .._errors import name_list
+from .._errors import FleetError, name_list
 from .._host.job import wait_until
+from .._runtime import description
 from .._runtime.engine import image_of, labels, variables
-from . import docker_create, podman_create
+from . import docker_create, podman_create, stand_in
+from .comparison import Forecast
 from .definition import Definition, unsafe
 
 try:
@@ -26,8 +26,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SUCCESSOR = "-dbfleet-next"
 REMEDY = "define the container in a Compose or Quadlet file, start it from there, and run again"
-GENERATED = ("Image", "CreateCommand", "Annotations", "MacAddress", "ArgsEscaped", "Binds", "Mounts", "ConsoleSize", "ContainerIDFile")
-"""These differ by nature, or are compared in another form."""
 
 
 def own_config(container, image, kept=()):
@@ -59,25 +57,13 @@ def _text(value):
     return " ".join(map(str, value)) or None if isinstance(value, list) else value or None
 
 
-def _settings(container, config):
-    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
-    found = {key: value for key, value in dict(container["HostConfig"], **config).items() if key not in GENERATED + ("Env", "Labels")}
-    found.update(("the variable " + key, [text]) for key, text in variables({"Config": config}).items() if key not in ("HOME", "HOSTNAME"))
-    found.update(("the label " + key, [value]) for key, value in labels({"Config": config}).items())
-    found.update(("the mount at " + one["Destination"], [one["Source"], one["RW"]]) for one in container["Mounts"])
-    networks = container["NetworkSettings"].get("Networks") or {}
-    found.update(("the network " + name, [one.get("IPAMConfig") or None]) for name, one in networks.items() if name != "podman")
-    text = json.dumps(dict(found, Pod=container.get("Pod"))).replace(container["Id"], "").replace(SUCCESSOR, "")
-    return {key: sorted(value, key=str) if isinstance(value, list) else value for key, value in json.loads(text).items() if value}
-
-
-def differences(old, old_image, new, new_image, kept=()):
-    # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any], Dict[str, Any], Sequence[str]) -> List[str]
-    """Name the settings that a successor has lost, changed or gained. Its image may declare further volumes."""
-    before = _settings(old, own_config(old, old_image, kept))
-    after = _settings(new, own_config(new, new_image, list(kept) + own_names(old, old_image)))
-    declared = {"the mount at " + path for path in new_image["Config"].get("Volumes") or ()}.difference(before)
-    return [key for key in sorted(set(before).union(after) - declared) if before.get(key) != after.get(key)]
+def differences(old, old_image, new, new_image):
+    # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> List[str]
+    """Name the settings that a successor has lost, changed or gained, other than by its image or the engine's defaults."""
+    names = description.differing(
+        description.settings(old), description.settings(new), description.image_settings(old_image), description.image_settings(new_image)
+    )
+    return [name for name in names if not description.is_harmless(name)]
 
 
 class Plain(Definition):
@@ -88,6 +74,8 @@ class Plain(Definition):
         super(Plain, self).__init__(container, described)
         self._next = container.name + SUCCESSOR
         self._kept = [name for one in staged for name in one.get("own", ())]
+        self.new_labels = {}  # type: Dict[str, str]
+        """Labels that a successor on Docker gets in place of the container's."""
 
     def _successor(self):
         # type: () -> Dict[str, Any]
@@ -107,11 +95,38 @@ class Plain(Definition):
             raise unsafe("Podman has no run command on record for the container, as after its API or kube play", REMEDY)
         return {}
 
+    def forecast(self, running):
+        # type: (Dict[str, Any]) -> Forecast
+        """A difference is no edit that the operator could apply, so it is an error here."""
+        self.edits(image_of(running))
+        image = self.container.described()[1]
+        copy = self._stand_in(running, image, image)
+        self._require_alike(running, image, copy, image)
+        return Forecast(copy, [])
+
     def rehearse(self, reference):
         # type: (str) -> None
-        if not self._successor():
-            self.set_image(reference)
-            self._discard()
+        self.edits(reference)
+        (old, old_image), image = self.container.described(), self.engine.inspect("image", reference)
+        self._require_alike(old, old_image, self._stand_in(old, old_image, image), image)
+
+    def _stand_in(self, model, model_image, image):
+        # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+        """Describe the copy of a container with an image."""
+        config, name = own_config(model, model_image, self._kept), self.container.name
+        if self.engine.name == "docker":
+            return stand_in.of_request(self.container, docker_create.request_like(model, config, name, image["Id"]), image["Id"])
+        command = podman_create.command_like(self.engine, model, config, name, image["Id"])
+        described = stand_in.of_command(self.container, command, image["Id"], {}, "/")
+        for network, aliases in podman_create.later_networks(model, described).items():
+            described["NetworkSettings"].setdefault("Networks", {})[network] = {"Aliases": aliases}
+        return described
+
+    def _require_alike(self, old, old_image, new, new_image):
+        # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> None
+        names = differences(old, old_image, new, new_image)
+        if names:
+            raise unsafe("A new container would differ from {0} in: {1}".format(self.container.name, name_list(names)), REMEDY)
 
     def set_image(self, reference):
         # type: (str) -> None
@@ -119,16 +134,25 @@ class Plain(Definition):
         (old, old_image), image = self.container.described(), self.engine.inspect("image", reference)
         if image["Id"] == self.container.inspect().get("Image"):
             return
-        self._create(old, old_image, self._next, reference)
-        found = differences(old, old_image, self._successor(), image, self._kept)
-        if found:
+        try:
+            self._create(old, old_image, self._next, reference)
+            self._require_alike(old, old_image, stand_in.renamed(self._successor(), self.container.name), image)
+        except FleetError:
             self._discard()
-            raise unsafe("A new container would differ from {0} in: {1}".format(self.container.name, name_list(found)), REMEDY)
+            raise
 
     def _create(self, model, image, name, reference):
         # type: (Dict[str, Any], Dict[str, Any], str, str) -> None
-        create = docker_create.create if self.engine.name == "docker" else podman_create.create
-        create(self.engine, model, own_config(model, image, self._kept), name, reference)
+        config = own_config(model, image, self._kept)
+        if self.engine.name == "podman":
+            podman_create.create(self.engine, podman_create.command_like(self.engine, model, config, name, reference))
+            podman_create.connect_later_networks(self.engine, model, name)
+            return
+        config["Labels"].update(self.new_labels)
+        request = docker_create.request_like(model, config, name, reference)
+        if name == self._next:  # the old container still uses the data
+            request = docker_create.defer_relabelling(request)
+        docker_create.create(self.engine, request)
 
     def _discard(self):
         # type: () -> None
@@ -137,15 +161,18 @@ class Plain(Definition):
 
     def replace(self):
         # type: () -> None
-        """With --rm, the engine removes the old container by itself. Podman keeps the command, for units and roles to read."""
         name, successor = self.container.name, self._successor()
-        if successor and self.engine.attempt(["rm", name]).rc and not wait_until(lambda: not self.container.inspect(), 10):
+        if not successor:
+            if not self.container.inspect():  # it had --rm
+                old, image = self.container.described()
+                self._create(old, image, name, image_of(old))
+            return
+        # With --rm, the engine may be removing the old container already.
+        if self.engine.attempt(["rm", name]).rc and not wait_until(lambda: not self.container.inspect(), 10):
             self.engine.call(["rm", name])
-        if successor and self.engine.name == "docker":
+        if self.engine.name == "docker" and not docker_create.has_deferred_relabelling(successor):
             self.engine.call(["rename", self._next, name])
-        elif successor:
-            self._create(successor, self.engine.inspect("image", successor["Image"]), name, image_of(successor))
-            self.engine.call(["rm", self._next])
-        elif not self.container.inspect():
-            old, image = self.container.described()
-            self._create(old, image, name, image_of(old))
+            return
+        # Podman would keep the temporary name in its recorded command, which units and roles read.
+        self._create(successor, self.engine.inspect("image", successor["Image"]), name, image_of(successor))
+        self.engine.call(["rm", self._next])

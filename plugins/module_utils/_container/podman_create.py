@@ -11,19 +11,17 @@ __metaclass__ = type
 import os
 import re
 
-from .._runtime.engine import ANONYMOUS, SETTINGS, variables
+from .._runtime.engine import ANONYMOUS, variables
+from . import run_options
+from .run_options import Option
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-DROPPED = ("detach", "detach-keys", "sig-proxy", "rmi", "replace", "pull", "creds", "name", "cidfile")
-"""Options that concern only that one command."""
-VARIABLES = ("env", "env-file", "env-host", "env-merge")
-OF_PODMAN = re.compile(r"(HOME|PATH|TMPDIR|LC_ALL|CONTAINER_\w+|XDG_\w+|LD_\w+|GO[A-Z]+)$")
-"""These variables would affect Podman itself, and are no secrets. It takes the values of all others from its environment."""
-_OPTION = re.compile(r"(?m)^ +(?:-(\w), )?--([\w-]+)( \S)?")
+VARIABLE_OPTIONS = ("env", "env-file", "env-host", "env-merge")
+DEFAULT_NETWORK = "podman"
 
 
 def is_repeatable(model):
@@ -31,64 +29,84 @@ def is_repeatable(model):
     return bool({"run", "create"}.intersection(model["Config"].get("CreateCommand") or ()))
 
 
-def split(command, usage):
-    # type: (List[str], str) -> Tuple[List[Tuple[str, Optional[str]]], List[str]]
-    """Return the options by their long names, and the words after the image. usage: the output of podman run --help."""
-    known = _OPTION.findall(usage)
-    long_names, switches = {short: name for short, name, _value in known}, {name for _short, name, value in known if not value}
-    words = command[next(index for index, word in enumerate(command) if word in ("run", "create")) + 1 :]
-    options = []  # type: List[Tuple[str, Optional[str]]]
-    while words[0].startswith("-"):
-        word = words.pop(0)
-        if not word.startswith("--"):
-            name, rest = long_names[word[1]], word[2:]
-            if name in switches and rest[:1] not in ("", "="):
-                words.insert(0, "-" + rest)
-                rest = ""
-            word = "--" + name + (rest and "=" + re.sub("^=", "", rest))
-        name, equals, value = word[2:].partition("=")
-        if name:
-            options.append((name, value if equals else None if name in switches else words.pop(0)))
-    return options, words[1:]
+def command_like(engine, model, config, name, reference):
+    # type: (Any, Dict[str, Any], Dict[str, Any], str, str) -> run_options.Command
+    """Return the command for a container like model. config: the model's own settings.
 
-
-def arguments(model, config, usage):
-    # type: (Dict[str, Any], Dict[str, Any], str) -> Tuple[List[str], Dict[str, str], List[str]]
-    """Return the options, Podman's environment, and the container's command. The recorded one may name files that are gone."""
-    options, command = split(model["Config"]["CreateCommand"], usage)
-    given = {(value or "").partition("=")[0] for name, value in options if name == "env"}
-    secrets = " ".join(value or "" for name, value in options if name == "secret")
-    added = {"HOME", "HOSTNAME", "container"}.union(re.findall(r"\w+", secrets)) - given
-    own = {name: value for name, value in variables(model).items() if name in given or name + "=" + value in config["Env"]}
-    own = {name: value for name, value in own.items() if name not in added}
-    environ = {name: value for name, value in own.items() if not (OF_PODMAN.match(name) or SETTINGS.match(name))}
-    mounts = {one["Destination"]: one for one in model["Mounts"]}
-    found = [word for name, value in options if name not in DROPPED + VARIABLES for word in _option(name, value, mounts)]
-    found += [word for name in sorted(own) for word in ("--env", name if name in environ else name + "=" + own[name])]
-    found += ["--volume={Name}:{Destination}".format(**one) for one in mounts.values() if ANONYMOUS.match(one.get("Name", ""))]
-    return found, environ, command
-
-
-def _option(name, value, mounts):
-    # type: (str, Optional[str], Dict[str, Any]) -> List[str]
-    if value is None or value in ("true", "false"):
-        return ["--" + name + ("=" + value if value else "")]
-    if name == "volume":
-        parts = value.split(":")
-        mount = mounts.get(os.path.normpath(parts[:2][-1]), {})
+    Variables and relative paths come from the model, because the recorded command may name files that are gone.
+    """
+    recorded = run_options.parse(model["Config"]["CreateCommand"], engine.call(["run", "--help"]))
+    mounts = _own_mounts(engine, model)
+    options = [Option("name", name, False)]
+    for option in recorded.options:
+        if option.name in run_options.OF_ONE_CALL or option.name in VARIABLE_OPTIONS:
+            continue
+        if option.name == "volume":
+            options += _repeated_volume(option, mounts)
+        elif option.name == "pod":
+            options.append(option._replace(value=re.sub("^new:", "", option.value)))
+        else:
+            options.append(option)
+    options += _variables(model, config, recorded.options)
+    for target, mount in sorted(mounts.items()):
         if ANONYMOUS.match(mount.get("Name", "")):
-            return []
-        value = ":".join([mount["Source"]] + parts[1:]) if value.startswith(".") else value
-    return ["--" + name, re.sub("^new:", "", value) if name == "pod" else value]
+            options.append(Option("volume", mount["Name"] + ":" + target, True))
+    return run_options.Command(options, reference, recorded.arguments)
 
 
-def create(engine, model, config, name, reference):
-    # type: (Any, Dict[str, Any], Dict[str, Any], str, str) -> None
-    pod = engine.inspect("container", model["Dependencies"][0]) if model.get("Pod") and model.get("Dependencies") else {"Mounts": []}
-    own = [one for one in model["Mounts"] if one["Source"] not in [inherited["Source"] for inherited in pod["Mounts"]]]
-    options, environ, command = arguments(dict(model, Mounts=own), config, engine.call(["run", "--help"]))
-    engine.call(["create", "--name", name] + options + [reference] + command, environ)
-    then, now = (one["NetworkSettings"].get("Networks") or {} for one in (model, engine.inspect("container", name)))
-    for network in sorted(set(then).difference(now, ["podman"])):  # connected later
-        aliases = ["--alias=" + one for one in then[network].get("Aliases") or () if one != model["Id"][:12]]
-        engine.call(["network", "connect"] + aliases + [network, name])
+def _own_mounts(engine, model):
+    # type: (Any, Dict[str, Any]) -> Dict[str, Any]
+    """Return the mounts that do not come from a pod, by their targets."""
+    inherited = []
+    if model.get("Pod") and model.get("Dependencies"):
+        inherited = [mount["Source"] for mount in engine.inspect("container", model["Dependencies"][0])["Mounts"]]
+    return {mount["Destination"]: mount for mount in model["Mounts"] if mount["Source"] not in inherited}
+
+
+def _repeated_volume(option, mounts):
+    # type: (Option, Dict[str, Any]) -> List[Option]
+    parts = option.value.split(":")
+    target = parts[1] if len(parts) > 1 else parts[0]
+    mount = mounts.get(os.path.normpath(target), {})
+    if ANONYMOUS.match(mount.get("Name", "")):  # it is added by its name
+        return []
+    if option.value.startswith("."):
+        return [option._replace(value=":".join([mount["Source"]] + parts[1:]))]
+    return [option]
+
+
+def _variables(model, config, recorded):
+    # type: (Dict[str, Any], Dict[str, Any], List[Option]) -> List[Option]
+    """Return an option for each variable that comes neither from the image nor from Podman."""
+    given = {value.partition("=")[0] for value in run_options.values(recorded, "env")}
+    of_podman = {"HOME", "HOSTNAME", "container"}
+    of_podman.update(re.findall(r"\w+", " ".join(run_options.values(recorded, "secret"))))
+    options = []
+    for name, value in sorted(variables(model).items()):
+        assignment = name + "=" + value
+        if name in given or (assignment in config["Env"] and name not in of_podman):
+            options.append(Option("env", assignment, False))
+    return options
+
+
+def create(engine, command):
+    # type: (Any, run_options.Command) -> None
+    options, environ = run_options.with_hidden_variables(command.options)
+    engine.call(["create"] + run_options.written(options) + [command.image] + command.arguments, environ)
+
+
+def later_networks(model, created):
+    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, List[str]]
+    """Return the aliases on each network that model was connected to after its creation. created: the result of its command."""
+    known = set(created["NetworkSettings"].get("Networks") or ()).union([DEFAULT_NETWORK])
+    networks = {}
+    for network, endpoint in (model["NetworkSettings"].get("Networks") or {}).items():
+        if network not in known:
+            networks[network] = [alias for alias in endpoint.get("Aliases") or () if alias != model["Id"][:12]]
+    return networks
+
+
+def connect_later_networks(engine, model, name):
+    # type: (Any, Dict[str, Any], str) -> None
+    for network, aliases in sorted(later_networks(model, engine.inspect("container", name)).items()):
+        engine.call(["network", "connect"] + ["--alias=" + alias for alias in aliases] + [network, name])

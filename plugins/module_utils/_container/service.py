@@ -20,7 +20,7 @@ from .._host.service import STOP_LIMIT, TAIL, State, Systemd, Sysv
 from .._runtime.engine import pid_of
 
 try:
-    from typing import Any, Callable, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -67,12 +67,12 @@ class _Common(object):
         is_restarting = bool(found and found["State"].get("Restarting"))
         return State(bool(pid_of(found)) and not is_restarting, False, is_restarting, pid_of(found), False)
 
-    def _stop_with(self, argv):
-        # type: (List[str]) -> None
+    def _stop_with(self, argv, environ=None):
+        # type: (List[str], Optional[Dict[str, str]]) -> None
         """The stop commands succeed also if they kill the server, so its exit code is read."""
         found, server, position = self._container.inspect(), self._container.server(), self._log.position()
         waiting = launch(self._container.engine.command(["wait", found["Id"]]), self._log.path) if server else None
-        job = launch(argv, self._log.path)
+        job = launch(argv, self._log.path, environ)
         if server and _ignores_stop(pid_of(found), server.pid) and finish(job, 3) is None and procfs.alive(server):
             os.kill(server.pid, signal.SIGTERM)
         code = finish(job, 2 * STOP_LIMIT)
@@ -108,13 +108,15 @@ class EngineService(_Common, Sysv):
 
     def stop(self):
         # type: () -> None
-        self._stop_with(self._packages.definition.stop_command(int(STOP_LIMIT)))
+        definition = self._packages.definition
+        self._stop_with(definition.stop_command(int(STOP_LIMIT)), definition.environ)
 
     def start(self):
         # type: () -> Any
-        self._packages.definition.replace()
+        definition = self._packages.definition
+        definition.replace()
         self._before_start()
-        return launch(self._packages.definition.start_command(), self._log.path)
+        return launch(definition.start_command(), self._log.path, definition.environ)
 
     def adopt(self, pid):
         # type: (int) -> None

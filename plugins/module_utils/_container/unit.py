@@ -15,6 +15,8 @@ import re
 from .._host import procfs, restart, unit_files
 from .._host.command import run_command
 from .._runtime.engine import image_of, labels, name_of, pid_of
+from . import run_options, stand_in, unit_command
+from .comparison import Forecast
 from .definition import Definition, require_writable, unsafe
 from .reference import DIGEST, REPOSITORY, TAG, parse
 
@@ -121,7 +123,23 @@ class Unit(Definition):
             texts[path] = edited[path] = texts[path][:start] + reference[len(lead) :] + texts[path][end:]
         return edited
 
-    def pending(self):
-        # type: () -> Tuple[List[str], List[str]]
-        first = procfs.process(pid_of(self.described))
-        return [], ["whatever was edited in " + path for path in self.files if first and restart.is_newer(path, first.started)]
+    def forecast(self, running):
+        # type: (Dict[str, Any]) -> Forecast
+        invocations = unit_command.creating(self.engine, self.unit)
+        usage = self.engine.call(["run", "--help"]) if invocations else ""
+        written = parse(self.reference())
+        # The last one counts, because earlier ones may use the same image to prepare something.
+        for invocation in reversed(invocations):
+            command = run_options.parse(invocation.words, usage)
+            if parse(command.image).shares_repository(written):
+                described = stand_in.of_command(self.container, command, running["Image"], invocation.environ, invocation.directory)
+                return Forecast(described, [])
+        return Forecast({}, ["whatever was edited in " + path for path in self._edited_since_start(running)])
+
+    def _edited_since_start(self, running):
+        # type: (Dict[str, Any]) -> List[str]
+        first = procfs.process(pid_of(running))
+        if not first:
+            return []
+        paths = self.files + unit_command.inputs_of_script("\n".join(self._texts().values()))
+        return [path for path in sorted(set(paths)) if restart.is_newer(path, first.started)]

@@ -94,13 +94,15 @@ def _redirect_output(log):
     os.write(output, "{0} process {1}\n".format(time.strftime("%Y-%m-%d %H:%M:%S"), os.getpid()).encode("ascii"))
 
 
-def launch(argv, log):
-    # type: (List[str], str) -> subprocess.Popen[bytes]
-    """Start argv without waiting, with its output in the file log.
+def launch(argv, log, environ=None):
+    # type: (List[str], str, Optional[Dict[str, str]]) -> subprocess.Popen[bytes]
+    """Start argv without waiting, with its output in the file log. environ adds to a clean environment.
 
     A daemon would keep a pipe open and block its reader. close_fds is not used on Python 2.7, where it tries every possible descriptor;
     ours are all close-on-exec.
     """
+    env = {"PATH": PATH, "LC_ALL": "C", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
+    env.update(environ or {})
     with open(os.devnull, "rb") as nothing, open(log, "ab") as output:
         close_on_exec(nothing.fileno())
         close_on_exec(output.fileno())
@@ -112,7 +114,7 @@ def launch(argv, log):
             stdout=output,
             stderr=subprocess.STDOUT,
             cwd="/",
-            env={"PATH": PATH, "LC_ALL": "C", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"},
+            env=env,
             close_fds=python3,
             preexec_fn=None if python3 else _default_sigpipe,
         )

@@ -73,9 +73,15 @@ def start_command(unit):
 
 def start_arguments(unit, variables):
     # type: (Dict[str, List[str]], Dict[str, str]) -> List[str]
-    """Return the arguments of the start command. $NAME is expanded only as a whole word, and then split (systemd.service(5))."""
+    """Return the arguments of the start command."""
+    return expanded(start_command(unit)[1:], variables)
+
+
+def expanded(words, variables):
+    # type: (List[str], Dict[str, str]) -> List[str]
+    """Expand the variables in a unit's command. $NAME is expanded only as a whole word, and then split (systemd.service(5))."""
     found = []  # type: List[str]
-    for word in start_command(unit)[1:]:
+    for word in words:
         if re.match(r"\$\w+$", word):
             found += unit_files.words(variables.get(word[1:], ""))
         else:

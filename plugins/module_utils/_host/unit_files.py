@@ -11,6 +11,7 @@ __metaclass__ = type
 import glob
 import os
 import re
+import socket
 
 from ansible.module_utils.common.text.converters import to_native
 
@@ -104,6 +105,8 @@ def directives(paths, unit):
     """Return the values of each directive in [Service]. An empty value resets the list."""
     name = unit.rpartition(".")[0]
     specifiers = {"%%": "%", "%n": unit, "%N": name, "%p": name.partition("@")[0], "%i": name.partition("@")[2], "%t": "/run"}
+    specifiers.update({"%h": "/root", "%u": "root", "%U": "0", "%g": "root", "%G": "0", "%H": socket.gethostname()})
+    specifiers.update({"%E": "/etc", "%S": "/var/lib", "%C": "/var/cache", "%L": "/var/log", "%T": "/tmp", "%V": "/var/tmp"})
     found = {}  # type: Dict[str, List[str]]
     for path in paths:
         section = ""

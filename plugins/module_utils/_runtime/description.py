@@ -40,7 +40,7 @@ _READ_BY_NAME = (
 )
 _OF_THE_CLIENT = (
     "ArgsEscaped", "AttachStderr", "AttachStdin", "AttachStdout", "ConsoleSize", "ContainerIDFile", "CreateCommand", "Image", "OnBuild",
-    "StdinOnce",
+    "StdinOnce", "sdNotifySocket",
 )
 """These say how the container was requested, and not what it is."""
 _ENGINE_DEFAULTS = ("CgroupnsMode", "CgroupManager", "IpcMode", "LogConfig", "MaskedPaths", "ReadonlyPaths")
@@ -174,12 +174,12 @@ def _config_settings(described):
     entry_point = config.get("Entrypoint") or ""
     if isinstance(entry_point, list):  # Podman 4 shows one string
         entry_point = " ".join(entry_point)
-    health_check = config.get("Healthcheck") or {}
+    health_check = {key: value for key, value in (config.get("Healthcheck") or {}).items() if value != _HEALTH_DEFAULTS.get(key)}
     named = {
         USER: config.get("User") or "",
         COMMAND: json.dumps(config["Cmd"]) if config.get("Cmd") else "",
         ENTRY_POINT: entry_point,
-        HEALTH_CHECK: _text({key: value for key, value in health_check.items() if value != _HEALTH_DEFAULTS.get(key)}),
+        HEALTH_CHECK: _text(health_check),
         FIELD + "WorkingDir": (config.get("WorkingDir") or "").rstrip("/"),
     }
     if str(config.get("StopSignal") or "15") not in ("15", "SIGTERM"):
@@ -197,7 +197,7 @@ def _config_settings(described):
 
 def _other_fields(container):
     # type: (Dict[str, Any]) -> Dict[str, str]
-    fields = dict(container["HostConfig"], Pod=container.get("Pod"), **container["Config"])
+    fields = dict(container["HostConfig"], Pod=container.get("Pod"), **container["Config"])  # type: Dict[str, Any]
     annotations = fields.get("Annotations") or {}
     fields["Annotations"] = {key: value for key, value in annotations.items() if not _GENERATED_ANNOTATION.match(key)}
     if (fields.get("RestartPolicy") or {}).get("Name") == "no":

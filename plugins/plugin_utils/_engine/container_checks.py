@@ -11,7 +11,9 @@ from collections.abc import Iterator, Sequence
 from ...module_utils._container.discovery import shared_state
 from ...module_utils._container.reference import parse
 from ...module_utils._errors import name_list, split_remedy
+from ...module_utils._evidence import not_checked
 from ...module_utils._runtime.layout import Layout, is_below
+from .._node import container_clients
 from .._node.checks import finding, some
 from .._node.containers import image_required
 from .._node.product import StartNeeds
@@ -46,7 +48,15 @@ def with_container_paths(findings: Sequence[Finding], found: Facts) -> list[Find
 def of_container(found: Facts, kept: StartNeeds, is_clustered: bool) -> list[Finding]:
     """kept: the host paths of what the server writes and reads."""
     obstacle = [finding("container-definition", "error", *split_remedy(found["obstacle"]))] if found["obstacle"] else []
-    return [*_storage(found, kept), *obstacle, *_pending(found), *_identity(found, is_clustered), *_owners(found)]
+    return [
+        *_storage(found, kept),
+        *obstacle,
+        *_pending(found),
+        *_dependents(found),
+        *_identity(found, is_clustered),
+        *_owners(found),
+        *container_clients.findings(found),
+    ]
 
 
 def _storage(found: Facts, kept: StartNeeds) -> Iterator[Finding]:
@@ -74,15 +84,26 @@ def _storage(found: Facts, kept: StartNeeds) -> Iterator[Finding]:
 
 
 def _pending(found: Facts) -> Iterator[Finding]:
-    if edits := found["pending"] or found["pending_others"]:
-        message = f"The definition has edits that the container lacks, and a new one would apply: {name_list(edits)}"
-        remedy = f"undo them, or apply them with the image of {found['running']} and check the server"
+    """Yield the findings about the container that the definition would create now."""
+    if differences := found["pending"] + found["pending_others"]:
+        message = f"The definition would now create another container, with differences in {', '.join(differences)}"
+        remedy = f"undo the edits, or apply them with the image of {found['running']} and check the server"
+        if variables := found["pending_variables"]:
+            remedy = f"if a start script sets {name_list(variables)}, give its values in fleet_container_variables. Otherwise {remedy}"
         if found["pending"]:
-            yield finding("container-pending", "error", message, remedy + ". Variables from a shell belong in .env")
+            yield finding("container-pending", "error", message, remedy)
         else:
-            yield finding(
-                "container-pending", "blocker", message, remedy + "; or add container-pending to fleet_accept"
-            )
+            remedy += "; or add container-pending to fleet_accept"
+            yield finding("container-pending", "blocker", message, remedy)
+    if found["pending_defaults"]:
+        message = f"A new container will differ in {name_list(found['pending_defaults'])}"
+        remedy = "to keep these as they are, state them in the definition"
+        yield finding("container-defaults", "warning", message, remedy)
+    if found["not_compared"]:
+        yield not_checked("whether a new container would be the same", found["not_compared"])
+
+
+def _dependents(found: Facts) -> Iterator[Finding]:
     if found["dependents"]:
         message = (
             f"These containers share its network or are linked to it, and would lose it: {some(found['dependents'])}"

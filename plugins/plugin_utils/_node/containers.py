@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from ...module_utils._errors import FleetError
 from .._records import Finding
@@ -32,6 +32,7 @@ def select(fleet: Fleet) -> None:
         state_dir=fleet.state_dir,
         name=fleet.container or None,
         image=fleet.image,
+        variables=_start_variables(fleet),
         wait=fleet.swap_timeout,
     )
     fleet.runtime = {**fleet.runtime, "first_account": fleet.runtime["account"]}
@@ -39,6 +40,24 @@ def select(fleet: Fleet) -> None:
         fleet.machine += "/" + fleet.runtime["selection"]["name"]
     if fleet.direction == "upgrade":
         _require_path(fleet)
+
+
+def _start_variables(fleet: Fleet) -> dict[str, str] | None:
+    """Return fleet_container_variables as text. None lets the node use those of its last upgrade."""
+    if not isinstance(fleet.container_variables, Mapping):
+        raise FleetError("fleet_container_variables is not a dictionary", remedy="give it as {NAME: VALUE}")
+    variables = {}
+    for name, value in fleet.container_variables.items():
+        is_text_or_number = isinstance(value, (str, int)) and not isinstance(value, bool)
+        if not is_text_or_number or not re.fullmatch(r"[A-Za-z_]\w*", str(name)):
+            raise FleetError(
+                f"fleet_container_variables has the invalid entry {name}",
+                remedy="give each variable a name as in a shell, and put its value in quotes",
+            )
+        variables[name] = str(value)
+    if variables or fleet.direction == "upgrade":
+        return variables
+    return None
 
 
 def refresh(fleet: Fleet) -> None:

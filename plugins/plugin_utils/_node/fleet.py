@@ -75,6 +75,7 @@ class Fleet(Scope):
     break_lock = Setting(flag)
     hold = Setting(flag)
     container = Setting(text)
+    container_variables = Setting(raw)
 
     # Set by the engine:
     request = Fact[Result]({})  # the host's settings, where other hosts can read them

@@ -6,6 +6,7 @@ fleet_package_checksum: ""
 fleet_rollback_package: {}
 fleet_rollback_package_checksum: ""
 fleet_container: ""
+fleet_container_variables: {}
 fleet_hops: []
 fleet_status_strict: false
 fleet_cluster: "{{ inventory_hostname }}"

@@ -45,6 +45,13 @@ argument_specs:
         description: The name of the server's Docker or Podman container, if the host has several, or also has the product's package.
         type: str
         default: ""
+      fleet_container_variables:
+        description: >-
+          The variables that a start script or a shell gives Compose, such as C({PUBLISH_ON: "127.0.0.1:8086"}). An upgrade keeps them
+          on the node for its rollback.
+        type: dict
+        default: {}
+        version_added: 0.4.0
       fleet_hops:
         description: Versions for which the playbook C(status) creates groups of the nodes that need them, such as C(fleet_hop_1_8_10).
         type: list

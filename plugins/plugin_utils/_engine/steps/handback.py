@@ -94,11 +94,14 @@ def record_baseline(fleet: Fleet) -> None:
 def _of_container(fleet: Fleet) -> Result:
     found, selection = fleet.runtime, fleet.runtime["selection"]
     place = ", ".join(found["edits"] or selection["files"][:1])
+    definition = f"your copy of {place}"
+    if not place:
+        definition = f"the task or script that creates the container {selection['name']}"
+    if found["image_variables"]:
+        definition += f", and any start script that sets {' or '.join(found['image_variables'])}"
     return {
         "image": found["reference"],
-        "definition": f"your copy of {place}"
-        if place
-        else f"the task or script that creates the container {selection['name']}",
+        "definition": definition,
         "data_owner": "{}:{}".format(*found["account"]) if found["account"] != found["first_account"] else "",
         "owners": owner_names(node_record(fleet)),
     }

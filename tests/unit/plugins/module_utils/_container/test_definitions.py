@@ -12,13 +12,14 @@ import os
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._container import (
-    compose,
+    compose_files,
     discovery,
     images,
     inspection,
     mounts,
     plain,
     podman_create,
+    run_options,
     surroundings,
     swap,
     unit,
@@ -66,26 +67,31 @@ def test_a_short_name_means_the_registry_in_use(used, expected):
 
 @pytest.mark.parametrize("text", ['image: "influxdb:@"  # was 1.8.10\r\n', "image: influxdb:${TAG:-@}", "# TAG=1.8.10\nTAG=@"])
 def test_compose_edits_leave_comments_alone(text):
-    assert set(compose.candidates(text.replace("@", "1.8.10"), OLD, NEW)) == {text.replace("@", "1.12.4")}
+    assert set(compose_files.candidates(text.replace("@", "1.8.10"), OLD, NEW)) == {text.replace("@", "1.12.4")}
 
 
 @pytest.mark.parametrize(
-    "edit,expected",
-    [
-        ({}, []),
-        ({"environment": {"PW": ""}}, ["the variable PW"]),
-        ({"volumes": []}, ["the mount at /data"]),
-        ({"ports": [{"target": 8086, "published": "1", "protocol": "tcp"}], "user": "5"}, ["the port 8086/tcp", "the user"]),
-    ],
+    "text",
+    ["include: [none.yml, a/db.yml]", "include:\n  - path: ${PART}/db.yml", "include: ['${FILE}']", "include:\n- ${OTHER:-a}/db.yml # x"],
 )
-def test_pending_edits_are_named(edit, expected):
-    service = dict({"environment": {"PW": "a$$b"}, "volumes": [{"type": "volume", "source": "data", "target": "/data/"}]}, **edit)
-    assert compose.differences({"services": {"db": service}, "volumes": {"data": {"name": "p_data"}}}, "db", container(), IMAGE) == expected
+def test_included_files_are_found(tmpdir, text):
+    tmpdir.join("compose.yml").write(text + "\n# b.yml")
+    tmpdir.join(".env").write("PART=a")
+    expected = [str(tmpdir.ensure(name)) for name in ("compose.yml", "a/db.yml", ".env", "a/.env")]
+    tmpdir.ensure("b.yml")
+    assert compose_files.with_included(expected[:1], {"FILE": "a/db.yml"}) == expected
+
+
+def test_variables_are_found_outside_comments_and_escapes():
+    assert compose_files.variables_in("a: ${A:-${B}} $C $$D ${E?x} # $F") == set("ABCE")
 
 
 def unit_of(tmpdir, text):
     tmpdir.join("db.container").write(text)
-    return unit.Unit(Store(), container(), "db.service", [str(tmpdir / "db.container")], [])
+    runtime = Store()
+    runtime.inspect = lambda *_arguments: {}
+    runtime.server = lambda: None
+    return unit.Unit(runtime, container(), "db.service", [str(tmpdir / "db.container")], [])
 
 
 @pytest.mark.parametrize(
@@ -120,17 +126,34 @@ def test_a_rollback_keeps_a_setting_that_is_the_new_default():
 
 
 def test_what_a_successor_lacks_is_named():
-    other = dict(container(Env=[]), Mounts=[dict(DATA, Source="/empty")], HostConfig={"NetworkMode": "host"})
-    assert plain.differences(container(), IMAGE, other, IMAGE) == ["NetworkMode", "the mount at /data", "the variable PW"]
+    other = dict(container(Env=IMAGE["Config"]["Env"]), Mounts=[dict(DATA, Name="empty")], HostConfig={"NetworkMode": "host"})
+    assert plain.differences(container(), IMAGE, other, IMAGE) == ["the mount at /data", "the network mode", "the variable PW"]
+
+
+USAGE = """
+  -d, --detach   x
+  -t, --tty   x
+      --read-only   x
+  -e, --env stringArray   x
+  -v, --volume stringArray   x
+      --name string   x
+"""
 
 
 def test_podman_gets_no_secret_on_its_command_line():
-    usage = "  -d, --detach   x\n  -t, --tty   x\n  -e, --env stringArray   x\n  -v, --volume stringArray   x\n      --name string   x\n"
-    command = "podman container run -dte PW=a$b --name influxdb --env-file=gone -v./d:/data:Z -v /x influxdb -e x"
-    model = container(CreateCommand=command.split())
-    model["Mounts"] = [{"Source": "/srv/d", "Destination": "/data"}, {"Name": HEX, "Destination": "/x"}]
-    options = ["--tty", "--volume", "/srv/d:/data:Z", "--env", "PW", "--volume=" + HEX + ":/x"]
-    assert podman_create.arguments(model, plain.own_config(model, IMAGE), usage) == (options, {"PW": "a$b"}, ["-e", "x"])
+    recorded = "podman container run -dte PW=a$b --name influxdb --read-only=True --env-file=gone -v./d:/data:Z -v /x influxdb -e x"
+    model = container(CreateCommand=recorded.split())
+    model["Mounts"] = [{"Source": "/srv/d", "Destination": "/data"}, {"Name": HEX, "Source": "/v", "Destination": "/x"}]
+    engine, calls = Store(), []
+    engine.call = lambda arguments, environ=None: calls.append((" ".join(arguments), environ)) or USAGE
+    podman_create.create(engine, podman_create.command_like(engine, model, plain.own_config(model, IMAGE), "next", NEW))
+    expected = "create --name next --tty --read-only=True --volume /srv/d:/data:Z --env PW --volume={0}:/x {1} -e x".format(HEX, NEW)
+    assert calls[-1] == (expected, {"PW": "a$b"})
+
+
+def test_an_unknown_short_option_is_refused():
+    with pytest.raises(FleetError, match="option -Y"):
+        run_options.parse(["docker", "run", "-dY", OLD], USAGE)
 
 
 @pytest.mark.parametrize(

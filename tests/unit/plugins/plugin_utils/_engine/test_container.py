@@ -31,11 +31,15 @@ SELECTION = {
     "package": "influxdb",
 }
 FOUND = {
-    **{key: [] for key in ("pending", "pending_others", "edited", "dependents")},
+    **{
+        key: []
+        for key in ("pending", "pending_others", "pending_defaults", "pending_variables", "edited", "dependents")
+    },
     "selection": SELECTION,
     "running": "1.8.10",
     "reference": "influxdb:1.8.10",
     "obstacle": "",
+    "not_compared": "",
     "changing": {},
     "account": [0, 0],
 }
@@ -52,6 +56,8 @@ PACKAGES = {"new": {"image": "influxdb:1.12.4"}, "old": {}}
         ({"edited": ["/etc/a"]}, "/srv", "container-edited blocker"),
         ({"pending": ["the user"]}, "/srv", "container-pending error"),
         ({"pending_others": ["more"]}, "/srv", "container-pending blocker"),
+        ({"pending_defaults": ["more"]}, "/srv", "container-defaults warning"),
+        ({"not_compared": "a script"}, "/srv", "not-checked info"),
         ({"changing": {"name": True}}, "/srv", "container-identity error"),
         ({"changing": {"cookie": True}}, "/srv", "container-identity error"),
         ({"reference": "influxdb"}, "/srv", "image-moving warning"),
@@ -75,6 +81,26 @@ def test_what_a_container_cannot_do_is_refused(variables, reason):
     with pytest.raises(FleetError) as error:
         containers.select(fleet)
     assert error.value.facts["reason"] == reason
+
+
+def test_a_variable_is_named_in_the_remedy_of_a_difference():
+    (found,) = of_container({**FOUND, "pending": ["the user"], "pending_variables": ["UID"]}, {}, False)
+    assert found["remedy"].startswith("if a start script sets UID, give") and "fleet_accept" not in found["remedy"]
+
+
+@pytest.mark.parametrize(
+    ("given", "direction", "expected"),
+    [({"UID": 5}, "rollback", {"UID": "5"}), ({}, "upgrade", {}), ({}, "rollback", None)],
+)
+def test_a_rollback_has_the_start_variables_of_its_upgrade(given, direction, expected):
+    fleet, _modules = scripted(Fleet, fleet_container_variables=given, direction=direction)
+    assert containers._start_variables(fleet) == expected
+
+
+@pytest.mark.parametrize("given", ["A=1", {"A B": "1"}, {"A": True}, {"A": 1.10}, {"A": None}])
+def test_start_variables_that_yaml_may_have_changed_are_refused(given):
+    with pytest.raises(FleetError, match="fleet_container_variables"):
+        containers._start_variables(scripted(Fleet, fleet_container_variables=given)[0])
 
 
 def test_the_fleet_needs_one_digest():

@@ -1,0 +1,89 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Searches the text of a Compose project's files. Every result is only a candidate, which Compose then confirms or rejects."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import re
+
+from .._host import procfs, unit_files
+from .reference import parse
+
+try:
+    from typing import Dict, Iterator, List, Set  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+_FILE_NAME = re.compile(r"""(?<![^\s"'\[,=])[\w./@+-]*(?:\.ya?ml|\.env)(?![^\s"'\],}])""")
+_VARIABLE = re.compile(r"\$\$|\$\{([A-Za-z_]\w*)(?::?-([^${}]*)\}|\})?|\$([A-Za-z_]\w*)")
+
+
+def _statements(text):
+    # type: (str) -> str
+    return re.sub(r"(?m)(^|\s)#.*", "", text)
+
+
+def with_included(paths, variables):
+    # type: (List[str], Dict[str, str]) -> List[str]
+    """Return the files that exist, and the YAML and environment files that they name. variables: those of the start script."""
+    files = [path for path in paths if os.path.isfile(path)]
+    for path in files:  # the list grows
+        directory = os.path.dirname(path)
+        known = unit_files.script_variables([other for other in files + [os.path.join(directory, ".env")] if not _is_yaml(other)])
+        known.update(variables)
+        text = _interpolated(_statements(procfs.read_text(path)), known)
+        for name in _FILE_NAME.findall(text) + [".env"]:
+            other = os.path.normpath(os.path.join(directory, name))
+            if other not in files and os.path.isfile(other):
+                files.append(other)
+    return files
+
+
+def _is_yaml(path):
+    # type: (str) -> bool
+    return path.endswith((".yml", ".yaml"))
+
+
+def _interpolated(text, variables):
+    # type: (str, Dict[str, str]) -> str
+    return _VARIABLE.sub(lambda use: variables.get(use.group(1) or use.group(3)) or use.group(2) or "", text)
+
+
+def variables_in(text):
+    # type: (str) -> Set[str]
+    """Return the names of the variables that a text uses."""
+    names = {braced or bare for braced, _default, bare in _VARIABLE.findall(_statements(text))}
+    return names.difference([""])
+
+
+def variables_of_images(text):
+    # type: (str) -> Set[str]
+    return variables_in("\n".join(re.findall(r"\bimage:.*", _statements(text))))
+
+
+def candidates(text, old, new):
+    # type: (str, str, str) -> Iterator[str]
+    """Yield the text with one occurrence of a reference, of its tag or of its version replaced."""
+    replacements = [
+        (old, new),
+        (_after_repository(old), _after_repository(new)),
+        (parse(old).tag.partition("-")[0], parse(new).tag.partition("-")[0]),
+    ]
+    for before, after in replacements:
+        if not before or not after or before == after:
+            continue
+        for place in re.finditer(r"(?<![\w./]){0}(?![\w./:])".format(re.escape(before)), text):
+            line_start = text[: place.start()].rpartition("\n")[2]
+            # An image, an assignment, an anchor, or a value on a line of its own.
+            if "#" not in line_start and re.search(r"image|[=&]|^\s*$|^\w+:", line_start):
+                yield text[: place.start()] + after + text[place.end() :]
+
+
+def _after_repository(reference):
+    # type: (str) -> str
+    return reference[len(parse(reference).repository) + 1 :]

@@ -1,0 +1,213 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Calls Compose for the project of a container, with the files and options that its labels record."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import json
+import os
+import pwd
+import re
+import tempfile
+import textwrap
+
+from ansible.module_utils.common.text.converters import to_bytes
+
+from .._errors import name_list
+from .._host import procfs
+from .._host.command import run_command
+from .._host.store import native
+from .._runtime import view
+from .._runtime.engine import SECRET_NAME, labels
+from . import compose_files, start_variables
+from .definition import unsafe
+
+try:
+    from typing import Any, Dict, List, Optional, Sequence, Set  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+LABEL = "com.docker.compose."
+OVERLAID = ["unshare", "--mount", "sh", "-c", 'mount --make-rprivate / && mount --bind "$0" "$1" && shift && exec "$@"']
+"""Runs a command that alone sees one file in place of another."""
+SUPPLY = "if a start script sets variables, give them in fleet_container_variables"
+
+
+class Project(object):
+    """container: the runtime. described: the engine's description of it."""
+
+    def __init__(self, container, described):
+        # type: (Any, Dict[str, Any]) -> None
+        self._engine = container.engine
+        self._labels = labels(described)
+        self.name, self.service = self._label("project"), self._label("service")
+        self.directory = self._label("project.working_dir")
+        compose_paths, environment_paths = self._paths("project.config_files"), self._paths("project.environment_file")
+        self._require_usable(compose_paths, environment_paths)
+        self.variables = start_variables.read(container.selection)
+        self.files = compose_files.with_included(compose_paths + environment_paths, self.variables)
+        self._add_file(os.path.join(self.directory, ".env"))
+        self.environ = self._environment(described)
+        self.is_version_1 = False
+        self._base = self._program() + ["--project-name", self.name, "--project-directory", self.directory]
+        self._base += ["--file=" + path for path in compose_paths] + ["--env-file=" + path for path in environment_paths]
+        has_underscores = re.match(re.escape("{0}_{1}_".format(self.name, self.service)) + r"\d+\Z", container.name)
+        self._keeps_old_name = has_underscores is not None and not self.is_version_1
+        self._profiles = [] if self.is_version_1 else ["--profile", "*"]
+        self._model = {}  # type: Dict[str, Any]
+        self._model_texts = []  # type: List[str]
+
+    def _label(self, name):
+        # type: (str) -> str
+        return self._labels.get(LABEL + name, "")
+
+    def _paths(self, label):
+        # type: (str) -> List[str]
+        return [os.path.normpath(os.path.join(self.directory, path)) for path in self._label(label).split(",") if path]
+
+    def _add_file(self, path):
+        # type: (str) -> None
+        if path not in self.files and os.path.isfile(path):
+            self.files.append(path)
+
+    def _require_usable(self, compose_paths, environment_paths):
+        # type: (List[str], List[str]) -> None
+        remedy = "keep the project's files on this host, and start it once from there with docker compose up -d"
+        missing = [path for path in compose_paths + environment_paths if not os.path.isfile(path)]
+        if missing or not compose_paths:
+            raise unsafe("The Compose project {0} lacks {1} on this host".format(self.name, name_list(missing) or "its files"), remedy)
+        if "io.podman.compose.project" in self._labels:
+            raise unsafe("podman-compose made the container, and cannot replace it without its other services", remedy + ", or use Quadlet")
+
+    def _environment(self, described):
+        # type: (Dict[str, Any]) -> Dict[str, str]
+        environ = {"DOCKER_CONFIG": os.path.expanduser("~/.docker"), "PWD": self.directory}
+        environ.update(self._engine.environ)
+        environ["HOME"] = self._home_of_owner(described) or environ["HOME"]
+        environ.update(self.variables)
+        environ["DOCKER_HOST"] = self._engine.socket()
+        return environ
+
+    def _home_of_owner(self, described):
+        # type: (Dict[str, Any]) -> str
+        """Return what ~ and $HOME meant when the project was started, if its files use them and a mount shows it."""
+        if not re.search(r"~/|\$\{?HOME", "".join(self.texts())):
+            return ""
+        sources = [mount["Source"] for mount in described["Mounts"]]
+        for user in pwd.getpwall():
+            if user.pw_uid >= 1000 and any(source.startswith(user.pw_dir + "/") for source in sources):
+                return user.pw_dir
+        return ""
+
+    def _program(self):
+        # type: () -> List[str]
+        """Return the Compose to call. Version 1 is called only for a container that it made."""
+        was_version_1 = self._label("version").startswith("1.")
+        programs = [["docker", "compose"], ["docker-compose"]]
+        if was_version_1 or self._engine.name != "docker":
+            programs.reverse()
+        for program in programs:
+            version = run_command(program + ["version", "--short"], self.environ).out
+            self.is_version_1 = was_version_1 and self._engine.name == "docker" and version.startswith("1.")
+            if self.is_version_1 or re.match(r"v?([2-9]|\d\d)\.|dev", version):
+                return program
+        raise unsafe("Compose made the container, but root has no Compose 2 or later", "install the Compose plugin of Docker")
+
+    def texts(self):
+        # type: () -> List[str]
+        return [procfs.read_text(path) for path in self.files]
+
+    def command(self, arguments):
+        # type: (Sequence[str]) -> List[str]
+        """Return a command line, which needs environ."""
+        options = list(self._profiles)
+        if self._keeps_old_name and arguments[0] == "up":  # with this option, config of 2.26 forgets the default network
+            options.append("--compatibility")
+        return self._base + options + list(arguments)
+
+    def run(self, arguments, environ=None):
+        # type: (Sequence[str], Optional[Dict[str, str]]) -> Any
+        return run_command(self.command(arguments), dict(self.environ, **(environ or {})))
+
+    def error_of(self, result):
+        # type: (Any) -> str
+        """Return Compose's last error, without the values that it quotes."""
+        text = re.sub(r'"[^"]*"', '"..."', self._engine.error_of(result))
+        for name, value in self.variables.items():
+            if value and SECRET_NAME.search(name):
+                text = text.replace(value, procfs.MASK)
+        return text
+
+    def model(self):
+        # type: () -> Dict[str, Any]
+        """Return the project as Compose understands its files."""
+        texts = self.texts()
+        if texts != self._model_texts:
+            result = self.run(self._config())
+            if result.rc and "*" in self._profiles:  # a profile that nobody uses can be broken
+                self._profiles = self._own_profiles()
+                result = self.run(self._config())
+            if result.rc or self.service not in self._parsed(result)["services"]:
+                raise self._unusable(result)
+            self._model, self._model_texts = self._parsed(result), texts
+        return self._model
+
+    def model_with_text(self, path, text):
+        # type: (str, str) -> Dict[str, Any]
+        """Return the model if a file had another text. It has no services if Compose rejects that."""
+        with tempfile.NamedTemporaryFile(dir=view.DIRECTORY) as copy:
+            copy.write(to_bytes(text))
+            copy.flush()
+            return self._parsed(run_command(OVERLAID + [copy.name, path] + self.command(self._config()), self.environ))
+
+    def model_with_variable(self, name, value):
+        # type: (str, str) -> Dict[str, Any]
+        """Return the model if a variable had another value, like model_with_text()."""
+        return self._parsed(self.run(self._config(), {name: value}))
+
+    def used_variables(self):
+        # type: () -> Set[str]
+        return compose_files.variables_in("\n".join(self.texts()))
+
+    def _config(self):
+        # type: () -> List[str]
+        return ["config"] if self.is_version_1 else ["config", "--format", "json"]
+
+    def _own_profiles(self):
+        # type: () -> List[str]
+        """Return the options that activate the service. Naming it to Compose does that too."""
+        services = self._parsed(run_command(self._base + self._config() + [self.service], self.environ))["services"]
+        return ["--profile=" + profile for profile in services.get(self.service, {}).get("profiles") or ()]
+
+    def _unusable(self, result):
+        # type: (Any) -> Exception
+        cause = self.error_of(result) if result.rc else "it has no service " + self.service
+        unset = sorted(set(re.findall(r"(\w+)\W* variable is not set", result.err)))
+        if unset:
+            cause += " (not set: {0})".format(name_list(unset))
+        remedy = "correct it until docker compose config works; " + SUPPLY
+        return unsafe("Compose cannot use {0}: {1}".format(self.files[0], cause), remedy)
+
+    def _parsed(self, result):
+        # type: (Any) -> Dict[str, Any]
+        if result.rc:
+            return {"services": {}}
+        model = outline(native(result.out)) if self.is_version_1 else native(json.loads(result.out))
+        # Extensions only hold anchors, whose values also appear where they are used.
+        return {key: value for key, value in model.items() if not key.startswith("x-")}
+
+
+def outline(text):
+    # type: (str) -> Any
+    """Return the nested mappings of the YAML that docker-compose 1 prints, which has no other format. All else stays text."""
+    entries = re.split(r"(?m)^([^\s:-][^\s:]*):(?=\s)", textwrap.dedent(text))
+    if entries[0].strip() or len(entries) == 1:
+        return text.strip()
+    mapping = {}
+    for key, value in zip(entries[1::2], entries[2::2]):
+        mapping[key.strip("'")] = outline(value) if value.startswith("\n") else value.strip().strip("'")
+    return mapping

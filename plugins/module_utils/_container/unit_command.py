@@ -1,0 +1,83 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds the command with which a unit would create its container after a reload."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import collections
+import os
+import re
+import shutil
+import tempfile
+
+from .._host import restart, unit_environment, unit_files
+from .._host.command import run_command
+from .._runtime import view
+from .definition import unsafe
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+Invocation = collections.namedtuple("Invocation", ["words", "environ", "directory"])
+GENERATORS = [parent + "/lib/systemd/system-generators/podman-system-generator" for parent in ("/usr/local", "/usr", "")]
+
+
+def creating(engine, unit):
+    # type: (Any, str) -> List[Invocation]
+    """Return the commands of a unit that run or create a container. Those of a script or a shell are not among them."""
+    service = _directives(engine, unit)
+    environ = unit_environment.of_unit(service, run_command, inherited=unit_environment.of_manager(run_command))
+    directory = unit_files.value(service, "WorkingDirectory").lstrip("-") or "/"
+    invocations = []
+    for line in service.get("ExecStartPre", []) + service.get("ExecStart", []):
+        words = _words(line, environ)
+        if os.path.basename(words[0]) == "env" and len(words) > 1:
+            words = words[1:]
+        if os.path.basename(words[0]) == engine.name and {"run", "create"}.intersection(words[1:3]):
+            if words[1] in ("run", "create", "container"):
+                invocations.append(Invocation(words, environ, directory))
+    return invocations
+
+
+def _directives(engine, unit):
+    # type: (Any, str) -> Dict[str, List[str]]
+    """Return the unit's [Service] section from its files. systemctl would show neither an edit nor the quotes of a command."""
+    shown = unit_environment.show(unit, run_command)
+    source = unit_files.value(shown, "SourcePath")
+    if not source.endswith(".container"):
+        return unit_files.directives(unit_files.fragment(shown) + unit_files.drop_ins(shown), unit)
+    directory = tempfile.mkdtemp(dir=view.DIRECTORY)
+    try:
+        generator = next((path for path in GENERATORS if os.path.exists(path)), GENERATORS[1])
+        result = run_command([generator, "--no-kmsg-log", directory])
+        generated = os.path.join(directory, unit)
+        if not os.path.exists(generated):
+            problem = "Quadlet no longer makes {0} from {1}: {2}".format(unit, source, engine.error_of(result))
+            raise unsafe(problem, "correct the file, or undo its last edit")
+        return unit_files.directives([generated] + unit_files.drop_ins(shown), unit)
+    finally:
+        shutil.rmtree(directory)
+
+
+def _words(line, environ):
+    # type: (str, Dict[str, str]) -> List[str]
+    """Return the words of a command line with its variables expanded, as in systemd.service(5)."""
+    words = unit_files.words(line)
+    program = words[0].lstrip("@-:+!")
+    prefix = words[0][: len(words[0]) - len(program)]
+    arguments = words[2:] if "@" in prefix else words[1:]
+    if ":" in prefix:
+        return [program] + arguments
+    return [program] + restart.expanded(arguments, environ)
+
+
+def inputs_of_script(text):
+    # type: (str) -> List[str]
+    """Return the files that a shell script takes variables from, if it names them by absolute paths."""
+    return re.findall(r"""(?m)(?:--env-file[= ]|(?:^|[\s;&'"])(?:\.|source) +)["']?(/[\w./@+-]+)""", text)
