@@ -102,6 +102,7 @@ def _in_container(names, options, run):
     server, prefix = runtime(), options["environment_prefix"]  # type: Any, str
     selected = server.selection
     packaged = of_image(names["package"], selected["version"] if names["package"] == selected["package"] else None)
+    packaged.update(revision=selected.get("revision", ""), target_revision=selected.get("target_revision", ""))
     processes = [dict(one, service=True, unit=None) for one in server.processes(names["program"])[:1]]
     found = dict(server.service(""), enabled=selected["enabled"], unit_files=selected["files"])
     variables = server.next_variables("", [])

@@ -54,7 +54,9 @@ options:
     description: The published SHA-256. Required with O(src) and O(path), and checked for every source except V(installed).
     type: str
   backup_id:
-    description: The change that the package is to roll back. It selects the revision of O(version) that the change began with.
+    description:
+      - The change that the package is to roll back. It selects the revision of O(version) that the change began with.
+      - With O(image), the change that is to start it.
     type: str
   service:
     description: For a rollback, fail if an edited unit or script of this service uses a file that the package does not have.
@@ -116,6 +118,27 @@ start_problem:
   description: Why the image's entry point does not start the server, or empty.
   returned: for a new image
   type: str
+start_unchecked:
+  description: Why the test of the entry point proves nothing.
+  returned: if so
+  type: str
+  version_added: 0.4.0
+differences:
+  description: How the image's server differs from the running one, each with C(what), C(running), C(new) and C(variable).
+  returned: if it has other paths, another configuration file, node name or listening address
+  type: list
+  elements: dict
+  version_added: 0.4.0
+health_problem:
+  description: The error of the container's health check with the image.
+  returned: if the image is the cause
+  type: str
+  version_added: 0.4.0
+health_unchecked:
+  description: The error of a health check that a test server of the running image does not pass either.
+  returned: if so
+  type: str
+  version_added: 0.4.0
 unwritable:
   description: The mounted directories that only the running image's user can write to.
   returned: for a new image
@@ -126,7 +149,7 @@ image:
   returned: for a container
   type: str
 digests:
-  description: The image's digests, and its id.
+  description: The image's digests, its id, and a digest of its content that all engines agree on.
   returned: for a container
   type: list
   elements: str

@@ -2,119 +2,202 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Starts an image through its entry point, as the container would, but without a network and on copies of the metadata.
+"""Tests a new image before the stop: does its entry point start the server on the same data, and does the health check pass?
 
-The other test servers skip the entry point. That of InfluxDB 2.9 misreads the paths in a TOML or JSON file, and repeats its setup.
+The image starts as the successor will, on copies of the metadata (isolated.py). Its server is then asked the same questions as the
+running one (locations.py). If anything is wrong, the running image takes the same test. What it passes is the new image's fault.
+What it fails too, as with an entry point that waits for another service, is unknown, and never counts as a pass.
+
+The test has no data and no network. A health check that needs either is left to the comparison after the start.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import itertools
+import functools
 import os
-import tempfile
+import re
+import time
 
 from ansible.module_utils.common.text.converters import to_native
 
-from .._host import files, links, procfs
-from .._host.error_output import error_line
-from .._host.job import wait_until
-from .._host.paths import list_dir
-from .._host.store import make_dir
-from .._runtime import view
-from .._runtime.engine import variables
-from .._runtime.launcher import TEMPORARY, start_supervised
-from .plain import own_config
-from .products import PRODUCTS
+from .._errors import FleetError, problem_of
+from .._host.command import TIMED_OUT
+from .._host.error_output import failure_text
+from .._host.job import monotonic, wait_until
+from .._runtime import health, successor
+from .._runtime.launcher import MARK
+from . import isolated, locations
 
 try:
-    from typing import Any, Dict, Iterator, List, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SECONDS = 90
-LEVELS, ENTRIES = 3, 2000
-DATA = (".couch", ".view", ".tsm", ".wal", "_series", "shards", "replicationq")
+START_SECONDS = 90
+POLL_SECONDS = 0.2
+HEALTH_SECONDS, LONGEST_HEALTH_SECONDS = 10, 60
+MISSING_PROGRAM = re.compile(
+    r"(?m)^(?:\S*(?:sh|env): (?:line )?(?:\d+: )?.+: (?:command )?not found|env: .+: No such file or directory)$"
+)
 
 
-def problem(container, image, account, directory):
-    # type: (Any, Dict[str, Any], List[int], str) -> str
-    """Return why the server does not come up, or "". If the running image fails too, the test is at fault."""
-    found = container.server() and _attempt(container, image, account, directory)
-    return found if found and not _attempt(container, container.described()[1], container.invocation()["account"], directory) else ""
+class Attempt(object):
+    """The result of one image's start. Texts are empty where all is well."""
+
+    def __init__(self):
+        # type: () -> None
+        self.start_error = ""
+        self.locations = None  # type: Optional[locations.Locations]
+        self.config_content = b""
+        self.differences = []  # type: List[locations.Difference]
+        self.has_health_check = False
+        self.health_error = ""
+        self.lacks_program = False
 
 
-def _attempt(container, image, account, directory):
-    # type: (Any, Dict[str, Any], List[int], str) -> str
-    files.remove_entry(directory)
-    make_dir(directory)
+def run(container, image, account, staged_path):
+    # type: (Any, Dict[str, Any], List[int], str) -> Tuple[Dict[str, Any], List[int]]
+    """Test an image, and record how it starts the server. Return the verdict, and the account that the server really has.
+
+    account: the one that the image declares. staged_path: the image's record.
+    """
+    described, running_image = container.described()
+    server = container.server()
+    if not server:
+        return {"start_unchecked": "the server does not run"}, account
     try:
-        return _start(container, image, list(_volumes(container, account, directory)))
-    finally:
-        files.remove_entry(directory)
+        running = locations.ask(container.selection["package"], server.pid, container.run)
+    except FleetError as error:
+        return {"start_unchecked": "the running server cannot be compared, because " + problem_of(error)}, account
+
+    attempt = functools.partial(_attempt, container, running, staged_path + ".test")
+    new = attempt(image, account, health.successor_check(described, running_image, image))
+    if new.locations:
+        account = new.locations.account
+        directory = os.path.dirname(staged_path)
+        successor.save(directory, running_image["Id"], running.start, locations.read_config(server.pid, running.start))
+        new.locations.start.environ.pop(MARK, None)
+        successor.save(directory, image["Id"], new.locations.start, new.config_content)
+    if not (new.start_error or new.differences or new.health_error):
+        return {}, account
+
+    check = health.check_of(described) if new.health_error else None
+    return verdict(new, attempt(running_image, running.account, check)), account
 
 
-def _volumes(container, account, directory):
-    # type: (Any, List[int], str) -> Iterator[str]
-    """Sockets and devices are left out."""
-    for number, mount in enumerate(container.layout.mounts):
-        source, copy = mount["source"], os.path.join(directory, str(number))
-        if not (os.path.isfile(source) or os.path.isdir(source)):
-            continue
-        for path in itertools.islice(_metadata(source), ENTRIES if mount["is_writable"] else 0):
-            _copy(path, copy + path[len(source) :])
-        if os.path.isdir(copy) and account != container.invocation()["account"]:
-            links.chown_tree(copy, *account)
-        yield "{0}:{1}".format(copy, mount["target"]) if os.path.exists(copy) else "{source}:{target}:ro".format(**mount)
+def verdict(new, control):
+    # type: (Attempt, Attempt) -> Dict[str, Any]
+    """Return the results of node_package for a new image that has failed. control: the running image in the same test."""
+    if new.start_error and control.start_error:
+        cause = "without a network and data, it fails ({0}), and so does the running image ({1})"
+        return {"start_unchecked": cause.format(new.start_error, control.start_error)}
+    if new.start_error:
+        return {"start_problem": new.start_error}
+
+    if new.differences and new.differences == control.differences:
+        cause = "a test server of the running image differs from the running server too ({0.what}: {0.new} in place of {0.running})"
+        return {"start_unchecked": cause.format(control.differences[0])}
+    if new.differences:
+        return {"differences": [dict(difference._asdict()) for difference in new.differences]}
+
+    control_passes = control.has_health_check and not (control.start_error or control.health_error)
+    if control_passes or (new.lacks_program and not control.lacks_program):
+        return {"health_problem": new.health_error}
+    return {"health_unchecked": new.health_error}
 
 
-def _metadata(top):
-    # type: (str) -> Iterator[str]
-    """Yield the upper directories and their small files, parents first."""
-    due = [(top, 0)]
-    for path, level in due:
-        if os.path.isdir(path) and not os.path.islink(path) and level < LEVELS:
-            due += [(os.path.join(path, name), level + 1) for name in list_dir(path) if not name.endswith(DATA) and ".dbfleet-" not in name]
-        yield path
+def _attempt(container, running, directory, image, account, check):
+    # type: (Any, locations.Locations, str, Dict[str, Any], List[int], Optional[health.Check]) -> Attempt
+    package, attempt = container.selection["package"], Attempt()
+    with isolated.started(container, image, account, directory) as test:
+        try:
+            pid = _await_server(test, running.ports)
+            attempt.locations = locations.ask(package, pid, functools.partial(test.run_beside, pid))
+            attempt.config_content = locations.read_config(pid, attempt.locations.start)
+        except (FleetError, EnvironmentError) as error:
+            attempt.start_error = test.error() if test.has_exited() else ""
+            attempt.start_error = attempt.start_error or problem_of(error)
+            attempt.locations = None
+            return attempt
+
+        attempt.differences = locations.differences(package, container.layout, running, attempt.locations)
+        attempt.differences += _address_differences(running.ports, container.server(), pid)
+        if check and not attempt.differences:
+            _check_health(test, check, container.engine, attempt)
+    return attempt
 
 
-def _copy(path, copy):
-    # type: (str, str) -> None
-    try:
-        if os.path.isdir(path) and not os.path.islink(path):
-            os.mkdir(copy)
-            files.restore_owner(dict(files.ownership(path), path=copy, below=False))
-        elif os.lstat(path).st_size <= view.MAX_BYTES or path.endswith(".bolt"):
-            files.copy_entry(path, copy)
-    except EnvironmentError:
-        if os.path.lexists(path):  # the server removes files at any time
-            raise
+def _await_server(test, ports):
+    # type: (isolated.Isolated, List[int]) -> int
+    """Return the process that listens on the running server's ports. That of a first-run setup has another port."""
+
+    def listening():
+        # type: () -> int
+        for pid in test.servers():
+            own_ports = locations.listeners(pid)
+            if own_ports and set(ports).issubset(own_ports):
+                return pid
+        return 0
+
+    wait_until(lambda: test.has_exited() or listening(), START_SECONDS, pause=POLL_SECONDS)
+    pid = listening()
+    if pid:
+        return pid
+    if test.has_exited():
+        raise FleetError("it exits without a message")
+    other_ports = sorted(port for pid in test.servers() for port in locations.listeners(pid))
+    if other_ports:
+        raise FleetError("it listens on the ports {0}, and the running server on {1}".format(other_ports, ports))
+    raise FleetError("it does not listen after {0} seconds: {1}".format(START_SECONDS, test.error() or "no output"))
 
 
-def _start(container, image, volumes):
-    # type: (Any, Dict[str, Any], List[str]) -> str
-    described, current = container.described()
-    own, host = own_config(described, current), described["HostConfig"]
-    config = dict(image["Config"], **own)
-    entry = config.get("Entrypoint") or []
-    options = ["--network=none", "--security-opt=label=disable"] + ["--read-only"] * bool(host.get("ReadonlyRootfs"))
-    listed = {"volume": volumes, "user": [own.get("User")], "workdir": [own.get("WorkingDir")], "tmpfs": host.get("Tmpfs")}
-    listed.update({"cap-drop": host.get("CapDrop"), "cap-add": host.get("CapAdd"), "group-add": host.get("GroupAdd")})
-    options += ["--{0}={1}".format(name, value) for name in sorted(listed) for value in listed[name] or () if value]
-    argv = ["env"] + [word for word in (entry if isinstance(entry, list) else entry.split()) if word] + (config.get("Cmd") or [])
-    live = _ports(container.server().pid)
-    wanted = live.intersection([PRODUCTS[container.selection["program"]].port]) or live
-    with tempfile.TemporaryFile() as output:
-        process = start_supervised(container.engine, TEMPORARY + options + [image["Id"]], argv, variables({"Config": own}), output)
-        is_up = wait_until(lambda: process.poll() is not None or wanted & _ports(process.pid), SECONDS) and process.poll() is None
-        process.kill()
-        process.wait()
-        output.seek(0)
-        lines = to_native(output.read()).splitlines()
-    return "" if is_up else container.engine.mask(error_line(lines) or "".join(lines[-1:]) or "it does not listen")
+def _address_differences(ports, server, new_pid):
+    # type: (List[int], Any, int) -> List[locations.Difference]
+    """Return the ports that only one of the servers keeps on the loopback interface."""
+    words = {True: "open to the network", False: "loopback only"}
+    running = locations.listeners(server.pid) if server else {}
+    new = locations.listeners(new_pid)
+    return [
+        locations.Difference("port {0}".format(port), words[running[port]], words[new[port]], "")
+        for port in ports
+        if port in running and port in new and running[port] != new[port]
+    ]
 
 
-def _ports(pid):
-    # type: (int) -> Set[int]
-    return set(procfs.listeners(pid).values())
+def _check_health(test, check, engine, attempt):
+    # type: (isolated.Isolated, health.Check, Any, Attempt) -> None
+    """Run a health check until it passes, lacks a program, or has had its time, and add the result to the attempt."""
+    attempt.has_health_check = True
+    deadline = monotonic() + min(HEALTH_SECONDS + check.start_period, LONGEST_HEALTH_SECONDS)
+    # Our exec must start within the limit too, on a host that is busy.
+    seconds = min(check.timeout + HEALTH_SECONDS, LONGEST_HEALTH_SECONDS)
+    while True:
+        result = test.run_check(check.argv, seconds)
+        if not result.rc:
+            return
+        missing = MISSING_PROGRAM.search(to_native(result.err))
+        if missing or monotonic() > deadline:
+            break
+        time.sleep(1)
+
+    attempt.lacks_program = bool(missing)
+    if missing:
+        error = missing.group()
+    elif result.rc == TIMED_OUT:
+        error = "it does not end within {0:g} seconds".format(seconds)
+    else:
+        error = "exit code {0}, {1}".format(result.rc, to_native(failure_text(result)))
+    attempt.health_error = mask_check(engine.mask(error), check)
+
+
+def mask_check(text, check):
+    # type: (str, health.Check) -> str
+    """Mask the logins that are written in a check's command. A tool may repeat them in its error."""
+    command = " ".join(check.argv)
+    secrets = re.findall(r"(?i)(?:token|bearer|basic|password|passwd|secret|\bp|-u|--user|-t)[ =]+['\"]?([^\s'\"&]+)", command)
+    secrets += [secret.partition(":")[2] for secret in secrets]
+    for secret in sorted(filter(None, secrets), key=len, reverse=True):
+        text = re.sub(r"(?<!\w){0}(?!\w)".format(re.escape(secret)), "***", text)
+    return text

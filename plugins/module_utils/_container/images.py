@@ -15,16 +15,16 @@ import os
 
 from .._errors import FleetError, name_list
 from .._host import files
-from .._host.command import PROXIES
 from .._host.store import make_dir, read_json, write_json
 from .._packages.staging import require_disk_space
 from .._runtime import view
 from .._runtime.container import SAVED
 from .._runtime.engine import image_of
 from .._runtime.launcher import ENDING, script
-from . import entry_test, ownership, plain
+from . import entry_test, ownership, plain, revisions, start_variables
 from .definitions import definition_of
 from .discovery import BINDING, shared_state
+from .logins import pull
 from .products import in_image, version_of
 from .reference import parse
 
@@ -45,6 +45,8 @@ def _record_path(directory, name, version):
 def unsaved_bytes(selection, image, version):
     # type: (Dict[str, Any], Dict[str, Any], str) -> int
     """Return the space that staging needs for the running image."""
+    if "target_revision" in selection:
+        version = revisions.label(version, selection["revision"])
     path = _record_path(os.path.join(selection["state_dir"], "stage"), selection["package"], version)
     return 0 if os.path.exists(path + ARCHIVE) else int(image["Size"])
 
@@ -52,33 +54,53 @@ def unsaved_bytes(selection, image, version):
 def stage(container, options, check_mode):
     # type: (Any, Dict[str, Any], bool) -> Dict[str, Any]
     """Return the result of node_package: for its option image, or else for the version that a rollback needs."""
-    path = _record_path(options["dest"], options["name"], options["version"])
-    record = before = read_json(path)
-    result = {"name": options["name"], "version": options["version"], "arch": "", "source": "image", "path": path}
-    is_current = version_of(container.engine, container.described()[1], container.selection["program"]) == options["version"]
-    if not (record or options["image"] or is_current):
-        raise FleetError("The image of {name} {version} is not staged".format(**options), reason="no-rollback-package")
+    old_revision, new_revision = revisions.of_change(options["backup_id"] or "")
+    revision = new_revision if options["image"] else old_revision
+    names = {"name": options["name"], "version": revisions.label(options["version"], revision)}
+    path = _record_path(options["dest"], options["name"], names["version"])
+    result = dict(names, arch="", source="image", path=path)
+
+    earlier = read_json(path)
+    running_image = container.described()[1]
+    is_running = version_of(container.engine, running_image, container.selection["program"]) == options["version"]
+    is_running = is_running and revision in ("", revisions.revision_of(running_image))
+    if not (earlier or options["image"] or is_running):
+        raise FleetError("The image of {name} {version} is not staged".format(**names), reason="no-rollback-package")
     if check_mode:
-        return dict(result, changed=not (record and container.engine.inspect("image", record["id"])))
+        return dict(result, changed=not (earlier and container.engine.inspect("image", earlier["id"])))
+
     make_dir(options["dest"])
-    if options["image"] and not (record and is_current):
-        record = dict(_new(container, options["image"], options["version"]), name=options["name"], version=options["version"])
-    elif is_current and not options["image"] and not (record and os.path.exists(path + ARCHIVE) and options["sources"] == ["cache"]):
-        record = dict(_current(container, path + ARCHIVE, record), name=options["name"], version=options["version"])
+    record = earlier
+    if options["image"]:
+        if not (earlier and is_running):  # otherwise an interrupted run has started it
+            record = _new(container, options["image"], options["version"], revision)
+            result.update(_test(container, record, earlier, path))
+    elif is_running:
+        is_saved = bool(earlier) and os.path.exists(path + ARCHIVE)
+        if not (is_saved and options["sources"] == ["cache"]):
+            record = _current(container, path + ARCHIVE, earlier)
+    record = dict(record, **names)
+    if revision:
+        record["revision"] = revision
+
     write_json(path, record, durable=True)
     provide(container.engine, path)
-    result.update(sha256=files.digest_of(path), size=os.path.getsize(path))
-    write_json(path + ".json", result)
-    if options["image"] and not is_current:
-        image, account = container.engine.inspect("image", record["id"]), record["account"]
-        result["start_problem"] = entry_test.problem(container, image, account, path + ".test")
-        result["unwritable"] = ownership.unwritable(container.layout, container.invocation()["account"], account)
-    return dict(result, changed=record != before, account=record["account"], image=record["reference"], digests=record["digests"])
+    file_facts = {"sha256": files.digest_of(path), "size": os.path.getsize(path)}
+    write_json(path + ".json", dict(names, arch="", source="image", path=path, **file_facts))
+    digests = record["digests"] + [revisions.content_digest(container.engine.inspect("image", record["id"]))]
+    return dict(result, changed=record != earlier, account=record["account"], image=record["reference"], digests=digests, **file_facts)
 
 
-def pull(engine, reference):
-    # type: (Any, str) -> Any
-    return engine.attempt(["pull", "--quiet", reference], {name: os.environ[name] for name in PROXIES if name in os.environ})
+def _test(container, record, earlier, path):
+    # type: (Any, Dict[str, Any], Dict[str, Any], str) -> Dict[str, Any]
+    """Test the start of a new image, and return the results. The record gets the account that its server really has."""
+    if earlier.get("id") == record["id"] and not container.server():  # the interrupted run has tested it
+        record["account"] = earlier["account"]
+        return {}
+    image = container.engine.inspect("image", record["id"])
+    verdict, record["account"] = entry_test.run(container, image, record["account"], path)
+    unwritable = ownership.unwritable(container.layout, container.invocation()["account"], record["account"])
+    return dict({"start_problem": "", "unwritable": unwritable}, **verdict)
 
 
 def _identity(image):
@@ -88,20 +110,34 @@ def _identity(image):
     return {"id": image["Id"], "digests": digests + ["sha256:" + image["Id"].rpartition(":")[2]]}
 
 
-def _new(container, given, version):
+def _obtain(engine, source, revision):
     # type: (Any, str, str) -> Dict[str, Any]
-    """An image that is on the node serves if no registry has it."""
-    engine, definition = container.engine, definition_of(container)
-    (described, current), written = container.described(), parse(definition.reference())
-    source = str(parse(given).spelled_like(parse(image_of(described))))
-    pulled = None if source.startswith("localhost/") else pull(engine, source)
-    image = engine.inspect("image", source)
+    """Pull an image, and describe it. One that is on the node serves if no registry has it. revision: the planned one, or ""."""
+    image = engine.inspect("image", source) if revision else {}  # detection has pulled it
+    cause = "it is not on the node"
     if not image:
-        problem = "{0} cannot be pulled: {1}".format(source, engine.error_of(pulled) if pulled else "it is not on the node")
-        raise FleetError(problem, remedy="correct fleet_package; or, as root on the node, log in to the registry or load the image")
-    found = version_of(engine, image, container.selection["program"], trusted=False)
-    if found != version:
-        raise FleetError("The image {0} has version {1}".format(source, found), version, "correct fleet_package or fleet_target_version")
+        if not source.startswith("localhost/"):
+            cause = engine.error_of(pull(engine, source))
+        image = engine.inspect("image", source)
+    if not image:
+        remedy = "correct fleet_package; or, as root on the node, log in to the registry or load the image"
+        raise FleetError("{0} cannot be pulled: {1}".format(source, cause), remedy=remedy)
+    if revision not in ("", revisions.revision_of(image)):
+        raise FleetError("{0} has changed since the plan was made".format(source), remedy="run again")
+    return dict(image)
+
+
+def _new(container, given, version, revision):
+    # type: (Any, str, str, str) -> Dict[str, Any]
+    """Return the record of a new image, once it is on the node and the definition can take it."""
+    engine, definition = container.engine, definition_of(container)
+    described, current = container.described()
+    written = parse(definition.reference())
+    source = revisions.source_of(given, described)
+    image = _obtain(engine, source, revision)
+    actual = version_of(engine, image, container.selection["program"], trusted=False)
+    if actual != version:
+        raise FleetError("The image {0} has version {1}".format(source, actual), version, "correct fleet_package or fleet_target_version")
     _require_configuration(container, image, source)
     reference = parse(given).spelled_like(written)
     if written.digest and not reference.digest and image.get("RepoDigests"):
@@ -122,7 +158,7 @@ def _require_configuration(container, image, source):
 
 def _account(container, image, current):
     # type: (Any, Dict[str, Any], Dict[str, Any]) -> List[int]
-    """An entry point that starts as root chooses the server's user, and gives it the files."""
+    """Return the account that an image declares. An entry point that starts as root may choose another, which its test shows."""
     user = container.own_user()
     if container.has_fixed_user() or not (user or image["Config"].get("User") or current["Config"].get("User")):
         return list(container.invocation()["account"])
@@ -161,6 +197,7 @@ def save_container(container):
         files.mirror_entry(container.layout.root, os.path.join(state_dir, SAVED_VIEW))
         write_json(os.path.join(state_dir, SAVED), {"container": described, "image": image, "invocation": container.invocation()}, True)
         write_json(os.path.join(state_dir, BINDING), dict(container.selection, format=1), durable=True)
+        start_variables.save(container.selection)
 
 
 def provide(engine, path):
@@ -175,21 +212,3 @@ def provide(engine, path):
         pull(engine, str(parse(record["reference"])._replace(tag="", digest=record["digests"][0])))
     if not engine.inspect("image", record["id"]):
         raise FleetError("The staged image {0} was removed from the node".format(record["reference"]), remedy="pull or load it again")
-
-
-def reference_to(engine, record, pulls):
-    # type: (Any, Dict[str, Any], bool) -> str
-    """Return a reference that names exactly the staged image. pulls: each start asks the registry.
-
-    A tag may have moved or been pruned, and a loaded image has no digest.
-    """
-    wanted = parse(record["reference"])
-    if wanted.digest and not engine.inspect("image", str(wanted)):
-        pull(engine, str(wanted))
-    if engine.inspect("image", str(wanted)).get("Id") == record["id"] and not (pulls and wanted.is_moving):
-        return str(wanted)
-    wanted = wanted._replace(digest="")
-    if wanted.is_moving:
-        wanted = wanted._replace(tag=record["version"] + "-alpine" * ("alpine" in wanted.tag))
-    engine.call(["tag", record["id"], str(wanted)])
-    return str(wanted)

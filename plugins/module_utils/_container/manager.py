@@ -15,13 +15,13 @@ from .._host.store import read_json
 from .._packages.conffiles import NoConffiles
 from .._packages.lock import PackageLock
 from .._packages.package_manager import Fields, Installed
-from . import images
+from . import images, pinning, revisions
 from .definitions import definition_of
 from .products import version_of
 from .reference import parse
 
 try:
-    from typing import Any, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -34,13 +34,16 @@ def defined_version(definition):
 
 
 class ImageManager(object):
-    """paths: the staged images of the swap."""
+    """change_id: the swap's. new_path, old_path: its staged images; a rollback has no new one."""
 
-    def __init__(self, container, paths):
-        # type: (Any, List[str]) -> None
+    def __init__(self, container, change_id, new_path, old_path):
+        # type: (Any, str, str, str) -> None
         self._container = container
-        self._paths = paths
+        self._revisions = revisions.of_change(change_id)
+        self._new_path = new_path
+        self._old_path = old_path
         self._definition = None  # type: Any
+        self._last_installed = ""
         self.lock = PackageLock()
 
     @property
@@ -52,7 +55,19 @@ class ImageManager(object):
 
     def installed(self, _name):
         # type: (str) -> Installed
-        return Installed(defined_version(self.definition), True)
+        return Installed(self._defined_label(), True)
+
+    def _defined_label(self):
+        # type: () -> str
+        """Return the defined version, with its revision if the swap changes only that."""
+        version = defined_version(self.definition)
+        old, new = self._revisions
+        if not new or revisions.label(version, old) != read_json(self._old_path)["version"]:
+            return version
+        # A third revision means that the former tag has moved. pin() corrects that.
+        image = self.definition.image()
+        is_new = bool(image) and revisions.revision_of(image) == new
+        return revisions.label(version, new if is_new else old)
 
     def fields(self, path):
         # type: (str) -> Fields
@@ -60,21 +75,39 @@ class ImageManager(object):
 
     def install(self, path):
         # type: (str) -> None
-        engine = self._container.engine
+        engine, record = self._container.engine, read_json(path)
         images.save_container(self._container)
         images.provide(engine, path)
-        self.definition.set_image(images.reference_to(engine, read_json(path), self.definition.pulls))
+        if path == self._old_path:
+            reference = pinning.for_rollback(self.definition, record)
+        else:
+            reference = pinning.for_upgrade(engine, record)
+        self.definition.set_image(reference)
+        self._last_installed = path
 
     def pin(self):
         # type: () -> None
-        """The definition can name the right version, but by a moving tag, or an image that is gone."""
-        version, image = defined_version(self.definition), self.definition.image()
-        for path, record in ((path, read_json(path)) for path in self._paths):
-            if record["version"] == version and (record["id"], record["reference"]) != (image.get("Id"), self.definition.reference()):
+        """Make the definition name exactly the staged image. It can have the right version by a moving tag, or an image that is gone."""
+        version = self._defined_label()
+        for path in filter(None, [self._new_path, self._old_path]):
+            record = read_json(path)
+            if record["version"] == version and not self._is_pinned(path, record):
                 self.install(path)
+
+    def _is_pinned(self, path, record):
+        # type: (str, Dict[str, Any]) -> bool
+        if self.definition.image().get("Id") != record["id"]:
+            return False
+        reference = self.definition.reference()
+        if path == self._old_path:
+            return parse(reference).is_fixed or path == self._last_installed
+        return bool(reference == record["reference"])
 
     def changed_at(self, _name):
         # type: (str) -> float
+        """Return when the definition last changed. A pull can move its tag to a rebuild, and leaves no time to compare with."""
+        if any(self._revisions) and self._container.inspect().get("Image") != self.definition.image().get("Id"):
+            return float("inf")
         return max([0.0] + [os.stat(path).st_ctime for path in self.definition.files])
 
     def conffiles(self):

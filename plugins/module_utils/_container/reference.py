@@ -14,6 +14,8 @@ import re
 TAG = r"\w[\w.-]{0,127}"
 DIGEST = r"sha256:[0-9a-f]{64}"
 REPOSITORY = r"(?:[A-Za-z0-9][\w.-]*(?::\d+)?/)?[a-z0-9][a-z0-9._/-]*"
+NOT_PULLED = "unknown"
+"""In place of the revision of an image that is not on the node."""
 _FORM = re.compile(r"({0})(?::({1}))?(?:@({2}))?\Z".format(REPOSITORY, TAG, DIGEST))
 _MOVING = re.compile(r"(latest|alpine|stable|v?\d+(\.\d+)?(-[a-z]\w*)*)?\Z")
 
@@ -34,6 +36,27 @@ class Reference(collections.namedtuple("Reference", ["repository", "tag", "diges
         # type: () -> bool
         """Whether a registry gives this name to later versions too."""
         return not self.digest and bool(_MOVING.match(self.tag))
+
+    @property
+    def has_own_tag(self):
+        # type: () -> bool
+        """Whether the tag follows none of the official images' conventions, such as prod."""
+        return not (self.version or _MOVING.match(self.tag))
+
+    @property
+    def variant(self):
+        # type: () -> str
+        """The variant in the tag, such as alpine; "" for the default one, and for a tag of the operator's own."""
+        if self.tag == "alpine":
+            return "alpine"
+        match = re.match(r"(?:latest|stable|v?\d+(?:\.\d+)*)-([a-z][\w.-]*)\Z", self.tag)
+        return match.group(1) if match else ""
+
+    @property
+    def is_fixed(self):
+        # type: () -> bool
+        """Whether no pull can give this reference another version."""
+        return bool(self.digest or self.version)
 
     def shares_repository(self, other):
         # type: (Reference) -> bool

@@ -44,7 +44,8 @@ def adapted(container, parameters):
 def parts(container, parameters, log):
     # type: (Any, Dict[str, Any], Any) -> Tuple[Any, Any, Any]
     """Return the service, the package manager and the processes."""
-    packages = ImageManager(container, [parameters[key]["path"] for key in ("package", "rollback_package") if parameters[key]])
+    new_path = parameters["package"]["path"] if parameters["package"] else ""
+    packages = ImageManager(container, parameters["id"], new_path, parameters["rollback_package"]["path"])
     record = os.path.join(parameters["state_dir"], "backup", parameters["id"], "owners.json")
 
     def owner_change():

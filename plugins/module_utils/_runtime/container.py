@@ -23,7 +23,7 @@ from .._host.command import run_command
 from .._host.job import monotonic, wait_until
 from .._host.service_info import NO_SERVICE
 from .._host.store import native, read_json
-from . import view
+from . import successor, view
 from .engine import Engine, pid_of
 from .host import Host
 from .launcher import ENDING, ImageLauncher, script
@@ -203,8 +203,20 @@ class Container(Host):
 
     def launcher(self, program, user, service):
         # type: (str, str, Optional[str]) -> Any
-        image = read_json(program) if program.endswith(ENDING) else None
-        return ImageLauncher(self, dict(image, account=self.invocation()["account"]) if image and self.has_fixed_user() else image)
+        if not program.endswith(ENDING):
+            return ImageLauncher(self)
+        image = read_json(program)
+        if self.has_fixed_user():
+            image["account"] = self.invocation()["account"]
+        return ImageLauncher(self, image, successor.of(self, program))
+
+    def working_directory(self):
+        # type: () -> str
+        """Return the server's working directory, or the root directory if it is down."""
+        server = self.server()
+        if not server:
+            return os.sep
+        return str(procfs.try_inspect(server.pid, "cwd", os.readlink) or os.sep)
 
     def own_user(self):
         # type: () -> str

@@ -136,6 +136,9 @@ class Host(object):
 class Launcher(object):
     """Runs a version's program as the server's user, with a directory of its own."""
 
+    successor = None  # type: Any
+    """For a staged image, how its entry point starts the server. A package leaves that to the service."""
+
     def __init__(self, program, user, service):
         # type: (str, str, Optional[str]) -> None
         try:

@@ -30,12 +30,11 @@ from .._host.command import TIMED_OUT, Result
 from .._host.job import finish, monotonic, wait_until
 from .._host.progress import Deadline
 from . import view
-from .engine import variables
 from .host import THREAD_STACK, Limits
 from .layout import is_below
 
 try:
-    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -63,11 +62,12 @@ def _quote(word):
 class ImageLauncher(object):
     """See host.Launcher. image: id and account, by default those of the server."""
 
-    def __init__(self, container, image=None):
-        # type: (Any, Optional[Dict[str, Any]]) -> None
+    def __init__(self, container, image=None, successor=None):
+        # type: (Any, Optional[Dict[str, Any]], Any) -> None
         self._container = container
-        self._described, self._current = container.described()
-        self._image = (image or {}).get("id") or self._current["Id"]
+        self._described, current = container.described()
+        self._image = (image or {}).get("id") or current["Id"]
+        self.successor = successor
         if not (image or container.server()):  # after a prune, another version must read the settings
             known = [self._image] + [one["id"] for one in container.staged()]
             self._image = next((one for one in known if container.engine.inspect("image", one)), self._image)
@@ -109,12 +109,10 @@ class ImageLauncher(object):
         options += ["--group-add={0}".format(group) for group in self.account.groups]
         return TEMPORARY + options + ["--volume=" + ":".join(one) for one in mounts] + [self._image]
 
-    def _invocation(self, argv, environ):
-        # type: (List[str], Dict[str, str]) -> Tuple[List[str], Dict[str, str]]
-        """Each image brings its own variables."""
-        defaults = variables(self._current)
-        own = {name: value for name, value in environ.items() if defaults.get(name) != value or self._image == self._current["Id"]}
-        return [self._container.layout.server_path(word) for word in argv], own
+    def _in_container(self, argv):
+        # type: (List[str]) -> List[str]
+        """Return a command with the container's paths in place of the host's."""
+        return [self._container.layout.server_path(word) for word in argv]
 
     def prefix(self):
         # type: () -> List[str]
@@ -124,11 +122,11 @@ class ImageLauncher(object):
 
     def run(self, directory, argv, environ=None):
         # type: (str, List[str], Optional[Dict[str, str]]) -> Any
-        return self._container.engine.attempt(self._arguments(directory), data=script(*self._invocation(argv, environ or {})))
+        return self._container.engine.attempt(self._arguments(directory), data=script(self._in_container(argv), environ or {}))
 
     def start(self, directory, argv, environ, output, limits):
         # type: (str, List[str], Dict[str, str], Any, Limits) -> Process
-        argv, environ = self._invocation(argv, environ)
+        argv = self._in_container(argv)
         return start_supervised(self._container.engine, self._arguments(directory), argv, environ, output, limits.memory)
 
     def run_tool(self, directory, argv, stall_timeout=None):

@@ -50,10 +50,10 @@ def refresh(layout, pid, directories):
     root, process = "/proc/{0}/root".format(pid), procfs.process(pid)
     paths = [path for top in directories for path in _files(root, top)]
     for _level in range(2):
-        sources = [_inside(root, path) for path in paths] + ["/proc/{0}/{1}".format(pid, name) for name in ("cmdline", "environ")]
+        sources = [inside(root, path) for path in paths] + ["/proc/{0}/{1}".format(pid, name) for name in ("cmdline", "environ")]
         named = {path for source in sources for path in NAMED_FILE.findall(procfs.read_text(source))}
         paths = sorted({one for path in named for one in _files(root, os.path.normpath(path))}.union(paths))
-    copied = {path: _read(_inside(root, path)) for path in paths if not layout.mount_of(path, "target")}
+    copied = {path: _read(inside(root, path)) for path in paths if not layout.mount_of(path, "target")}
     if process and procfs.alive(process):  # otherwise the listing may be incomplete
         make_dir(layout.root)
         with locked(layout.root):
@@ -72,7 +72,7 @@ def _entries(root):
     return [path[len(root) :] for path in paths if os.path.islink(path) or not os.path.isdir(path)]
 
 
-def _inside(root, path, depth=0):
+def inside(root, path, depth=0):
     # type: (str, str, int) -> str
     """Resolve links as the container does. The kernel would resolve an absolute one on the host."""
     found = "/"
@@ -81,13 +81,13 @@ def _inside(root, path, depth=0):
         if os.path.islink(root + found):
             if depth > links.MAX_LINKS:
                 return root + os.devnull
-            found = _inside(root, os.path.join(os.path.dirname(found), os.readlink(root + found)), depth + 1)[len(root) :]
+            found = inside(root, os.path.join(os.path.dirname(found), os.readlink(root + found)), depth + 1)[len(root) :]
     return root + found
 
 
 def _files(root, path, levels=2):
     # type: (str, str, int) -> List[str]
-    source = _inside(root, path)
+    source = inside(root, path)
     if os.path.isdir(source) and levels:
         return [one for name in os.listdir(source) for one in _files(root, os.path.join(path, name), levels - 1)]
     return [path] if os.path.isfile(source) and os.path.getsize(source) <= MAX_BYTES else []

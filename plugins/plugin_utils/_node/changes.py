@@ -37,12 +37,20 @@ def swap_id(*paths: str) -> re.Pattern[str]:
     return re.compile(rf"^(?:{'|'.join(paths)})-(?P<source>[^-_]+)(?:_[^-]+)?-(?P<target>[^-_]+)(?:_[^-]+)?$")
 
 
+def _installed_build(node: Facts) -> str:
+    """Return the installed package's full version, or the revision of a container's image."""
+    return str(node["package"].get("revision") or node["package"].get("version") or "")
+
+
 def revision(node: Facts, candidate: Facts) -> list[str]:
     """Return the installed and the offered package version if the run changes only the revision, or else []."""
-    installed, available = node["package"].get("version") or "", candidate.get("package_version") or ""
+    manager = node["package"].get("manager")
+    installed = _installed_build(node)
+    available = node["package"].get("target_revision") or candidate.get("package_version") or ""
     if node.get("resume"):
         return [installed, available] if any(revisions_of(node["resume"].get("id", ""))) else []
-    manager = node["package"].get("manager")
+    if manager == "image":  # images have no order
+        return [installed, available] if available not in ("", installed) else []
     is_update = (
         manager in ("dpkg", "rpm") and candidate.get("manager", manager) == manager and same(installed, available)
     )
@@ -67,7 +75,7 @@ def is_current(node: Facts, target: str, candidate: Facts) -> bool:
 def is_at(node: Facts, change: Facts, side: Literal["source", "target"], version: str) -> bool:
     """Return whether a node that runs a version is on one side of a change."""
     tag = revisions_of(change["id"])[side == "target"]
-    return same(change[side], version) and (not tag or tag == revision_tag(node["package"].get("version") or ""))
+    return same(change[side], version) and (not tag or tag == revision_tag(_installed_build(node)))
 
 
 def last_change(node: Facts, pattern: re.Pattern[str], version: str) -> Change | None:

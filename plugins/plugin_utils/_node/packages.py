@@ -12,9 +12,10 @@ from typing import Any
 
 from .._records import Facts, Result
 from .._steps.errors import ModuleError
-from . import containers, outage
+from . import containers, images, outage
 from .changes import swaps
 from .fleet import Fleet
+from .gates import require_no_blockers
 from .installation import of_installation, without_package
 
 
@@ -90,7 +91,12 @@ def stage_packages(fleet: Fleet, name: str, installed: str, sha256: str = "", ol
         image=fleet.image,
         sources=["repository"],
         sha256=new.get("sha256", sha256) or None,
+        backup_id=fleet.plan_node.get("backup_id") if fleet.image else None,
     )
+    if fleet.image and not fleet.recovery.get("unfinished"):  # before the trial, which can take hours
+        findings = list(images.start_findings(fleet))
+        fleet.findings += findings
+        require_no_blockers(fleet, findings)
     fleet.old_package, fleet.rollback_staged = {}, {}
     if not fleet.has_finding("rollback-none"):
         fleet.old_package = host.call(

@@ -11,6 +11,7 @@ from dataclasses import replace
 from datetime import datetime, timezone
 from typing import Any
 
+from ...module_utils._container.reference import NOT_PULLED
 from ...module_utils._release import number
 from .._versions import revision_tag, revisions_of
 from .checks import (
@@ -177,9 +178,13 @@ def _revised(node: Node, options: Options, paths: Sequence[Path]) -> tuple[Plann
     version = number(node.version)
     change = f"{path.id}-{version}_{revision_tag(installed)}-{version}_{revision_tag(available)}"
     reason = f"New package revision: {installed} to {available}"
+    if node.package and node.package.image:
+        reason = f"Another image of {version}"
+        if available == NOT_PULLED:
+            reason += ", unless the pull shows that it is the running one"
     if node.unfinished:
         change, reason = node.unfinished.id, "It finishes an interrupted change of the package revision"
-        if available and revisions_of(change)[1] != revision_tag(available):
+        if available not in ("", NOT_PULLED) and revisions_of(change)[1] != revision_tag(available):
             remedy = "Finish it with the same package, or undo it with the playbook dbfleet.upgrade.recover"
             return _refused(node, options, Refusal(f"The change {change} is unfinished", remedy))
     planned, findings = _upgraded(node, options, path)

@@ -96,10 +96,10 @@ class Influxdb2Observer(Observer):
     def predict(self, now):
         # type: (Dict[str, Any]) -> Dict[str, Any]
         """The package's scripts cannot change the configuration, because the swap undoes that."""
-        environment = settings.next_environment(dict(self.service, pid=self.processes[0]["pid"]))
+        service = dict(self.service, pid=self.processes[0]["pid"])
         with rehearsal.unpacked(self.params["target"]["package"], self.params["program"]) as program:
             with rehearsal.Sandbox(program, self.processes[0]["user"], self.params["service"]) as sandbox:
-                predicted = _read(sandbox.command, environment, sandbox)
+                predicted = _read(sandbox.command, settings.sandbox_environment(service, sandbox), sandbox)
             if "jobs" not in now:
                 return predicted
             try:

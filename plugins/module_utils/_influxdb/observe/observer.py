@@ -199,13 +199,13 @@ class InfluxdbObserver(Observer):
         """Ask the target's own binary for its settings, and whether it runs the continuous queries. Only single servers are started."""
         target = self.params["target"]
         target_version = version_tuple(target["version"])
-        environ = self._next_environment()
         user = self.processes[0]["user"]
         is_single = now.get("metadata") or (self._api and self._api.version < [0, 12])
         predicted = {}  # type: Dict[str, Any]
         unpacked = rehearsal.unpacked(target["package"], self.params["program"])
         with unpacked as program, rehearsal.Sandbox(program, user, self.params["service"]) as sandbox:
-            config = sandbox.copy(target["config"] or self.params["config"])
+            config = sandbox.config(target["config"] or self.params["config"])
+            environ = sandbox.variables(self._next_environment())
             if "settings" in now:
                 predicted = _with_consequences(now, settings.read(sandbox.command, config, environ, sandbox))
                 if target_version >= WRITE_LIMITS_SINCE:

@@ -91,7 +91,8 @@ def rehearse(params, unit):
     # type: (Dict[str, Any], Dict[str, str]) -> Dict[str, Any]
     """Return the result of influxdb_rehearsal. unit: the service's variables."""
     with unpacked(params["package"], params["program"]) as program, Sandbox(program, params["user"], params["service"]) as sandbox:
-        config = sandbox.copy(params["staged_config"]) if params["staged_config"] else params["config"]
+        config = sandbox.config(params["staged_config"]) if params["staged_config"] else params["config"]
+        unit = sandbox.variables(unit)
         begun = monotonic()
         problem = sandbox.denied(params["config"]) or sandbox.start(config, unit, params["timeout"])
         problem = problem or _unusable_address(sandbox, config, unit)
@@ -161,6 +162,7 @@ class Sandbox(object):
         # type: (str, str, Optional[str], Optional[str]) -> None
         self._launcher = runtime().launcher(program, user, service)
         self.command = self._launcher.command
+        self.successor = self._launcher.successor
         self._owner = self._launcher.account
         self.directory = directory or execution.shared_temporary_directory("dbfleet-rehearsal-")
         self.process = None  # type: Any
@@ -188,6 +190,18 @@ class Sandbox(object):
         files.remove_file(path)
         files.replace_file(config, path, self._owner.uid, self._owner.gid, 0o400)
         return path
+
+    def config(self, staged):
+        # type: (str) -> str
+        """Return the configuration file for 1.x: a copy of the staged one, unless the image brings its own."""
+        if self.successor and self.successor.config_file:
+            return self.copy(self.successor.config_file)
+        return self.copy(staged)
+
+    def variables(self, of_service):
+        # type: (Dict[str, str]) -> Dict[str, str]
+        """Return the variables for 1.x. Those of a running container may come from its image, and so end with it."""
+        return dict(self.successor.environ) if self.successor else of_service
 
     def denied(self, config):
         # type: (str) -> str

@@ -99,8 +99,8 @@ class Server(rehearsal.Sandbox):
     def _invocation(self, home):
         # type: (str) -> Tuple[List[str], Dict[str, str]]
         """Return the arguments and the environment. home: the server's directory, as it reaches it."""
-        config = self.copy(self._params["config"])
-        environ = environment(rehearsal.service_environment(self._params), home, read_text(config))
+        config = self.config(self._params["config"])
+        environ = environment(self.variables(rehearsal.service_environment(self._params)), home, read_text(config))
         return ["-config", config.replace(self.directory, home, 1)], environ
 
     def stop(self):
@@ -162,7 +162,7 @@ class Server2(Server):
             found = {settings.CONFIG_PATH: os.path.join(home, "config.toml")}
         else:
             service = runtime().service(self._params["service"])
-            found = settings.next_environment(dict(service, pid=self._params["process"]))
+            found = settings.sandbox_environment(dict(service, pid=self._params["process"]), self)
         overrides = dict.fromkeys(NEVER, translation.NEVER)
         overrides.update(ISOLATED)
         overrides.update((key, os.path.join(home, name)) for key, name in OWN_PATHS.items())

@@ -94,7 +94,7 @@ class EmptyServer(Server):
     def _invocation(self, home):
         # type: (str) -> Tuple[List[str], Dict[str, str]]
         arguments, environ = super(EmptyServer, self)._invocation(home)
-        own = rehearsal.service_environment(self._params)
+        own = self.variables(rehearsal.service_environment(self._params))
         del environ["INFLUXDB_SUBSCRIBER_ENABLED"]
         if "INFLUXDB_SUBSCRIBER_ENABLED" in own:
             environ["INFLUXDB_SUBSCRIBER_ENABLED"] = own["INFLUXDB_SUBSCRIBER_ENABLED"]

@@ -65,6 +65,19 @@ def next_environment(service):
     return _complete(stated, procfs.command_line(service["pid"]), now["PWD"]) if is_direct else now
 
 
+def sandbox_environment(service, sandbox):
+    # type: (Dict[str, Any], Any) -> Dict[str, str]
+    """Return the same for the version in a rehearsal.Sandbox. An image has its own variables, flags and configuration file."""
+    successor = sandbox.successor
+    if not successor:
+        return next_environment(service)
+    environment = _complete(successor.environ, successor.args, successor.directory)
+    if successor.config_file:
+        copy = sandbox.copy(successor.config_file, os.path.basename(successor.config_file))
+        environment[CONFIG_PATH] = runtime().layout.server_path(copy)
+    return environment
+
+
 def _complete(environment, arguments, directory):
     # type: (Dict[str, str], List[str], str) -> Dict[str, str]
     found = {name: value for name, value in environment.items() if name.startswith((PREFIX, "VAULT_")) or name in ("HOME", "USER")}

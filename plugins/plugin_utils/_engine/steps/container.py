@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ....module_utils._errors import FleetError
-from ..._node import containers
+from ..._node import containers, images
 from ..._node.checks import blocking_findings
 from ..._node.fleet import Fleet
 from ..._products.registry import BY_ROLE
@@ -38,6 +38,8 @@ def check(fleet: Fleet) -> None:
         found = [one for one in found if one["id"] not in ("container-definition", "container-dependents")]
     elif not _has_change(fleet):
         found = [{**one, "severity": "warning"} if blocking_findings([one], []) else one for one in found]
+    elif fleet.direction == "upgrade" and fleet.image and fleet.runtime["reference"]:
+        found += images.variant_findings(fleet.runtime["reference"], fleet.image)
     # Without the data on the host, the product's checks only show symptoms.
     is_cause = any((one["id"], one["severity"]) == ("container-storage", "error") for one in found)
     fleet.findings = found + ([] if is_cause else fleet.findings)
@@ -52,12 +54,15 @@ def _has_change(fleet: Fleet) -> bool:
 def check_image(fleet: Fleet) -> None:
     if fleet.runtime and not fleet.recovery.get("unfinished"):
         product = BY_ROLE[fleet.role]
-        fleet.findings += containers.image_findings(fleet, product.kept_paths(product.scope(fleet.host)))
+        fleet.findings += images.owner_findings(fleet, product.kept_paths(product.scope(fleet.host)))
     require_same_image(fleet)
 
 
 def require_same_image(fleet: Fleet) -> None:
-    """A tag can differ between mirrors, and move between two pulls."""
+    """Require that a node has the first node's image: a digest in common, that of the registry or that of the content.
+
+    A tag can differ between mirrors, and move between two pulls.
+    """
     if not (own := fleet.new_package.get("digests")):
         return
     hosts = (fleet.host.hostvars[name] for name in fleet.run.planned)

@@ -12,7 +12,7 @@ from typing import Any
 from ansible.utils.display import Display
 
 from .....module_utils._errors import FleetError
-from ...._node import containers
+from ...._node import containers, images
 from ...._node.gates import fail_on, require_no_blockers
 from ...._node.sources import packages_of
 from ...._node.state import with_state
@@ -79,7 +79,7 @@ def stage(db: InfluxDB) -> None:
         sources=["repository"],
         sha256=db.candidate.get("sha256") or None,
     )
-    require_no_blockers(fleet, list(containers.image_findings(fleet, start_needs(db.node))))
+    require_no_blockers(fleet, [*images.start_findings(fleet), *images.owner_findings(fleet, start_needs(db.node))])
     if isinstance(db, InfluxDB2):
         stage_rehearsal(db, f"{directory}/influxdb.conf")
     else:

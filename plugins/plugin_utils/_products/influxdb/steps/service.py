@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from .....module_utils._errors import FleetError
-from ...._node.containers import access_remedy
+from ...._node.images import access_remedy
 from ...._records import Change, Facts
 from ..node import has_raft
 from ..preflight import rehearsed

@@ -11,7 +11,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.container_checks import of_container
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.detection import _plan_node, is_in_container
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.steps.container import check, require_same_image
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import containers
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import containers, images
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.changes import package_facts
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node.fleet import Fleet
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.saved import plan_differences
@@ -142,7 +142,8 @@ def test_what_the_new_user_cannot_open_is_named_by_its_host_path():
     fleet, _modules = scripted(
         Fleet, fleet_new_package=staged, fleet_runtime={**FOUND, "selection": {"mounts": mounts, "root": "/run/v"}}
     )
-    start, owner = containers.image_findings(fleet, {"write": ["/srv/wal"]})
+    (start,) = images.start_findings(fleet)
+    (owner,) = images.owner_findings(fleet, {"write": ["/srv/wal"]})
     assert start["remedy"].endswith("chown 1500 /tls/k") and "chown -R 1500:1500 /logs;" in owner["remedy"]
 
 

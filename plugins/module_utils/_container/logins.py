@@ -1,0 +1,62 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Pulls an image with root's registry logins, wherever the engine's login command has put them.
+
+The place depends on the session. Podman uses XDG_RUNTIME_DIR, which root's own SSH session has and sudo lacks, and su can keep another
+user's HOME. Engine drops XDG_RUNTIME_DIR, because it would also move Podman's state. Other users' logins are never used.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+import pwd
+
+from .._host.command import PROXIES
+
+try:
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+PODMAN_FILE = "containers/auth.json"
+ROOT_RUNTIME_DIR = "/run/user/0"
+
+
+def pull(engine, reference):
+    # type: (Any, str) -> Any
+    """Pull with the engine's default logins, then with each of root's others. Return the first success, or the first failure."""
+    proxies = {name: os.environ[name] for name in PROXIES if name in os.environ}
+    arguments = ["pull", "--quiet", reference]
+    first = engine.attempt(arguments, proxies)
+    if not first.rc:
+        return first
+    for variables in other_logins(engine.name, dict(os.environ), pwd.getpwuid(0).pw_dir):
+        result = engine.attempt(arguments, dict(proxies, **variables))
+        if not result.rc:
+            return result
+    return first
+
+
+def other_logins(engine_name, environ, root_home):
+    # type: (str, Dict[str, str], str) -> List[Dict[str, str]]
+    """Return, for each file of root's that the engine does not read by default, the variable that selects it."""
+    has_other_home = environ.get("HOME", root_home) != root_home
+    docker_config = os.path.join(root_home, ".docker")
+    if engine_name == "docker":
+        is_due = has_other_home and _is_roots(os.path.join(docker_config, "config.json"))
+        return [{"DOCKER_CONFIG": docker_config}] if is_due else []
+
+    directories = [environ.get("XDG_RUNTIME_DIR"), ROOT_RUNTIME_DIR, environ.get("XDG_CONFIG_HOME")]
+    paths = [os.path.join(directory, PODMAN_FILE) for directory in directories if directory]
+    if has_other_home:
+        paths += [os.path.join(root_home, ".config", PODMAN_FILE), os.path.join(docker_config, "config.json")]
+    return [{"REGISTRY_AUTH_FILE": path} for path in sorted(set(paths), key=paths.index) if _is_roots(path)]
+
+
+def _is_roots(path):
+    # type: (str) -> bool
+    return os.path.isfile(path) and os.stat(path).st_uid == 0
