@@ -32,8 +32,19 @@ options:
     choices: [beam.smp, influxd]
     default: [beam.smp, influxd]
   image:
-    description: Check that the definition can be changed to this image. It is not pulled.
+    description: Check that the definition can be changed to this image.
     type: str
+  version:
+    description: The version of O(image), if its tag does not show it.
+    type: str
+    version_added: 0.4.0
+  pull:
+    description:
+      - Whether to pull O(image) if the server already runs its version, so that the two images can be compared.
+      - Nothing is pulled in check mode, or if O(image) names the running image on the node.
+    type: bool
+    default: false
+    version_added: 0.4.0
   survey:
     description: Whether to look for pending edits, and for files that were edited in the container.
     type: bool
@@ -168,6 +179,8 @@ ARGUMENTS = {
     "name": {"type": "str"},
     "programs": {"type": "list", "elements": "str", "choices": sorted(PRODUCTS), "default": sorted(PRODUCTS)},
     "image": {"type": "str"},
+    "version": {"type": "str"},
+    "pull": {"type": "bool", "default": False},
     "survey": {"type": "bool", "default": True},
     "variables": {"type": "dict", "no_log": True},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},

@@ -20,7 +20,7 @@ from .._runtime import view
 from .._runtime.container import Container
 from .._runtime.engine import image_of, labels, name_of, pid_of
 from .._runtime.launcher import ENDING, ImageLauncher
-from . import comparison, discovery, losses, mounts, start_variables, surroundings, unit
+from . import comparison, discovery, losses, mounts, revisions, start_variables, surroundings, unit
 from .compose_project import LABEL
 from .definitions import definition_of
 from .images import ARCHIVE, SAVED_VIEW, provide, unsaved_bytes
@@ -59,19 +59,12 @@ def inspect(params, check_mode):
     if params["survey"] and container.server():
         result.update(edited=losses.edited_files(container, described, image), changing=losses.erlang_identity(container, described))
     container.selection["updaters"] = surroundings.updaters(described, others)
-    is_replaced = params["image"] and not _is_current(engine, params["image"], image, version)
+    is_replaced = revisions.compare(container, image, version, params, check_mode)
     result["unsaved_bytes"] = unsaved_bytes(container.selection, image, version) if is_replaced else 0
     result.update(dependents=surroundings.dependents(described, others))
     result.update(surroundings.for_clients(container, described))
     result.update(account=container.invocation()["account"], command=ImageLauncher(container).prefix())
     return dict(result, selection=container.selection, changed=False)
-
-
-def _is_current(engine, reference, image, version):
-    # type: (Any, str, Dict[str, Any], str) -> bool
-    """A digest shows no version, so the engine is asked. A moving tag may have moved."""
-    wanted = parse(reference)
-    return bool(wanted.version == version or (wanted.digest and engine.inspect("image", reference).get("Id") == image["Id"]))
 
 
 def _select(engine, described, program, state_dir):

@@ -22,6 +22,7 @@ import uuid
 
 from ansible.module_utils.common.text.converters import to_native, to_text
 
+from .._errors import FleetError
 from .._host import files, links, procfs
 from .._host.command import run_command
 from .._host.error_output import error_line
@@ -29,9 +30,11 @@ from .._host.paths import list_dir
 from .._host.store import make_dir
 from .._runtime import view
 from .._runtime.container import named, namespace
-from .._runtime.engine import name_of, variables
+from .._runtime.engine import labels, name_of, variables
 from .._runtime.launcher import TEMPORARY, script, start_supervised
 from .._runtime.layout import is_below
+from .compose_project import LABEL, Project
+from .definitions import definition_of
 from .plain import own_config
 
 try:
@@ -55,6 +58,7 @@ def started(container, image, account, directory):
     make_dir(directory)
     try:
         volumes = copy_mounts(container.layout, directory, container.invocation()["account"], account)
+        volumes += _supplied_files(container)
         with tempfile.TemporaryFile() as output, contextlib.closing(Isolated(container, image, volumes, output)) as isolated:
             yield isolated
     finally:
@@ -70,9 +74,8 @@ class Isolated(object):
         self._program = container.selection["program"]
         self._output = output
         self._name = "dbfleet-test-" + uuid.uuid4().hex[:12]
-        described, running_image = container.described()
-        kept = [name for record in container.staged() for name in record.get("own", ())]
-        own = own_config(described, running_image, kept)
+        described = container.described()[0]
+        own = _own_settings(container, image)
         self._environ = own_variables(described, own, container.invocation()["environ"])
         arguments = TEMPORARY + ["--name=" + self._name] + options(described, own, volumes) + [image["Id"]]
         self._process = start_supervised(self._engine, arguments, ["env"] + _command(own, image), self._environ, output)
@@ -114,6 +117,37 @@ class Isolated(object):
         command = self._engine.command(["exec", "--interactive", self._name, "sh"])
         text = script(["env"] + argv, self._environ)
         return run_command(["timeout", "-k", "1", str(seconds)] + command, data=to_text(text))
+
+
+def _own_settings(container, image):
+    # type: (Any, Dict[str, Any]) -> Dict[str, Any]
+    """Return the Config that a container of an image would have, without that image's defaults."""
+    described, running_image = container.described()
+    definition = definition_of(container)
+    # Only a file shows a setting that equals the running image's default. A plain container loses it with that image.
+    if definition.files and image["Id"] != running_image["Id"]:
+        try:
+            successor = definition.forecast(dict(described, Image=image["Id"])).container
+        except FleetError:  # preflight reports that, and a rehearsal needs no usable definition
+            successor = {}
+        if successor:
+            return own_config(successor, image)
+    kept = [name for record in container.staged() for name in record.get("own", ())]
+    return own_config(described, running_image, kept)
+
+
+def _supplied_files(container):
+    # type: (Any) -> List[str]
+    """Return the volumes for the files that a container gets at its creation without a mount: secrets, and Compose's configs."""
+    described, root = container.described()[0], container.layout.root
+    configs = []
+    if LABEL + "config-hash" in labels(described):
+        project = Project(container, described)
+        for config in project.model()["services"][project.service].get("configs") or ():
+            if isinstance(config, dict):
+                configs.append(config.get("target") or "/" + config["source"])
+    paths = [path for path in view.copies(root) if is_below(path, "/run/secrets") or path in configs]
+    return ["{0}:{1}:ro".format(root + path, path) for path in paths]
 
 
 def own_variables(described, own, of_server):
@@ -205,10 +239,6 @@ def copy_mounts(layout, directory, old_account, new_account):
         if os.path.isdir(copy) and new_account != old_account:
             links.chown_tree(copy, *new_account)
         volumes.append("{0}:{1}".format(copy, mount["target"]))
-
-    for path in view.copies(layout.root):
-        if is_below(path, "/run/secrets"):  # Podman does not list its secrets among the mounts
-            volumes.append("{0}:{1}:ro".format(layout.root + path, path))
     return volumes
 
 

@@ -7,19 +7,15 @@
 from __future__ import annotations
 
 import re
-import shlex
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 
 from ...module_utils._errors import FleetError
-from .._records import Finding
 from .._versions import release
-from .checks import finding, some
+from . import images
 from .fleet import Fleet
-from .product import StartNeeds
 
 PROGRAMS = {"": ["beam.smp", "influxd"], "influxdb": ["influxd"], "influxdb2": ["influxd"], "cloudant_db": ["beam.smp"]}
 """The servers that each role can change in a container. A run without a role looks for all."""
-ONLY_READ = ("/etc/", "/usr/", "/docker-entrypoint")
 
 
 def select(fleet: Fleet) -> None:
@@ -34,6 +30,7 @@ def select(fleet: Fleet) -> None:
         image=fleet.image,
         variables=_start_variables(fleet),
         wait=fleet.swap_timeout,
+        **images.comparison_options(fleet),
     )
     fleet.runtime = {**fleet.runtime, "first_account": fleet.runtime["account"]}
     if fleet.machine:
@@ -94,40 +91,3 @@ def _require_path(fleet: Fleet) -> None:
     if old < ((3,) if selection["package"] == "couchdb" else (1,)):
         problem = f"{found['running']} is too old to be changed in a container"
         raise FleetError(problem, remedy="move the data to a server from a package", reason="container-path")
-
-
-def access_remedy(fleet: Fleet, problem: str) -> str:
-    """Return what to do about a file that the new image's user cannot open, or ""."""
-    account = fleet.new_package.get("account")
-    if not account or account == fleet.runtime["account"] or "permission" not in problem.lower():
-        return ""
-    layout = fleet.layout
-    named = [
-        path if layout.mount_of(path) else layout.host_path(path) for path in re.findall(r"/[\w./@+-]*\w", problem)
-    ]
-    paths = " ".join(dict.fromkeys(filter(layout.mount_of, named))) or "FILE"
-    return f"the new image runs as {account[0]}:{account[1]}. Give it access on the host, as with chown {account[0]} {paths}"
-
-
-def image_findings(fleet: Fleet, kept: StartNeeds) -> Iterator[Finding]:
-    """Yield the findings about the staged image. kept: the server's own files, whose mounts need no attention."""
-    staged = fleet.new_package
-    if problem := staged.get("start_problem"):
-        paths = "if a TOML or JSON file names the paths, set INFLUXD_BOLT_PATH and INFLUXD_ENGINE_PATH too. Otherwise "
-        remedy = f"{paths if staged['name'] == 'influxdb2' else ''}correct the container's settings; apply that with the running image"
-        message = f"The entry point of {fleet.image} does not start the server (tested without its data): {problem}"
-        yield finding("image-start", "blocker", message, access_remedy(fleet, problem) or remedy)
-    own = {
-        fleet.layout.mount_of(path).get("source")
-        for path in (*kept.get("write", ()), *kept.get("read", ()), kept.get("key", ""))
-    }
-    others = [
-        path
-        for path in staged.get("unwritable", ())
-        if path not in own and not fleet.layout.server_path(path).startswith(ONLY_READ)
-    ]
-    if others:
-        owner = "{}:{}".format(*staged["account"])
-        message = f"{fleet.image} runs as {owner}, so logs, backups and commands in the container could not write to {some(others)}"
-        remedy = f"run chown -R {owner} {shlex.join(others)}; or, if nothing writes there, add container-owner to fleet_accept"
-        yield finding("container-owner", "blocker", message, remedy)

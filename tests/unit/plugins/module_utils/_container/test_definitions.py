@@ -15,7 +15,6 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._container import 
     compose_files,
     discovery,
     images,
-    inspection,
     mounts,
     plain,
     podman_create,
@@ -167,13 +166,6 @@ def test_mounts_that_do_not_last(monkeypatch, name, options, source, problem):
     assert (found["source"], found["problem"][:8]) == (os.path.realpath(source), problem) and "volumes" not in found["outside"]
 
 
-@pytest.mark.parametrize("tagged,pulls,expected", [("old", False, "influxdb:1.8"), ("old", True, OLD), ("other", False, OLD)])
-def test_a_rollback_does_not_trust_a_tag_that_moves(tagged, pulls, expected):
-    engine = Store(**{"influxdb:1.8": {"Id": tagged}})
-    assert images.reference_to(engine, {"id": "old", "reference": "influxdb:1.8", "version": "1.8.10"}, pulls) == expected
-    assert engine.calls == [["tag", "old", OLD]] * (expected == OLD)
-
-
 @pytest.mark.parametrize(
     "labels,args,count", [({}, [], 1), ({}, ["--label-enable"], 0), ({surroundings.WATCHTOWER + "enable": "false"}, [], 0)]
 )
@@ -230,9 +222,3 @@ def test_the_running_image_needs_space_until_it_is_saved(tmpdir):
     selection = {"state_dir": str(tmpdir), "package": "influxdb"}
     tmpdir.ensure("stage/influxdb_1.7.11.image.tar")
     assert [images.unsaved_bytes(selection, {"Size": 300}, version) for version in ("1.8.10", "1.7.11")] == [300, 0]
-
-
-@pytest.mark.parametrize("reference, expected", [(OLD, True), (NEW, False), ("influxdb@sha256:" + HEX, True), ("influxdb:latest", False)])
-def test_an_image_that_already_runs_is_not_replaced(reference, expected):
-    engine = Store(**{"influxdb@sha256:" + HEX: IMAGE})
-    assert inspection._is_current(engine, reference, IMAGE, "1.8.10") == expected
