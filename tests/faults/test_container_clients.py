@@ -85,7 +85,9 @@ fi
 def quadlet_with_network(server: Server) -> Definition:
     definition = engines.quadlet(server)
     settings = "Network=front\nHealthCmd=curl -f localhost:8086/ping\n[Service]\nExecStartPost=/bin/sh /srv/after-start"
-    first = f"podman network create front && podman network create other && touch /srv/after-start && {definition.again}"
+    first = (
+        f"podman network create front && podman network create other && touch /srv/after-start && {definition.again}"
+    )
     return replace(definition, first=first, text=definition.text.replace("[Service]", settings))
 
 
