@@ -104,4 +104,4 @@ def require_as_planned(definition):
     names = differences.vital + [name for name in differences.acceptable if name not in expected]
     if names:
         problem = "The definition would now create another container, with differences in " + name_list(differences.texts(names, {}))
-        raise FleetError(problem, remedy="undo that edit, or apply it with the running image", reason="container-pending")
+        raise FleetError(problem, remedy="make it match the container, or apply it with the running image", reason="container-pending")

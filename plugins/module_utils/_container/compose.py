@@ -140,6 +140,8 @@ class Compose(Definition):
         # type: (Dict[str, Any]) -> Forecast
         docker_api.send(self.engine, "GET", "/_ping")
         self._require_detached()
+        if not self._project.is_version_1:
+            self._require_content_variables()
         recording = recorder.Recording(self.engine, running, hides_running=self._project.is_version_1)
         arguments = self._recorded_arguments()
         with recorder.listening(recording, DIRECTORY) as address:
@@ -158,6 +160,17 @@ class Compose(Definition):
         # type: () -> List[str]
         """Return the arguments of the change itself, so that an option that this Compose lacks is found now."""
         return self._up("--no-start", "--force-recreate")
+
+    def _require_content_variables(self):
+        # type: () -> None
+        """Require the variables that secrets and configs take their content from. Compose would miss them only after the stop."""
+        model, known = self._project.model(), self._project.known_variables()
+        for kind in ("configs", "secrets"):
+            for use in self._service().get(kind) or ():
+                variable = model[kind][use["source"]].get("environment")
+                if variable and variable not in known:
+                    problem = "The service {0} takes {1} from the variable {2}".format(self._project.service, use["source"], variable)
+                    raise unsafe(problem, "give {0} in fleet_container_variables".format(variable))
 
     def _require_detached(self):
         # type: () -> None

@@ -34,7 +34,7 @@ def with_included(paths, variables):
     files = [path for path in paths if os.path.isfile(path)]
     for path in files:  # the list grows
         directory = os.path.dirname(path)
-        known = unit_files.script_variables([other for other in files + [os.path.join(directory, ".env")] if not _is_yaml(other)])
+        known = assigned_variables(files + [os.path.join(directory, ".env")])
         known.update(variables)
         text = _interpolated(_statements(procfs.read_text(path)), known)
         for name in _FILE_NAME.findall(text) + [".env"]:
@@ -44,9 +44,10 @@ def with_included(paths, variables):
     return files
 
 
-def _is_yaml(path):
-    # type: (str) -> bool
-    return path.endswith((".yml", ".yaml"))
+def assigned_variables(paths):
+    # type: (List[str]) -> Dict[str, str]
+    """Return the variables of the environment files among some paths."""
+    return unit_files.script_variables([path for path in paths if not path.endswith((".yml", ".yaml"))])
 
 
 def _interpolated(text, variables):

@@ -173,6 +173,11 @@ class Project(object):
         # type: () -> Set[str]
         return compose_files.variables_in("\n".join(self.texts()))
 
+    def known_variables(self):
+        # type: () -> Set[str]
+        """Return the names of the variables that Compose gets from us or from a file."""
+        return set(self.environ).union(compose_files.assigned_variables(self.files))
+
     def _config(self):
         # type: () -> List[str]
         return ["config"] if self.is_version_1 else ["config", "--format", "json"]

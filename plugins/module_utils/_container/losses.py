@@ -12,6 +12,7 @@ import re
 
 from .._host import procfs
 from .._runtime import view
+from .._runtime.description import SHORT_ID
 from .._runtime.engine import variables
 from .._runtime.launcher import script
 from .products import in_image
@@ -46,4 +47,4 @@ def erlang_identity(container, described):
     host = name.partition("@")[2] or described["Config"]["Hostname"]
     has_cookie = "-setcookie" in args or "COUCHDB_ERLANG_COOKIE" in variables(described) or container.layout.mount_of(COOKIE, "target")
     is_generated = name and not has_cookie and "A " + COOKIE in container.engine.call(["container", "diff", container.name]).splitlines()
-    return {"name": bool(name) and host.startswith(described["Id"][:12]), "cookie": bool(is_generated)}
+    return {"name": bool(name) and bool(SHORT_ID.match(host.partition(".")[0])), "cookie": bool(is_generated)}

@@ -9,9 +9,11 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import os
+import stat
 
 from .._host import procfs
-from .._runtime.engine import ANONYMOUS
+from .._runtime import view
+from .._runtime.engine import ANONYMOUS, pid_of
 from .._runtime.layout import is_below
 
 try:
@@ -25,26 +27,40 @@ REMOTE = ("nfs", "nfs4", "cifs", "smb3", "ceph", "9p", "fuse.sshfs", "fuse.glust
 
 def describe(engine, container):
     # type: (Any, Dict[str, Any]) -> List[Dict[str, Any]]
-    """outside: the path beside which snapshots may go. An engine takes every directory among its volumes for one."""
-    found, types = [], procfs.mounts()
-    for one in [mount for mount in container["Mounts"] if mount["Type"] in ("bind", "volume")]:
-        volume = engine.inspect("volume", one["Name"]) if one["Type"] == "volume" else {}
-        options = volume.get("Options") or {}
-        is_bound = "bind" in options.get("o", "")  # the engine mounts it only while the container runs
-        source = os.path.realpath(options["device"] if is_bound else one["Source"])
-        source = os.path.normpath(os.path.join(source, _subpath(container, one)))
-        kind = types[max((point for point in types if is_below(source, point)), key=len)]
-        beside_volumes = os.path.normpath(os.path.join(one["Source"], "../../..", one.get("Name", "")))
-        found.append(
-            {
-                "source": source,
-                "target": os.path.normpath(one["Destination"]),
-                "is_writable": one["RW"],
-                "outside": beside_volumes if volume and not is_bound else source,
-                "problem": _problem(one, "" if is_bound else options.get("type", ""), kind),
-            }
-        )
-    return sorted(found, key=lambda one: one["target"])
+    """Return the volumes and directories of a container. outside: the path beside which snapshots may go."""
+    file_systems = procfs.mounts()
+    mounts = [_described(engine, container, mount, file_systems) for mount in container["Mounts"] if mount["Type"] in ("bind", "volume")]
+    return sorted(mounts, key=lambda mount: mount["target"])
+
+
+def _described(engine, container, mount, file_systems):
+    # type: (Any, Dict[str, Any], Dict[str, Any], Dict[str, str]) -> Dict[str, Any]
+    volume = engine.inspect("volume", mount["Name"]) if mount["Type"] == "volume" else {}
+    options = volume.get("Options") or {}
+    is_bound = "bind" in options.get("o", "")  # the engine mounts it only while the container runs
+    source = os.path.realpath(options["device"] if is_bound else mount["Source"])
+    source = os.path.normpath(os.path.join(source, _subpath(container, mount)))
+    target = os.path.normpath(mount["Destination"])
+    outside = source
+    if volume and not is_bound:  # an engine takes every directory among its volumes for one
+        outside = os.path.normpath(os.path.join(mount["Source"], "../../..", mount["Name"]))
+    mount_point = max((point for point in file_systems if is_below(source, point)), key=len)
+    problem = _problem(mount, "" if is_bound else options.get("type", ""), file_systems[mount_point])
+    if not problem and _was_replaced(source, target, pid_of(container)):
+        problem = "a directory that is no longer at {0}, so a new container would not get it".format(source)
+    return {"source": source, "target": target, "is_writable": mount["RW"], "outside": outside, "problem": problem}
+
+
+def _was_replaced(source, target, pid):
+    # type: (str, str, int) -> bool
+    """Return whether a running container has another directory than the host now has at the source, as after mv or mount."""
+    try:
+        mounted = os.stat(view.inside("/proc/{0}/root".format(pid), target))
+    except OSError:  # it does not run
+        return False
+    if not stat.S_ISDIR(mounted.st_mode):  # an editor replaces a file, and the next start reads that
+        return False
+    return not os.path.isdir(source) or not os.path.samestat(mounted, os.stat(source))
 
 
 def _subpath(container, mount):

@@ -44,7 +44,7 @@ def command_like(engine, model, config, name, reference):
         if option.name == "volume":
             options += _repeated_volume(option, mounts)
         elif option.name == "pod":
-            options.append(option._replace(value=re.sub("^new:", "", option.value)))
+            options.append(run_options.with_existing_pod(option))
         else:
             options.append(option)
     options += _variables(model, config, recorded.options)

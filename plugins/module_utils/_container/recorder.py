@@ -36,6 +36,7 @@ from .._runtime import description
 from . import docker_api
 from .docker_api import Response
 from .docker_create import Request
+from .plain import SUCCESSOR
 
 try:
     from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
@@ -54,7 +55,10 @@ def _json(status, value):
 
 
 class Recording(object):
-    """running: the description of the container that the client is to replace. hides_running: whether lists leave it out."""
+    """running: the description of the container that the client is to replace.
+
+    hides_running: whether lists omit it and its successor.
+    """
 
     def __init__(self, engine, running, hides_running=False):
         # type: (Any, Dict[str, Any], bool) -> None
@@ -104,7 +108,8 @@ class Recording(object):
         if kind == "images" and response.status == 404:  # the defined image need not have been pulled
             return docker_api.send(self._engine, method, "/images/{0}/json".format(self._running["Image"]))
         if (kind, rest) == ("containers", "json") and self._hides_running and response.status == 200:
-            return _json(200, [other for other in docker_api.parsed(response.body) if other["Id"] != self._running["Id"]])
+            own_names = {self._running["Name"], self._running["Name"] + SUCCESSOR}
+            return _json(200, [other for other in docker_api.parsed(response.body) if own_names.isdisjoint(other["Names"])])
         return response
 
     def _create(self, name, body, version):

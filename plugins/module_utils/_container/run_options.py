@@ -80,6 +80,12 @@ def written(options):
     return words
 
 
+def with_existing_pod(option):
+    # type: (Option) -> Option
+    """Return an option --pod that joins the pod, and does not create it."""
+    return option._replace(value=re.sub("^new:", "", option.value))
+
+
 def with_hidden_variables(options):
     # type: (List[Option]) -> Tuple[List[Option], Dict[str, str]]
     """Return the options without the values of --env, and the environment in which the engine finds these."""

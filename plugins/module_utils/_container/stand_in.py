@@ -78,7 +78,9 @@ def of_command(container, command, image_id, environ, directory):
             labels[name] = value
         elif option.name in ("env-file", "label-file"):
             options.append(option._replace(value=os.path.join(directory, option.value)))
-        elif option.name not in run_options.OF_ONE_CALL:
+        elif option.name == "pod":
+            options.append(run_options.with_existing_pod(option))
+        elif option.name not in run_options.OF_ONE_CALL + ("conmon-pidfile", "pidfile"):
             options.append(option)
     options, hidden = run_options.with_hidden_variables(options)
 

@@ -17,7 +17,7 @@ from .._host import files
 from .._host.store import make_dir, read_json, write_json
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -31,8 +31,11 @@ def run_file(view_root):
 
 
 def give(selection, variables):
-    # type: (Dict[str, Any], Dict[str, str]) -> None
-    if variables != read(selection):
+    # type: (Dict[str, Any], Optional[Dict[str, str]]) -> None
+    """Set the variables of a run. With None, the saved ones apply."""
+    if variables is None:
+        files.remove_entry(run_file(selection["root"]))
+    elif variables != read(selection):
         make_dir(os.path.dirname(selection["root"]))
         write_json(run_file(selection["root"]), variables)
 

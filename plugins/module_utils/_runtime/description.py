@@ -33,6 +33,8 @@ VARIABLE, LABEL, MOUNT, PORT = "the variable ", "the label ", "the mount at ", "
 NETWORK, ALIASES, OPTION, FIELD = "the network ", "the aliases on ", "the option ", "the setting "
 ANONYMOUS_VOLUME = "an anonymous volume"
 ANY_PORT = "any"
+SHORT_ID = re.compile(r"[0-9a-f]{12}\Z")
+"""A host name or an alias that the engine chose. A copy that Watchtower or Portainer has made keeps that of its predecessor."""
 
 _READ_BY_NAME = (
     "Binds", "Cmd", "Entrypoint", "Env", "ExposedPorts", "Healthcheck", "Hostname", "Labels", "MacAddress", "Mounts", "NetworkMode",
@@ -276,16 +278,17 @@ def _networks(container):
         return {NETWORK_MODE: "that of another container"}
     endpoints = container["NetworkSettings"].get("Networks") or {}
     named = {}
-    if not container["Id"].startswith(container["Config"].get("Hostname") or ""):
-        named[HOST_NAME] = container["Config"]["Hostname"]
+    host_name = container["Config"].get("Hostname") or ""
+    if not SHORT_ID.match(host_name):
+        named[HOST_NAME] = host_name
     if mode in ("host", "none") or not endpoints:
         named[NETWORK_MODE] = mode
         return named
-    # A container is always known by these.
-    own_names = (name_of(container), container["Id"][:12], container["Config"].get("Hostname"))
     for network, endpoint in endpoints.items():
+        # A container is always known by its own names.
+        aliases = set(endpoint.get("Aliases") or ()).difference([name_of(container), host_name])
         named[NETWORK + network] = ", ".join(["connected"] + _fixed_properties(container, network, endpoint))
-        named[ALIASES + network] = ", ".join(sorted(set(endpoint.get("Aliases") or ()).difference(own_names)))
+        named[ALIASES + network] = ", ".join(sorted(alias for alias in aliases if not SHORT_ID.match(alias)))
         named["the links on " + network] = _text(sorted(set(endpoint.get("Links") or ())))
     return named
 

@@ -87,7 +87,7 @@ def _pending(found: Facts) -> Iterator[Finding]:
     """Yield the findings about the container that the definition would create now."""
     if differences := found["pending"] + found["pending_others"]:
         message = f"The definition would now create another container, with differences in {', '.join(differences)}"
-        remedy = f"undo the edits, or apply them with the image of {found['running']} and check the server"
+        remedy = f"make the definition match the container, or apply it with the image of {found['running']} and check the server"
         if variables := found["pending_variables"]:
             remedy = f"if a start script sets {name_list(variables)}, give its values in fleet_container_variables. Otherwise {remedy}"
         if found["pending"]:

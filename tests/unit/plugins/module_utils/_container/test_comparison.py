@@ -10,6 +10,7 @@ __metaclass__ = type
 
 import copy
 import json
+import os
 import socket
 from contextlib import closing
 
@@ -21,6 +22,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._container import 
     compose_project,
     docker_api,
     docker_create,
+    mounts,
     recorder,
     run_options,
     stand_in,
@@ -202,6 +204,28 @@ def test_a_pull_that_cannot_be_turned_off_is_refused():
         service_with("", pull_policy="always")._recorded_arguments()
 
 
+def test_the_variable_of_a_secret_is_required():
+    service = service_with("", secrets=[{"source": "pw"}])
+    model = dict(service._project.model(), secrets={"pw": {"environment": "PW"}})
+    vars(service._project).update(model=lambda: model, known_variables=lambda: {"PW"})
+    service._require_content_variables()
+    service._project.known_variables = set
+    with pytest.raises(FleetError, match="give PW in fleet_container_variables"):
+        service._require_content_variables()
+
+
+def test_a_directory_that_was_replaced_on_the_host_is_a_problem(monkeypatch, tmpdir):
+    monkeypatch.setattr(mounts.procfs, "mounts", lambda: {"/": "ext4"})
+    used = str(tmpdir.mkdir("used"))
+
+    def problem(source):
+        mount = {"Type": "bind", "Source": source, "Destination": used, "RW": True}
+        return mounts.describe(None, dict(RUNNING, Mounts=[mount], State={"Running": True, "Pid": os.getpid()}))[0]["problem"]
+
+    assert problem(used) == ""
+    assert "no longer at" in problem(str(tmpdir.mkdir("new"))) and "no longer at" in problem(str(tmpdir / "gone"))
+
+
 def test_the_output_of_docker_compose_1_is_read():
     text = "services:\n  db:\n    environment:\n      A: 'b: c'\n    image: influxdb:1.8.10\n"
     text += "    ports:\n    - target: 1\n      x: y\nvolumes:\n  d: {}\n"
@@ -229,6 +253,9 @@ def test_start_variables_outlast_a_boot_until_others_are_given(tmpdir):
     start_variables.save(selection)
     tmpdir.join("run").remove()
     assert start_variables.read(selection) == json.loads(saved.read()) == {"A": "1"} and not saved.stat().mode & 0o077
+    start_variables.give(selection, {"A": "of a dry run"})
+    start_variables.give(selection, None)
+    assert start_variables.read(selection) == {"A": "1"}
     start_variables.give(selection, {})
     start_variables.save(selection)
     assert start_variables.read(selection) == {} and not saved.exists()

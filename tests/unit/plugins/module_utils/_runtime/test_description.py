@@ -68,6 +68,7 @@ def test_each_difference_has_a_name(path, value, name):
         (["NetworkSettings", "Networks", "n"], {"Aliases": ["db", "tsdb", "tsdb"], "MacAddress": "9e:00:00:00:00:02"}),
         (["Config", "Env"], ["affinity:container==" + ID, "A=1"]),
         (["Config", "Labels"], None),
+        (["Config", "Hostname"], "b" * 12),
         (["Config", "AttachStdout"], True),
     ],
 )
