@@ -52,7 +52,7 @@ options:
   variables:
     description:
       - The variables that the project's start script gives Compose. They are kept in C(/run/dbfleet) for the other modules.
-      - By default, those that were given last apply.
+      - By default, those that an upgrade has saved apply. This option has an effect only with O(survey).
     type: dict
     version_added: 0.4.0
   wait:

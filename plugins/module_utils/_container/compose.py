@@ -208,10 +208,7 @@ class Compose(Definition):
         beginnings = []  # type: List[str]
         service, other_service = model["services"][own_name], other["services"][own_name]
         for key in _differing_keys(service, other_service):
-            if key == "environment":
-                beginnings += [description.VARIABLE + name for name in _differing_keys(service[key], other_service.get(key))]
-            else:
-                beginnings += SETTINGS_BY_KEY.get(key, (description.FIELD,))
+            beginnings += _settings_of_key(key, service.get(key), other_service.get(key))
         for key in ("networks", "volumes"):  # the project's own sections give them their names
             if model.get(key) != other.get(key):
                 beginnings += SETTINGS_BY_KEY[key]
@@ -321,9 +318,19 @@ def _without_variables(model, names):
     return model
 
 
+def _settings_of_key(key, value, other_value):
+    # type: (str, Any, Any) -> List[str]
+    """Return how the names of the settings begin in which two values of a service's key differ."""
+    if key == "environment":
+        return [description.VARIABLE + name for name in _differing_keys(value or {}, other_value or {})]
+    if key in ("ports", "volumes") and isinstance(value, list):  # docker-compose 1 gives text
+        changed = [entry for entry in value if entry not in (other_value or ())]
+        return [SETTINGS_BY_KEY[key][0] + str(entry["target"]).rstrip("/") for entry in changed]
+    return list(SETTINGS_BY_KEY.get(key, (description.FIELD,)))
+
+
 def _differing_keys(mapping, other):
-    # type: (Dict[str, Any], Optional[Dict[str, Any]]) -> List[str]
-    other = other or {}
+    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
     return [key for key in set(mapping).union(other) if mapping.get(key) != other.get(key)]
 
 

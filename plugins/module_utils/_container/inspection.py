@@ -42,7 +42,7 @@ def inspect(params, check_mode):
     engine, described, program, others = discovery.find(params["name"] or None, params["programs"], params["state_dir"])
     result = surroundings.network(described, others, PRODUCTS[program].port)
     container = _select(engine, described, program, params["state_dir"])
-    if params["variables"] is not None:
+    if params["survey"]:
         start_variables.give(container.selection, params["variables"])
     image = container.described()[1]
     if not (container.server() or check_mode or engine.inspect("image", image["Id"])):  # pruned while it had no container

@@ -13,12 +13,14 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import copy
 import csv
 import json
 import os
 
 from .._host.store import native
 from .._runtime import description, view
+from .._runtime.engine import pid_of
 from .._runtime.launcher import MARK
 from . import docker_api, run_options
 from .run_options import Option
@@ -60,8 +62,24 @@ def of_request(container, request, image_id):
     if has_own_network:
         described["HostConfig"]["NetworkMode"] = mode
     if has_own_network or container.engine.name == "docker":  # Podman's bridge has another name
-        described["NetworkSettings"]["Networks"] = request.networks
+        described["NetworkSettings"]["Networks"] = copy.deepcopy(request.networks)
+    if container.engine.name == "podman":
+        _as_podman_shows(described, host_config, container.described()[0])
     return described
+
+
+def _as_podman_shows(described, host_config, running):
+    # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> None
+    """Adapt a description to Podman, which does not show whether a client of its API asked for a port or an address."""
+    for port, bindings in (host_config.get("PortBindings") or {}).items():
+        if not all(binding.get("HostPort") for binding in bindings or ()):
+            described["HostConfig"]["PortBindings"][port] = bindings
+    for network, endpoint in (described["NetworkSettings"].get("Networks") or {}).items():
+        now = (running["NetworkSettings"].get("Networks") or {}).get(network, {})
+        addresses = endpoint.get("IPAMConfig") or {}
+        requested = {addresses[key] for key in ("IPv4Address", "IPv6Address") if addresses.get(key)}
+        if requested <= {now.get("IPAddress"), now.get("GlobalIPv6Address")} or not pid_of(running):
+            endpoint["IPAMConfig"] = None
 
 
 def of_command(container, command, image_id, environ, directory):

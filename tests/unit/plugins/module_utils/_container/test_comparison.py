@@ -226,6 +226,32 @@ def test_a_directory_that_was_replaced_on_the_host_is_a_problem(monkeypatch, tmp
     assert "no longer at" in problem(str(tmpdir.mkdir("new"))) and "no longer at" in problem(str(tmpdir / "gone"))
 
 
+def test_the_variable_behind_a_difference_is_found_by_trying_it():
+    def model_with(name="", value=""):
+        ports = [{"target": 8086, "published": value if name == "PORT" else "8086"}, {"target": 8088}]
+        return {"services": {"db": {"ports": ports, "environment": {"A": name == "B", "PASSED": None}}, "app": {"user": name == "UID"}}}
+
+    service = service_with("")
+    vars(service._project).update(model=model_with, model_with_variable=model_with, used_variables=lambda: {"PORT", "B", "UID"})
+    expected = {
+        "the published port 8086/tcp": ["PORT"],
+        "the published port 8088/tcp": [],
+        "the variable A": ["B"],
+        "the variable AA": [],
+        "the variable PASSED": ["PASSED"],
+        "the user": [],
+    }
+    assert service.variables_behind(list(expected)) == expected
+
+
+@pytest.mark.parametrize("requested,is_same", [("10.0.0.2", True), ("10.0.0.3", False)])
+def test_podman_shows_a_requested_address_only_by_having_it(requested, is_same):
+    running = {"State": {"Running": True, "Pid": 5}, "NetworkSettings": {"Networks": {"n": {"IPAddress": "10.0.0.2"}}}}
+    endpoint = {"IPAMConfig": {"IPv4Address": requested}}
+    stand_in._as_podman_shows({"NetworkSettings": {"Networks": {"n": endpoint}}}, {}, running)
+    assert (endpoint["IPAMConfig"] is None) == is_same
+
+
 def test_the_output_of_docker_compose_1_is_read():
     text = "services:\n  db:\n    environment:\n      A: 'b: c'\n    image: influxdb:1.8.10\n"
     text += "    ports:\n    - target: 1\n      x: y\nvolumes:\n  d: {}\n"
