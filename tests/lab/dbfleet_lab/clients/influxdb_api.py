@@ -19,6 +19,7 @@ from urllib.parse import urlencode
 from dbfleet_lab.shell import PATIENCE, LabError
 
 PORT = 8086
+TIMEOUT = 60
 
 
 class Unsupported(LabError):
@@ -42,9 +43,18 @@ class Influx:
         self._uses_token = bool(self.token) and not self.credentials
         if self.ca:
             context = ssl.create_default_context(cafile=str(self.ca))
-            self._connection = http.client.HTTPSConnection(self.address, self.port, timeout=60, context=context)
+            self._connection = http.client.HTTPSConnection(self.address, self.port, timeout=TIMEOUT, context=context)
         else:
-            self._connection = http.client.HTTPConnection(self.address, self.port, timeout=60)
+            self._connection = http.client.HTTPConnection(self.address, self.port, timeout=TIMEOUT)
+
+    def connect(self, timeout: float) -> None:
+        """Open the connection within this time. Requests keep their own timeout."""
+        self._connection.timeout = timeout
+        try:
+            self._connection.connect()
+        finally:
+            self._connection.timeout = TIMEOUT
+        self._connection.sock.settimeout(TIMEOUT)
 
     def close(self) -> None:
         """Close the connection; the next request opens a new one."""

@@ -23,6 +23,8 @@ from dbfleet_lab.datasets.production_model import AUTOGEN, TELEMETRY, Delete, Gr
 from dbfleet_lab.shell import LabError
 
 KINDS = ("write", "overwrite", "backfill", "delete", "write", "overwrite", "drop", "grant")
+CONNECT_TIMEOUT = 5
+"""An engine can forward a connection to the address of a container that it has just removed, where nothing responds."""
 
 
 class Clients:
@@ -68,9 +70,10 @@ class Clients:
     def _run(self) -> None:
         while not self._stop.wait(self.interval):
             try:
+                self._influx.connect(CONNECT_TIMEOUT)
                 self.step()
             except (LabError, OSError, http.client.HTTPException):
-                continue
+                self._influx.close()
 
     def _operation(self, kind: str) -> Operation:
         model, rng = self.model, self._rng
