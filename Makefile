@@ -14,7 +14,7 @@ PHASES ?= lint+docs-lint+package+sanity+lab units,molecule:lab+integration:lab,s
 EXTRA_PHASES := units-extra+sanity-extra+integration-extra sample-extra:lab
 
 .PHONY: help test lint docs-lint units integration sanity package lab molecule sample faults real differential bench demo format clean
-.PHONY: check dev units-fast docs record-release download
+.PHONY: check dev units-fast docs record-release download container-faults container-images
 .PHONY: test-all test-extra integration-extra units-extra sanity-extra smoke sample-extra
 
 help: ## list the targets
@@ -92,6 +92,15 @@ sample: lab ## one fault of each kind on real nodes
 faults: lab ## every fault: upgrades that are killed, disconnected and broken on purpose (hours; resumes; SHARD=i/n)
 	@$(LAB) check
 	@tests/faults/run --numprocesses 2 --verbose --resume --shard "$(or $(SHARD),1/1)"
+
+container-images: ## pull the published images of the servers with docker, and save them
+	@tests/faults/pull-images "$(CACHE)/published-images"
+
+container-faults: export DBFLEET_LAB_IMAGES := $(abspath $(or $(DBFLEET_LAB_IMAGES),$(CACHE)/published-images))
+container-faults: $(if $(DBFLEET_LAB_IMAGES),,container-images) lab ## every fault of servers in containers (needs DBFLEET_LAB_ENGINES=1; resumes; SHARD=i/n)
+	@[ "$(DBFLEET_LAB_ENGINES)" = 1 ] || { echo "These tests start privileged containers. Set DBFLEET_LAB_ENGINES=1 to allow that." >&2; exit 1; }
+	@tests/faults/run --numprocesses 2 --dist worksteal --verbose -rs --resume --shard "$(or $(SHARD),1/1)" \
+		$(notdir $(wildcard tests/faults/test_container*.py))
 
 download: ## fetch the vendors' packages that tests/real/versions.txt lists (VERSIONS=FILE)
 	@$(PYTHON) tests/real/download.py "$(or $(VERSIONS),tests/real/versions.txt)" "$(CACHE)/vendor-packages"

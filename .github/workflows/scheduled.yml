@@ -22,6 +22,15 @@ jobs:
           persist-credentials: false
       - run: sudo make faults SHARD=${{ matrix.shard }}/${{ strategy.job-total }}
 
+  published-images:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: sudo env DBFLEET_LAB_ENGINES=1 make container-faults
+
   other-pythons:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
