@@ -19,7 +19,7 @@ from .._host import procfs
 from .._runtime import description
 from .._runtime.engine import image_of
 from .._runtime.view import DIRECTORY, locked
-from . import compose_files, docker_api, docker_create, recorder, stand_in
+from . import compose_files, docker_api, recorder, stand_in
 from .comparison import IMAGE, Forecast
 from .compose_project import LABEL, SUPPLY, Project
 from .definition import Definition, require_writable, unsafe
@@ -233,10 +233,16 @@ class Compose(Definition):
         """Return the command that also replaces the container, if it can. Compose creates the new one before it stops the old one."""
         self._replaced_with = ""
         replace = self._project.command(self._up("--no-start", "--force-recreate", "--timeout", str(seconds)))
-        if self.image() and self._is_outdated() and not docker_create.relabels(self.described["HostConfig"]):
+        if self.image() and self._is_outdated() and not self._relabels():
             self._replaced_with = self.reference()
             return replace
         return super(Compose, self).stop_command(seconds)
+
+    def _relabels(self):
+        # type: () -> bool
+        """Return whether a mount has the option Z, with which a new container would take the data from the running one."""
+        volumes = self._service().get("volumes") or ()
+        return any((volume.get("bind") or {}).get("selinux") == "Z" for volume in volumes)
 
     def replace(self):
         # type: () -> None

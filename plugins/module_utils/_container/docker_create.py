@@ -62,17 +62,14 @@ def create(engine, request):
         engine.call(["network", "disconnect", mode, request.name])
 
 
-def relabels(host_config):
-    # type: (Dict[str, Any]) -> bool
-    """Return whether a mount has the option Z. From version 26 on, Docker then locks other containers out of it at the creation."""
-    return any(_without_relabelling(bind) != bind for bind in host_config.get("Binds") or ())
-
-
 def defer_relabelling(request):
     # type: (Request) -> Request
-    """Return the request for a container that can exist beside one with the same mounts. request_like() reverses this."""
+    """Return the request for a container that can exist beside one with the same mounts. request_like() reverses this.
+
+    From version 26 on, Docker applies the option Z when it creates a container, and SELinux then locks the others out of the mount.
+    """
     host_config = request.body["HostConfig"]
-    if not relabels(host_config):
+    if all(_without_relabelling(bind) == bind for bind in host_config.get("Binds") or ()):
         return request
     body = dict(request.body)
     body["HostConfig"] = dict(host_config, Binds=[_without_relabelling(bind) for bind in host_config["Binds"]])
