@@ -24,7 +24,18 @@ minor_changes:
   - influxdb_info - add ``members`` to ``gather``.
   - influxdb_hinted_handoff_info - ``enabled`` is null if the node does not report the setting.
   - "``make differential`` compares how two versions answer the same requests."
+  - Containers - preflight names each difference between the running container and the one that its definition would create, and the variable behind it.
+    ``fleet_container_variables`` supplies the variables of a start script.
+  - Containers - the service comparison covers the container's settings (``container-changed``), its published addresses (``access-network``), whether it
+    answers there and under its names (``clients-cut-off``), and its health check (``health-failed``), which also runs before the stop.
+  - Containers - preflight warns of another variant of the image, an unhealthy container, and a host port that the engine chooses.
+  - Containers - another image of the running version, such as ``couchdb:3.5.2.1``, is installed like a new revision of a package.
+  - status - an unhealthy container is ``degraded``, and ``container_health`` has the engine's verdict.
 bugfixes:
+  - Containers - refuse an unapplied change of a volume or network, and an image that keeps its data elsewhere.
+  - Containers - no longer refuse projects of docker-compose 1, an ``.env`` that is also an ``env_file``, a broken inactive profile, lists of included
+    files, options such as ``--read-only=True``, or one image in different stores. Root's ``podman login`` is found.
+  - Containers - a rollback never writes a moving tag. A new container no longer relabels the running one's data, or keeps a random MAC address.
   - influxdb - refuse the members of a 0.11 cluster, which were taken for standalone servers and split.
   - influxdb_enterprise - refuse a data node without a usable ``client.json``, and a meta node without ``raft.db``. A data node that serves no
     database stays drained.
