@@ -27,6 +27,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 Forecast = collections.namedtuple("Forecast", ["container", "side_effects"])
 """container: the description of the next one, or {} if it is not known. side_effects: what else its creation would do, as names."""
 IMAGE = "the image"
+NETWORK_OWNER = description.NETWORK + "of another container"
 VITAL = (
     description.NAME, description.USER, description.COMMAND, description.ENTRY_POINT, description.HOST_NAME, description.VARIABLE,
     description.MOUNT, description.PORT, description.NETWORK, description.ALIASES, description.OPTION,
@@ -90,10 +91,22 @@ def compare(definition):
         for name in description.differing(now, then, defaults, defaults):
             if name not in ignored:
                 differences.add(name, now.get(name, ""), then.get(name, ""))
+        owner, next_owner = (_network_owner(definition.engine, container) for container in (running, forecast.container))
+        if owner and next_owner and owner != next_owner:
+            differences.add(NETWORK_OWNER, owner, next_owner)
     elif not forecast.side_effects:
         differences.gap = "a script or a shell creates it. Its files were not edited since the start"
     differences.vital += forecast.side_effects
     return differences
+
+
+def _network_owner(engine, container):
+    # type: (Any, Dict[str, Any]) -> str
+    """Return the name of the container whose network a container uses, as in a pod; or ""."""
+    kind, _colon, owner = container["HostConfig"]["NetworkMode"].partition(":")
+    if kind != "container":
+        return ""
+    return str(engine.inspect("container", owner).get("Name", "")).lstrip("/")
 
 
 def require_as_planned(definition):

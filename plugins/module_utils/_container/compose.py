@@ -145,6 +145,10 @@ class Compose(Definition):
         recording = recorder.Recording(self.engine, running, hides_running=self._project.is_version_1)
         arguments = self._recorded_arguments()
         with recorder.listening(recording, DIRECTORY) as address:
+            # A wrapper that chooses the engine itself would really stop the server.
+            self._project.run(["ps", "--quiet", self._project.service], {"DOCKER_HOST": address})
+            if not recording.was_used:
+                raise unsafe("Root's Compose ignores DOCKER_HOST, so it cannot be tested", "put Compose itself first in root's PATH")
             result = self._project.run(arguments, {"DOCKER_HOST": address})
         if len(recording.requests) > 1:
             raise unsafe("The service {0} has several containers".format(self._project.service), "give each server a service of its own")

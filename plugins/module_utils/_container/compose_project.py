@@ -214,5 +214,8 @@ def outline(text):
         return text.strip()
     mapping = {}
     for key, value in zip(entries[1::2], entries[2::2]):
-        mapping[key.strip("'")] = outline(value) if value.startswith("\n") else value.strip().strip("'")
+        if value.startswith("\n"):
+            mapping[key.strip("'")] = outline(value)
+        elif value.strip() != "{}":
+            mapping[key.strip("'")] = value.strip().strip("'")
     return mapping

@@ -55,6 +55,7 @@ class Definition(object):
         self.files = []  # type: List[str]
         self.environ = {}  # type: Dict[str, str]
         """The environment of stop_command() and start_command()."""
+        self._was_compared = False
 
     def reference(self):
         # type: () -> str
@@ -79,11 +80,22 @@ class Definition(object):
         # type: (str) -> None
         """Make the next start run another image. The running container stays as it is."""
         edits = self.edits(reference)
-        is_return = self.engine.inspect("image", reference).get("Id") == self.container.inspect().get("Image")
-        if self.container.server() and not is_return:
-            comparison.require_as_planned(self)
+        self.require_as_planned(reference)
         for path, text in sorted(edits.items()):
             rewrite(path, text)
+
+    def require_as_planned(self, reference):
+        # type: (str) -> None
+        """Raise FleetError if the running server is to get another image, and its new container would differ in more."""
+        if self.container.server() and self.engine.inspect("image", reference).get("Id") != self.container.inspect().get("Image"):
+            comparison.require_as_planned(self)
+            self._was_compared = True
+
+    def require_compared(self):
+        # type: () -> None
+        """Compare before a stop that set_image() did not precede, as in a resumed change."""
+        if not self._was_compared:
+            self.require_as_planned(self.reference())
 
     def forecast(self, running):
         # type: (Dict[str, Any]) -> comparison.Forecast

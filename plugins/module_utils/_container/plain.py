@@ -141,6 +141,10 @@ class Plain(Definition):
             self._discard()
             raise
 
+    def require_compared(self):
+        # type: () -> None
+        """The successor was compared when it was created."""
+
     def _create(self, model, image, name, reference):
         # type: (Dict[str, Any], Dict[str, Any], str, str) -> None
         config = own_config(model, image, self._kept)

@@ -69,11 +69,13 @@ class Recording(object):
         self.requests = []  # type: List[Request]
         self.side_effects = []  # type: List[str]
         """What the client would do to anything but that container."""
+        self.was_used = False
         self.is_complete = False
         """Whether the client has created the new container and turned to the old one. It then gets an error."""
 
     def answer(self, method, path, body):
         # type: (str, str, bytes) -> Response
+        self.was_used = True
         parts = _PATH.match(path)
         if not parts:
             return _json(400, {"message": "not a path"})

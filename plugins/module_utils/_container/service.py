@@ -109,6 +109,7 @@ class EngineService(_Common, Sysv):
     def stop(self):
         # type: () -> None
         definition = self._packages.definition
+        definition.require_compared()
         self._stop_with(definition.stop_command(int(STOP_LIMIT)), definition.environ)
 
     def start(self):
@@ -134,6 +135,7 @@ class UnitService(_Common, Systemd):
     def stop(self):
         # type: () -> None
         """The units that require this one keep running."""
+        self._packages.definition.require_compared()
         self._unit.allow_stops()
         self._stop_with(["systemctl", "stop", "--job-mode=ignore-requirements", self.name])
 

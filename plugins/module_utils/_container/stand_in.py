@@ -70,7 +70,11 @@ def of_request(container, request, image_id):
 
 def _as_podman_shows(described, host_config, running):
     # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> None
-    """Adapt a description to Podman, which does not show whether a client of its API asked for a port or an address."""
+    """Adapt a description to Podman, which does not show whether a client of its API asked for a port, an address or a limit."""
+    limits = described["HostConfig"].get("Ulimits") or []
+    left_to_podman = set(description.LIMITS_AT_START).difference(limit["Name"] for limit in limits)
+    limits += [limit for limit in running["HostConfig"].get("Ulimits") or () if limit["Name"] in left_to_podman]
+    described["HostConfig"]["Ulimits"] = limits
     for port, bindings in (host_config.get("PortBindings") or {}).items():
         if not all(binding.get("HostPort") for binding in bindings or ()):
             described["HostConfig"]["PortBindings"][port] = bindings

@@ -32,27 +32,22 @@ def run_file(view_root):
 
 def give(selection, variables):
     # type: (Dict[str, Any], Optional[Dict[str, str]]) -> None
-    """Set the variables of a run. With None, the saved ones apply."""
-    if variables is None:
-        files.remove_entry(run_file(selection["root"]))
-    elif variables != read(selection):
+    """Set the variables of a run. Without any, the saved ones apply."""
+    if variables:
         make_dir(os.path.dirname(selection["root"]))
         write_json(run_file(selection["root"]), variables)
+    else:
+        files.remove_entry(run_file(selection["root"]))
 
 
 def read(selection):
     # type: (Dict[str, Any]) -> Dict[str, str]
-    given = run_file(selection["root"])
-    if os.path.exists(given):
-        return read_json(given)
-    return read_json(os.path.join(selection["state_dir"], SAVED))
+    return read_json(run_file(selection["root"])) or read_json(os.path.join(selection["state_dir"], SAVED))
 
 
 def save(selection):
     # type: (Dict[str, Any]) -> None
     """Keep the variables in the state directory."""
-    path, variables = os.path.join(selection["state_dir"], SAVED), read(selection)
+    variables = read(selection)
     if variables:
-        write_json(path, variables, durable=True)
-    else:
-        files.remove_entry(path)
+        write_json(os.path.join(selection["state_dir"], SAVED), variables, durable=True)

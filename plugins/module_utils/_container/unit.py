@@ -14,6 +14,8 @@ import re
 
 from .._host import procfs, restart, unit_files
 from .._host.command import run_command
+from .._host.files import digest_of
+from .._host.store import read_json, write_json
 from .._runtime.engine import image_of, labels, name_of, pid_of
 from . import run_options, stand_in, unit_command
 from .comparison import Forecast
@@ -28,6 +30,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 CREATES = re.compile(r"(?m)^\s*Image\s*=|\b(docker|podman)\b.* (run|create)\b")
 WORD = re.compile(r"""(?<![^\s="'])({0})((?::(?:{1}|\$\{{?\w+\}}?))?(?:@{2})?)(?![^\s"'\\])""".format(REPOSITORY, TAG, DIGEST))
 SCRIPT_BYTES = 1 << 16
+OWN_EDITS = "stage/edits.json"
+"""In the state directory: the digest of each file in which only the image was changed."""
 
 
 def find(container):
@@ -138,8 +142,26 @@ class Unit(Definition):
 
     def _edited_since_start(self, running):
         # type: (Dict[str, Any]) -> List[str]
+        """Return the files that somebody else has edited since the container started."""
         first = procfs.process(pid_of(running))
         if not first:
             return []
-        paths = self.files + unit_command.inputs_of_script("\n".join(self._texts().values()))
-        return [path for path in sorted(set(paths)) if restart.is_newer(path, first.started)]
+        own_edits = read_json(self._own_edits_path())
+        edited = []
+        for path in sorted(set(self.files + unit_command.inputs_of_script("\n".join(self._texts().values())))):
+            if not restart.is_newer(path, first.started) or os.path.basename(path).startswith("dbfleet-"):
+                continue
+            if own_edits.get(path) != digest_of(path):
+                edited.append(path)
+        return edited
+
+    def _own_edits_path(self):
+        # type: () -> str
+        return os.path.join(self.container.selection["state_dir"], OWN_EDITS)
+
+    def set_image(self, reference):
+        # type: (str) -> None
+        paths = set(self.edits(reference)).difference(self._edited_since_start(self.container.inspect()))
+        super(Unit, self).set_image(reference)
+        if paths:
+            write_json(self._own_edits_path(), {path: digest_of(path) for path in paths})

@@ -33,6 +33,7 @@ VARIABLE, LABEL, MOUNT, PORT = "the variable ", "the label ", "the mount at ", "
 NETWORK, ALIASES, OPTION, FIELD = "the network ", "the aliases on ", "the option ", "the setting "
 ANONYMOUS_VOLUME = "an anonymous volume"
 ANY_PORT = "any"
+LIMITS_AT_START = ("RLIMIT_NOFILE", "RLIMIT_NPROC")
 SHORT_ID = re.compile(r"[0-9a-f]{12}\Z")
 """A host name or an alias that the engine chose. A copy that Watchtower or Portainer has made keeps that of its predecessor."""
 
@@ -206,6 +207,9 @@ def _other_fields(container):
         fields["RestartPolicy"] = None
     if fields["NetworkMode"].startswith("container:"):  # the start copies it from the other container
         fields["Domainname"] = None
+    for field in ("CapAdd", "CapDrop"):  # newer clients add the prefix
+        fields[field] = list({re.sub("^CAP_", "", name.upper()) for name in fields.get(field) or ()})
+    fields["Ulimits"] = [limit for limit in fields.get("Ulimits") or () if not _is_limit_of_podman(container, limit["Name"])]
     named = {}
     for field, value in fields.items():
         if field in _READ_BY_NAME or field in _OF_THE_CLIENT:
@@ -214,6 +218,15 @@ def _other_fields(container):
             value = sorted(value, key=_text)
         named[FIELD + field] = _text(value)
     return named
+
+
+def _is_limit_of_podman(container, name):
+    # type: (Dict[str, Any], str) -> bool
+    """Return whether the container's command leaves a limit to Podman, which may set it only at the start."""
+    has_command = {"run", "create"}.intersection(container["Config"].get("CreateCommand") or ())
+    if not has_command or name not in LIMITS_AT_START:
+        return False
+    return name[len("RLIMIT_") :].lower() not in " ".join(_podman_values(container, "--ulimit")).lower()
 
 
 def _mounts(container):
@@ -285,12 +298,18 @@ def _networks(container):
         named[NETWORK_MODE] = mode
         return named
     for network, endpoint in endpoints.items():
-        # A container is always known by its own names.
-        aliases = set(endpoint.get("Aliases") or ()).difference([name_of(container), host_name])
+        # Podman 3 shows no aliases before the start. A container is always known by its own names.
+        aliases = set(endpoint.get("Aliases") or ()).union(_podman_aliases(container))
+        aliases.difference_update([name_of(container), host_name])
         named[NETWORK + network] = ", ".join(["connected"] + _fixed_properties(container, network, endpoint))
         named[ALIASES + network] = ", ".join(sorted(alias for alias in aliases if not SHORT_ID.match(alias)))
         named["the links on " + network] = _text(sorted(set(endpoint.get("Links") or ())))
     return named
+
+
+def _podman_aliases(container):
+    # type: (Dict[str, Any]) -> List[str]
+    return [alias for value in _podman_values(container, "--network-alias") for alias in value.split(",")]
 
 
 def _fixed_properties(container, network, endpoint):

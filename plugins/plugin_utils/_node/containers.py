@@ -39,8 +39,8 @@ def select(fleet: Fleet) -> None:
         _require_path(fleet)
 
 
-def _start_variables(fleet: Fleet) -> dict[str, str] | None:
-    """Return fleet_container_variables as text. None lets the node use those of its last upgrade."""
+def _start_variables(fleet: Fleet) -> dict[str, str]:
+    """Return fleet_container_variables as text."""
     if not isinstance(fleet.container_variables, Mapping):
         raise FleetError("fleet_container_variables is not a dictionary", remedy="give it as {NAME: VALUE}")
     variables = {}
@@ -52,9 +52,7 @@ def _start_variables(fleet: Fleet) -> dict[str, str] | None:
                 remedy="give each variable a name as in a shell, and put its value in quotes",
             )
         variables[name] = str(value)
-    if variables or fleet.direction == "upgrade":
-        return variables
-    return None
+    return variables
 
 
 def refresh(fleet: Fleet) -> None:

@@ -29,6 +29,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._container import 
     start_variables,
     unit_command,
 )
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._container.definition import Definition
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime import description, view
@@ -159,7 +160,7 @@ def test_a_successor_gets_the_option_z_only_with_its_final_name():
 
 def definition_with(forecast, expected=(), is_serving=True):
     runtime = Fake(described=lambda: (RUNNING, {"Config": {}}), server=lambda: is_serving, selection={"expected": expected})
-    return Fake(container=runtime, forecast=forecast, follows_image=lambda: ["the variable TAG"])
+    return Fake(container=runtime, engine=None, forecast=forecast, follows_image=lambda: ["the variable TAG"])
 
 
 def test_differences_are_weighed_and_show_no_secret():
@@ -169,6 +170,36 @@ def test_differences_are_weighed_and_show_no_secret():
     texts = differences.texts(differences.vital, {"the name": ["NAME"]})
     assert texts == ["the name (db -> other; depends on NAME)", "the variable PW", "the network n"]
     assert (differences.acceptable, differences.harmless, differences.gap) == (["the setting Memory"], ["the setting LogConfig"], "")
+
+
+def test_another_pod_is_a_difference():
+    running, other = [dict(RUNNING, HostConfig={"NetworkMode": "container:" + owner}) for owner in "ab"]
+    definition = definition_with(lambda _running: comparison.Forecast(other, []))
+    definition.container.described = lambda: (running, {"Config": {}})
+    definition.engine = Fake(inspect=lambda _kind, name: {"Name": name + "-infra"})
+    assert comparison.compare(definition).values == {comparison.NETWORK_OWNER: "a-infra -> b-infra"}
+
+
+def test_a_resumed_change_is_compared_before_the_stop():
+    runtime = definition_with(None).container
+    vars(runtime).update(inspect=lambda: RUNNING, engine=Fake(inspect=lambda _kind, name: {"Id": name}))
+    definition = Definition(runtime, RUNNING)
+    vars(definition).update(reference=lambda: "old", forecast=lambda _running: comparison.Forecast({}, ["the network n"]))
+    definition.require_compared()
+    definition.reference = lambda: "new"
+    with pytest.raises(FleetError, match="the network n"):
+        definition.require_compared()
+
+
+def test_a_compose_that_bypasses_the_recording_gets_no_up(runtime, monkeypatch):
+    monkeypatch.setattr(docker_api, "send", lambda *_arguments: None)
+    monkeypatch.setattr(compose.procfs, "pids", list)
+    service, calls = service_with(""), []
+    vars(service._project).update(is_version_1=False, known_variables=set)
+    service._project.run = lambda words, _environ=None: calls.append(words) or Result(0, "", "")
+    with pytest.raises(FleetError, match="ignores DOCKER_HOST"):
+        service.forecast(RUNNING)
+    assert calls == [["up", "--help"], ["ps", "--quiet", "db"]]
 
 
 def test_only_the_differences_of_preflight_may_remain():
@@ -246,9 +277,9 @@ def test_the_variable_behind_a_difference_is_found_by_trying_it():
 
 @pytest.mark.parametrize("requested,is_same", [("10.0.0.2", True), ("10.0.0.3", False)])
 def test_podman_shows_a_requested_address_only_by_having_it(requested, is_same):
-    running = {"State": {"Running": True, "Pid": 5}, "NetworkSettings": {"Networks": {"n": {"IPAddress": "10.0.0.2"}}}}
+    running = dict(RUNNING, State={"Running": True, "Pid": 5}, NetworkSettings={"Networks": {"n": {"IPAddress": "10.0.0.2"}}})
     endpoint = {"IPAMConfig": {"IPv4Address": requested}}
-    stand_in._as_podman_shows({"NetworkSettings": {"Networks": {"n": endpoint}}}, {}, running)
+    stand_in._as_podman_shows({"HostConfig": {}, "NetworkSettings": {"Networks": {"n": endpoint}}}, {}, running)
     assert (endpoint["IPAMConfig"] is None) == is_same
 
 
@@ -256,7 +287,7 @@ def test_the_output_of_docker_compose_1_is_read():
     text = "services:\n  db:\n    environment:\n      A: 'b: c'\n    image: influxdb:1.8.10\n"
     text += "    ports:\n    - target: 1\n      x: y\nvolumes:\n  d: {}\n"
     service = {"environment": {"A": "b: c"}, "image": "influxdb:1.8.10", "ports": "- target: 1\n  x: y"}
-    assert compose_project.outline(text) == {"services": {"db": service}, "volumes": {"d": "{}"}}
+    assert compose_project.outline(text) == {"services": {"db": service}, "volumes": {}}
 
 
 def test_a_units_command_is_read_from_its_files(monkeypatch, tmpdir):
@@ -272,7 +303,7 @@ def test_a_units_command_is_read_from_its_files(monkeypatch, tmpdir):
     assert (invocation.directory, invocation.environ["ON"]) == ("/srv", "127.0.0.1")
 
 
-def test_start_variables_outlast_a_boot_until_others_are_given(tmpdir):
+def test_start_variables_outlast_a_boot_and_a_run_without_any(tmpdir):
     selection = {"root": str(tmpdir / "run/db"), "state_dir": str(tmpdir)}
     saved = tmpdir.mkdir("stage") / "variables.json"
     start_variables.give(selection, {"A": "1"})
@@ -280,8 +311,6 @@ def test_start_variables_outlast_a_boot_until_others_are_given(tmpdir):
     tmpdir.join("run").remove()
     assert start_variables.read(selection) == json.loads(saved.read()) == {"A": "1"} and not saved.stat().mode & 0o077
     start_variables.give(selection, {"A": "of a dry run"})
-    start_variables.give(selection, None)
-    assert start_variables.read(selection) == {"A": "1"}
+    assert start_variables.read(selection) == {"A": "of a dry run"}
     start_variables.give(selection, {})
-    start_variables.save(selection)
-    assert start_variables.read(selection) == {} and not saved.exists()
+    assert start_variables.read(selection) == {"A": "1"}

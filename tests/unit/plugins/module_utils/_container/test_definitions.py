@@ -90,6 +90,7 @@ def unit_of(tmpdir, text):
     runtime = Store()
     runtime.inspect = lambda *_arguments: {}
     runtime.server = lambda: None
+    runtime.selection = {"state_dir": tmpdir.ensure_dir("stage").dirname}
     return unit.Unit(runtime, container(), "db.service", [str(tmpdir / "db.container")], [])
 
 
@@ -104,6 +105,16 @@ def unit_of(tmpdir, text):
 def test_a_unit_changes_only_its_image(tmpdir, text):
     unit_of(tmpdir, text.replace("@", "1.8.10")).set_image(NEW)
     assert tmpdir.join("db.container").read() == text.replace("@", "1.12.4")
+
+
+def test_only_the_edits_of_others_make_a_script_unknown(tmpdir, monkeypatch):
+    monkeypatch.setattr(unit.procfs, "process", lambda pid: pid and unit.procfs.Process(pid, 0, 1.0, False))
+    definition = unit_of(tmpdir, "docker run --name db " + OLD)
+    definition.files.append(str(tmpdir.ensure("dbfleet-start.conf")))
+    definition.set_image(NEW)
+    assert definition._edited_since_start(container()) == []
+    tmpdir.join("db.container").write(" -x", "a")
+    assert definition._edited_since_start(container()) == definition.files[:1]
 
 
 @pytest.mark.parametrize("text", ["\nImage=db.image", "\nImage=influxdb:1.8.10\nExecStartPre=podman run influxdb:1.7.0"])

@@ -76,6 +76,11 @@ def test_another_spelling_is_no_difference(path, value):
     assert differing(RUNNING, changed(path, value)) == []
 
 
+def test_clients_spell_capabilities_differently():
+    old, new = [changed(["HostConfig", "CapAdd"], names) for names in (["chown", "KILL"], ["CAP_KILL", "CAP_CHOWN"])]
+    assert differing(old, new) == []
+
+
 def test_a_directory_is_known_by_its_real_path(tmpdir):
     tmpdir.join("link").mksymlinkto(tmpdir.mkdir("real"))
     mounts = [{"Type": "bind", "Source": str(tmpdir / name), "Destination": "/data/", "RW": True} for name in ("link", "real", "other")]
@@ -102,7 +107,10 @@ def test_what_podman_decides_at_the_start_is_no_difference():
     created["OCIRuntime"] = "runc"
     started = changed(["Config", "Env"], ["A=1", "HOME=/root", "S=***"], created)
     started["HostConfig"]["PortBindings"]["8086/tcp"][0]["HostPort"] = "40000"
+    started["HostConfig"]["Ulimits"] = [{"Name": "RLIMIT_NOFILE", "Soft": 1, "Hard": 1}]
     assert differing(created, started) == []
+    with_limit = changed(["Config", "CreateCommand"], started["Config"]["CreateCommand"] + ["--ulimit", "nofile=1"], started)
+    assert differing(created, with_limit) == ["the setting Ulimits"]
     started["Config"]["CreateCommand"][-2] = "10.0.0.3"
     assert differing(created, started) == ["the option --ip"]
 

@@ -88,13 +88,9 @@ def test_a_variable_is_named_in_the_remedy_of_a_difference():
     assert found["remedy"].startswith("if a start script sets UID, give") and "fleet_accept" not in found["remedy"]
 
 
-@pytest.mark.parametrize(
-    ("given", "direction", "expected"),
-    [({"UID": 5}, "rollback", {"UID": "5"}), ({}, "upgrade", {}), ({}, "rollback", None)],
-)
-def test_a_rollback_has_the_start_variables_of_its_upgrade(given, direction, expected):
-    fleet, _modules = scripted(Fleet, fleet_container_variables=given, direction=direction)
-    assert containers._start_variables(fleet) == expected
+def test_start_variables_reach_the_node_as_text():
+    fleet, _modules = scripted(Fleet, fleet_container_variables={"UID": 5})
+    assert containers._start_variables(fleet) == {"UID": "5"}
 
 
 @pytest.mark.parametrize("given", ["A=1", {"A B": "1"}, {"A": True}, {"A": 1.10}, {"A": None}])
