@@ -110,7 +110,7 @@ def test_the_manual_moves_data_out_of_an_anonymous_volume(one):
 def test_refusals_of_compose(one):
     one.project()
     one.sh(NODE, "cd /srv/p; echo MY_PASSWORD=other >> db.env; sed -i s,./data,./empty, compose.yml")
-    one.refuses("container-pending", "the variable MY_PASSWORD, the mount at /var/lib/influxdb")
+    one.refuses("container-pending", "the mount at /var/lib/influxdb", "the variable MY_PASSWORD")
     one.project(PROJECT + "  backup:\n    image: influxdb:${TAG}\n    command: sleep 999\n")
     one.refuses("container-definition", "backup")
     one.sh(NODE, "mv /srv/p/compose.yml /srv/p/gone")
