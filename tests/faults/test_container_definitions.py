@@ -25,7 +25,7 @@ services:
     env_file: .env
     environment: [MY_PASSWORD]
     ports: ["${PUBLISH_ON:-8086}:8086"]
-    volumes: ["data:/var/lib/influxdb:Z"]
+    volumes: ["data:/var/lib/influxdb:Z", "${PWD}/.env:/project.env:ro"]
     networks: {back: {aliases: [tsdb]}}
   app:
     image: influxdb:1.8.10

@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import ctypes
 import json
 import os
 import pwd
@@ -32,9 +33,31 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 LABEL = "com.docker.compose."
-OVERLAID = ["unshare", "--mount", "sh", "-c", 'mount --make-rprivate / && mount --bind "$0" "$1" && shift && exec "$@"']
-"""Runs a command that alone sees one file in place of another."""
-SUPPLY = "if a start script sets variables, give them in fleet_container_variables"
+SUPPLY = "if a start script sets variables, give them all in fleet_container_variables"
+CLONE_NEWNS, MS_BIND, MS_REC, MS_PRIVATE = 0x20000, 0x1000, 0x4000, 0x40000
+
+
+class Overlay(object):
+    """Lets one command see a file in place of another. It takes the place of an account in run_command().
+
+    unshare(1) would need a shell to mount the file, and a shell changes variables such as PWD.
+    """
+
+    def __init__(self, replacement, path):
+        # type: (str, str) -> None
+        self._replacement, self._path = to_bytes(replacement), to_bytes(path)
+        self._libc = ctypes.CDLL(None, use_errno=True)
+
+    def switch(self):
+        # type: () -> None
+        """Prepare the child process, or end it."""
+        if self._libc.unshare(CLONE_NEWNS):
+            os._exit(1)
+        # Otherwise the next mount would reach the host.
+        if self._libc.mount(None, b"/", None, ctypes.c_ulong(MS_REC | MS_PRIVATE), None):
+            os._exit(1)
+        if self._libc.mount(self._replacement, self._path, None, ctypes.c_ulong(MS_BIND), None):
+            os._exit(1)
 
 
 class Project(object):
@@ -162,7 +185,7 @@ class Project(object):
         with tempfile.NamedTemporaryFile(dir=view.DIRECTORY) as copy:
             copy.write(to_bytes(text))
             copy.flush()
-            return self._parsed(run_command(OVERLAID + [copy.name, path] + self.command(self._config()), self.environ))
+            return self._parsed(run_command(self.command(self._config()), self.environ, account=Overlay(copy.name, path)))
 
     def model_with_variable(self, name, value):
         # type: (str, str) -> Dict[str, Any]
@@ -193,7 +216,7 @@ class Project(object):
         cause = self.error_of(result) if result.rc else "it has no service " + self.service
         unset = sorted(set(re.findall(r"(\w+)\W* variable is not set", result.err)))
         if unset:
-            cause += " (not set: {0})".format(name_list(unset))
+            cause += " (not set: {0})".format(", ".join(unset))
         remedy = "correct it until docker compose config works; " + SUPPLY
         return unsafe("Compose cannot use {0}: {1}".format(self.files[0], cause), remedy)
 

@@ -89,7 +89,7 @@ def _pending(found: Facts) -> Iterator[Finding]:
         message = f"The definition would now create another container, with differences in {', '.join(differences)}"
         remedy = f"make the definition match the container, or apply it with the image of {found['running']} and check the server"
         if variables := found["pending_variables"]:
-            remedy = f"if a start script sets {name_list(variables)}, give its values in fleet_container_variables. Otherwise {remedy}"
+            remedy = f"if a start script sets {', '.join(variables)}, give its values in fleet_container_variables. Otherwise {remedy}"
         if found["pending"]:
             yield finding("container-pending", "error", message, remedy)
         else:
