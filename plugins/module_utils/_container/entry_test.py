@@ -117,8 +117,9 @@ def _attempt(container, running, directory, image, account, check):
             attempt.locations = locations.ask(package, pid, functools.partial(test.run_beside, pid))
             attempt.config_content = locations.read_config(pid, attempt.locations.start)
         except (FleetError, EnvironmentError) as error:
-            attempt.start_error = test.error() if test.has_exited() else ""
-            attempt.start_error = attempt.start_error or problem_of(error)
+            attempt.start_error = problem_of(error)
+            if test.has_exited():
+                attempt.start_error = test.error() or attempt.start_error
             attempt.locations = None
             return attempt
 
@@ -147,7 +148,9 @@ def _await_server(test, ports):
         return pid
     if test.has_exited():
         raise FleetError("it exits without a message")
-    other_ports = sorted(port for pid in test.servers() for port in locations.listeners(pid))
+    other_ports = []  # type: List[int]
+    for pid in test.servers():
+        other_ports += sorted(locations.listeners(pid))
     if other_ports:
         raise FleetError("it listens on the ports {0}, and the running server on {1}".format(other_ports, ports))
     raise FleetError("it does not listen after {0} seconds: {1}".format(START_SECONDS, test.error() or "no output"))

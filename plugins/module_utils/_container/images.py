@@ -106,14 +106,16 @@ def _test(container, record, earlier, path):
 def _identity(image):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     """An image that was loaded from a file has only its id."""
-    digests = [parse(one).digest for one in image.get("RepoDigests") or ()]
+    digests = [parse(name).digest for name in image.get("RepoDigests") or ()]
     return {"id": image["Id"], "digests": digests + ["sha256:" + image["Id"].rpartition(":")[2]]}
 
 
 def _obtain(engine, source, revision):
     # type: (Any, str, str) -> Dict[str, Any]
     """Pull an image, and describe it. One that is on the node serves if no registry has it. revision: the planned one, or ""."""
-    image = engine.inspect("image", source) if revision else {}  # detection has pulled it
+    image = {}  # type: Dict[str, Any]
+    if revision:  # detection has pulled it
+        image = engine.inspect("image", source)
     cause = "it is not on the node"
     if not image:
         if not source.startswith("localhost/"):

@@ -20,6 +20,7 @@ import re
 from .._errors import FleetError
 from .._host import procfs
 from .._runtime import view
+from .._runtime.container import DEFAULT_CONFIG
 from .._runtime.successor import Start
 
 try:
@@ -99,27 +100,16 @@ def _resolved(pid, start, path):
     return str(view.inside(_root(pid), os.path.join(start.directory, path))[len(_root(pid)) :])
 
 
-def flag_value(args, name):
-    # type: (List[str], str) -> str
-    """Return the value of a flag with one or two dashes, or "". The last one counts."""
-    value = ""
-    for word, following in zip(args, args[1:] + [""]):
-        flag, equals, attached = word.partition("=")
-        if flag in ("-" + name, "--" + name):
-            value = attached if equals else following
-    return value
-
-
 def _config_candidates(package, start):
     # type: (str, Start) -> List[str]
     """Return the files of which InfluxDB reads the first that exists."""
     named = start.environ.get(CONFIG_VARIABLES[package], "")
     if package == "influxdb2":
         return [named] + [os.path.join(named, name) for name in V2_CONFIG_NAMES]
-    named = flag_value(start.args, "config") or named
+    named = procfs.flag_value(start.args, "config") or named
     if named:
         return [named]
-    return [os.path.join(start.environ.get("HOME", "/"), ".influxdb/influxdb.conf"), "/etc/influxdb/influxdb.conf"]
+    return [os.path.join(start.environ.get("HOME", "/"), ".influxdb/influxdb.conf"), DEFAULT_CONFIG]
 
 
 def _ask_influxdb(package, pid, start, run):
@@ -136,7 +126,7 @@ def _ask_influxdb(package, pid, start, run):
 
     def setting(section, key):
         # type: (str, str) -> str
-        return flag_value(start.args, key) or printed_value(printed.out, section, key)
+        return procfs.flag_value(start.args, key) or printed_value(printed.out, section, key)
 
     paths = {place.label: setting(place.section, place.key) for place in PLACES[package]}
     if package == "influxdb2":
@@ -149,7 +139,9 @@ def _ask_influxdb(package, pid, start, run):
         raise FleetError("influxd {0} does not print its paths and its port (exit code {1})".format(command, printed.rc))
 
     data = {label: _resolved(pid, start, path) for label, path in paths.items()}
-    configuration = [_resolved(pid, start, start.config)] if start.config else []
+    configuration = []
+    if start.config:
+        configuration.append(_resolved(pid, start, start.config))
     return Locations(start, procfs.account_of(pid), data, configuration, "", [int(port)])
 
 
@@ -177,7 +169,7 @@ def _ask_couchdb(pid, start):
             named.append(word)
     configuration = [_resolved(pid, start, path) for path in named or [COUCHDB_LOCAL_D]]
 
-    node_name = flag_value(start.args, "name") or flag_value(start.args, "sname")
+    node_name = procfs.flag_value(start.args, "name") or procfs.flag_value(start.args, "sname")
     ports = sorted(listeners(pid))
     fixed_ports = [port for port in ports if port < FIRST_RANDOM_PORT]
     return Locations(start, procfs.account_of(pid), data, configuration, node_name, fixed_ports)

@@ -47,8 +47,9 @@ def other_logins(engine_name, environ, root_home):
     has_other_home = environ.get("HOME", root_home) != root_home
     docker_config = os.path.join(root_home, ".docker")
     if engine_name == "docker":
-        is_due = has_other_home and _is_roots(os.path.join(docker_config, "config.json"))
-        return [{"DOCKER_CONFIG": docker_config}] if is_due else []
+        if has_other_home and _is_roots(os.path.join(docker_config, "config.json")):
+            return [{"DOCKER_CONFIG": docker_config}]
+        return []
 
     directories = [environ.get("XDG_RUNTIME_DIR"), ROOT_RUNTIME_DIR, environ.get("XDG_CONFIG_HOME")]
     paths = [os.path.join(directory, PODMAN_FILE) for directory in directories if directory]

@@ -139,6 +139,17 @@ def command_line(pid, proc="/proc"):
     return [word for word in read_text("{0}/{1}/cmdline".format(proc, pid)).split("\0") if word]
 
 
+def flag_value(args, name):
+    # type: (List[str], str) -> str
+    """Return the value of a flag with one or two dashes, or "". The last one counts."""
+    value = ""
+    for word, following in zip(args, args[1:] + [""]):
+        flag, equals, attached = word.partition("=")
+        if flag in ("-" + name, "--" + name):
+            value = attached if equals else following
+    return value
+
+
 def open_files(pid, proc="/proc"):
     # type: (int, str) -> List[str]
     """Return the paths that a process has open or mapped, including deleted files. Raises like inspect()."""

@@ -36,6 +36,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SAVED = "stage/container.json"
 """In the state directory: the container and its server as they last ran. A stopped container may not exist."""
+DEFAULT_CONFIG = "/etc/influxdb/influxdb.conf"
 LOOKUP_PAUSE = 0.5
 LOOP_SECONDS = 5
 ENGINE_FAILED = 125
@@ -155,6 +156,18 @@ class Container(Host):
     def next_variables(self, service, files):
         # type: (str, List[str]) -> Dict[str, str]
         return dict(self.invocation()["environ"])
+
+    def config_file(self, detected):
+        # type: (str) -> str
+        """A file that is not mounted belongs to the image, and another image can have it elsewhere."""
+        if self.layout.is_mounted(detected) or not self.server():
+            return detected
+        invocation = self.invocation()
+        named = procfs.flag_value(invocation["args"], "config") or invocation["environ"].get("INFLUXDB_CONFIG_PATH")
+        if named:
+            return str(self.layout.host_path(os.path.join(self.working_directory(), named)))
+        default = self.layout.host_path(DEFAULT_CONFIG)
+        return default if os.path.exists(default) else os.devnull
 
     def output(self, since):
         # type: (float) -> Optional[List[str]]

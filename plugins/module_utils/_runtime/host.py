@@ -83,6 +83,11 @@ class Host(object):
         """Return the environment of the server's next start. Without systemd, only the files count."""
         return unit_environment.at_next_start(service, run_command, files=files)
 
+    def config_file(self, detected):
+        # type: (str) -> str
+        """Return the configuration file of the InfluxDB 1.x that runs now. detected: the one from before the change."""
+        return detected
+
     def output(self, since):
         # type: (float) -> Optional[List[str]]
         """Return the server's last lines of output, or None if the runtime does not keep them."""

@@ -49,8 +49,8 @@ def revision(node: Facts, candidate: Facts) -> list[str]:
     available = node["package"].get("target_revision") or candidate.get("package_version") or ""
     if node.get("resume"):
         return [installed, available] if any(revisions_of(node["resume"].get("id", ""))) else []
-    if manager == "image":  # images have no order
-        return [installed, available] if available not in ("", installed) else []
+    if manager == "image" and available not in ("", installed):  # images have no order
+        return [installed, available]
     is_update = (
         manager in ("dpkg", "rpm") and candidate.get("manager", manager) == manager and same(installed, available)
     )

@@ -142,7 +142,8 @@ class InfluxdbObserver(Observer):
     def _configured(self):
         # type: () -> Dict[str, Any]
         environ, program = self._environment(), self.params["program"]
-        return settings.read(program, self.params["config"], environ, runtime().account(program, self.service))
+        config = runtime().config_file(self.params["config"])
+        return settings.read(program, config, environ, runtime().account(program, self.service))
 
     def _settings(self):
         # type: () -> Dict[str, Any]
