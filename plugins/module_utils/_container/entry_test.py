@@ -124,7 +124,7 @@ def _attempt(container, running, directory, image, account, check):
             return attempt
 
         attempt.differences = locations.differences(package, container.layout, running, attempt.locations)
-        attempt.differences += _address_differences(running.ports, container.server(), pid)
+        attempt.differences += _address_differences(running.ports, running.pid, pid)
         if check and not attempt.differences:
             _check_health(test, check, container.engine, attempt)
     return attempt
@@ -156,11 +156,11 @@ def _await_server(test, ports):
     raise FleetError("it does not listen after {0} seconds: {1}".format(START_SECONDS, test.error() or "no output"))
 
 
-def _address_differences(ports, server, new_pid):
-    # type: (List[int], Any, int) -> List[locations.Difference]
+def _address_differences(ports, running_pid, new_pid):
+    # type: (List[int], int, int) -> List[locations.Difference]
     """Return the ports that only one of the servers keeps on the loopback interface."""
     words = {True: "open to the network", False: "loopback only"}
-    running = locations.listeners(server.pid) if server else {}
+    running = locations.listeners(running_pid)
     new = locations.listeners(new_pid)
     return [
         locations.Difference("port {0}".format(port), words[running[port]], words[new[port]], "")

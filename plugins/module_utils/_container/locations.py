@@ -49,7 +49,7 @@ FIRST_RANDOM_PORT = 32768
 LOOPBACK = re.compile(r"([0-9A-F]{6}7F|0{16}FFFF0000[0-9A-F]{6}7F|0{24}01000000)\Z")
 """127.0.0.0/8 and ::1, as /proc/net shows them."""
 
-Locations = collections.namedtuple("Locations", ["start", "account", "data", "configuration", "node_name", "ports"])
+Locations = collections.namedtuple("Locations", ["pid", "start", "account", "data", "configuration", "node_name", "ports"])
 """data: a path by label. configuration: the files and directories that it reads. ports: those that clients need."""
 
 Difference = collections.namedtuple("Difference", ["what", "running", "new", "variable"])
@@ -142,7 +142,7 @@ def _ask_influxdb(package, pid, start, run):
     configuration = []
     if start.config:
         configuration.append(_resolved(pid, start, start.config))
-    return Locations(start, procfs.account_of(pid), data, configuration, "", [int(port)])
+    return Locations(pid, start, procfs.account_of(pid), data, configuration, "", [int(port)])
 
 
 def printed_value(text, section, key):
@@ -172,7 +172,7 @@ def _ask_couchdb(pid, start):
     node_name = procfs.flag_value(start.args, "name") or procfs.flag_value(start.args, "sname")
     ports = sorted(listeners(pid))
     fixed_ports = [port for port in ports if port < FIRST_RANDOM_PORT]
-    return Locations(start, procfs.account_of(pid), data, configuration, node_name, fixed_ports)
+    return Locations(pid, start, procfs.account_of(pid), data, configuration, node_name, fixed_ports)
 
 
 def differences(package, layout, running, new):

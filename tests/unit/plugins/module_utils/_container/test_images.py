@@ -220,7 +220,7 @@ def mount(source, target, is_writable=True):
 
 
 def located(data, configuration=(), node_name=""):
-    return locations.Locations(None, [0, 0], {"shards": data}, list(configuration), node_name, [8086])
+    return locations.Locations(1, None, [0, 0], {"shards": data}, list(configuration), node_name, [8086])
 
 
 @pytest.mark.parametrize(
