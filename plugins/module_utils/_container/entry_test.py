@@ -63,6 +63,18 @@ def run(container, image, account, staged_path):
 
     account: the one that the image declares. staged_path: the image's record.
     """
+    try:
+        return _run(container, image, account, staged_path)
+    except isolated.ExecFailed:
+        pass  # on cgroups v1, a reload of systemd can make a container impossible to enter, but not the next one
+    try:
+        return _run(container, image, account, staged_path)
+    except isolated.ExecFailed as error:
+        return {"start_unchecked": str(error)}, account
+
+
+def _run(container, image, account, staged_path):
+    # type: (Any, Dict[str, Any], List[int], str) -> Tuple[Dict[str, Any], List[int]]
     described, running_image = container.described()
     server = container.server()
     if not server:
@@ -116,7 +128,9 @@ def _attempt(container, running, directory, image, account, check):
             pid = _await_server(test, running.ports)
             attempt.locations = locations.ask(package, pid, functools.partial(test.run_beside, pid))
             attempt.config_content = locations.read_config(pid, attempt.locations.start)
-        except (FleetError, EnvironmentError) as error:
+        except (FleetError, EnvironmentError, isolated.ExecFailed) as error:
+            if isinstance(error, isolated.ExecFailed) and not test.has_exited():
+                raise
             attempt.start_error = problem_of(error)
             if test.has_exited():
                 attempt.start_error = test.error() or attempt.start_error

@@ -47,6 +47,8 @@ DATA = (".couch", ".view", ".tsm", ".wal", "_series", "shards", "replicationq")
 ADDED_BY_PODMAN = ("HOME", "HOSTNAME")
 HIDDEN_BY_PODMAN = "*******"
 """In place of the value of a variable that comes from a secret."""
+ENTERED = "entered\n"
+ANNOUNCE = "echo " + ENTERED
 HOST_NAME = re.compile(r"[A-Za-z0-9][\w.-]*\Z")
 
 
@@ -109,14 +111,28 @@ class Isolated(object):
         """Run a command as a server's user, with only these variables."""
         user = "{0}:{1}".format(*procfs.account_of(pid))
         shell = ["env", "-i", "PATH=" + environ.get("PATH", os.defpath), "sh"]
-        return self._engine.attempt(["exec", "--interactive", "--user", user, self._name] + shell, data=script(argv, environ))
+        arguments = ["exec", "--interactive", "--user", user, self._name] + shell
+        return command_result(self._engine, self._engine.attempt(arguments, data=ANNOUNCE + script(argv, environ)))
 
     def run_check(self, argv, seconds):
         # type: (List[str], float) -> Any
         """Run a command as the engine runs a health check: with the container's user and variables, not the server's."""
         command = self._engine.command(["exec", "--interactive", self._name, "sh"])
-        text = script(["env"] + argv, self._environ)
-        return run_command(["timeout", "-k", "1", str(seconds)] + command, data=to_text(text))
+        text = ANNOUNCE + script(["env"] + argv, self._environ)
+        return command_result(self._engine, run_command(["timeout", "-k", "1", str(seconds)] + command, data=to_text(text)))
+
+
+class ExecFailed(Exception):
+    """The engine could not run a command in the temporary container. That says nothing about the image."""
+
+
+def command_result(engine, result):
+    # type: (Any, Any) -> Any
+    """Return the result of a script that began with ANNOUNCE. The exit code alone does not tell the engine's failure from its own."""
+    if not result.out.startswith(ENTERED):
+        # Docker prints the runtime's error on the standard output.
+        raise ExecFailed("{0} exec failed: {1}".format(engine.name, engine.error_of(result._replace(err=result.out + result.err))))
+    return result._replace(out=result.out[len(ENTERED) :])
 
 
 def _own_settings(container, image):

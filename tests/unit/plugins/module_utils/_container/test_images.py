@@ -305,6 +305,14 @@ def test_a_failed_health_check_is_explained_without_its_login(monkeypatch, error
     assert result.health_error.endswith(error.replace("hunter2", "***"))
 
 
+def test_a_failure_of_the_engine_is_not_blamed_on_the_image(monkeypatch):
+    engine = Engine({})
+    engine.error_of = lambda result: result.err
+    assert isolated.command_result(engine, Result(126, isolated.ENTERED + "a", "")) == (126, "a", "")
+    monkeypatch.setattr(entry_test, "_run", lambda *_arguments: isolated.command_result(engine, Result(126, "no cgroup", "")))
+    assert entry_test.run(None, OLD, [0, 0], "") == ({"start_unchecked": "podman exec failed: no cgroup"}, [0, 0])
+
+
 def test_no_live_file_is_writable_or_relabelled_in_the_test(tmpdir):
     data, copies = tmpdir.mkdir("data"), tmpdir.mkdir("copies")
     data.ensure("meta/meta.db")
