@@ -224,7 +224,8 @@ def test_nodes_with_different_images_are_refused(fleet):
         one.begin(f"docker run -d --name db {QUIET} {DATA} {OLD}", node)
     one.sh(
         NODE,
-        f"docker create --name base {NEW} && docker commit base {NEW} && docker rm base && systemctl stop docker-registry",
+        f"docker create --name base {NEW} && docker commit -c 'ENV OTHER=1' base {NEW} && docker rm base"
+        " && systemctl stop docker-registry",
     )
     one.refuses("here, but sha256:")
 
