@@ -28,7 +28,7 @@ minor_changes:
     ``fleet_container_variables`` supplies the variables of a start script.
   - Containers - the service comparison covers the container's settings (``container-changed``), its published addresses (``access-network``), whether it
     answers there and under its names (``clients-cut-off``), and its health check (``health-failed``), which also runs before the stop.
-  - Containers - preflight warns of another variant of the image, an unhealthy container, and a host port that the engine chooses.
+  - Containers - preflight warns of another variant of the image, an unhealthy container, and a host port or IP address that will change.
   - Containers - another image of the running version, such as ``couchdb:3.5.2.1``, is installed like a new revision of a package.
   - status - an unhealthy container is ``degraded``, and ``container_health`` has the engine's verdict.
 bugfixes:

@@ -101,9 +101,9 @@ container-definition:
   meaning: The image cannot be changed safely in what defines the container.
   action: Follow the remedy in the message.
 container-dependents:
-  severity: blocker
-  meaning: Other containers are linked to this one, or share its network namespace.
-  action: Use a network; or accept the finding, and recreate them afterwards.
+  severity: [blocker, warning]
+  meaning: Other containers are linked to this one or share its network namespace, or clients may keep using its old IP address.
+  action: Use a network and a fixed address; or accept the finding, and restart or recreate them afterwards.
 container-edited:
   severity: blocker
   meaning: A configuration file was changed inside the container.

@@ -145,6 +145,16 @@ moving_ports:
   returned: success
   type: dict
   version_added: 0.4.0
+moving_address:
+  description: The C(networks) on which a new container gets another IP address, and the C(neighbors) that would keep using the old one.
+  returned: success
+  type: dict
+  version_added: 0.4.0
+stranded_udp_ports:
+  description: The host's UDP ports whose present senders would not reach a new container.
+  returned: success
+  type: list
+  version_added: 0.4.0
 dependents:
   description: The containers that are tied to this one's id.
   returned: success

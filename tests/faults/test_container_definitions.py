@@ -222,3 +222,17 @@ def test_a_successor_relabels_after_the_stop_and_keeps_only_a_given_mac_address(
     stored = json.loads(one.sh(NODE, f"cat /var/lib/docker/containers/{described['Id']}/config.v2.json"))
     desired = {name: network["DesiredMacAddress"] for name, network in stored["NetworkSettings"]["Networks"].items()}
     assert desired == {"n": given, "m": ""}
+
+
+def test_a_proxy_that_would_keep_the_old_address_needs_a_decision(one):
+    """The first address is free again, as after a service that runs once."""
+    write(one, "/srv/nginx/db.conf", "proxy_pass http://db:8086;\n")
+    neighbor = f"--network n --entrypoint sleep {OLD} 9999"
+    one.begin(
+        f"docker network create --subnet 10.78.0.0/24 n; docker run -d --name once {neighbor};"
+        f" docker run -d --name db --network n {QUIET} {DATA} {OLD};"
+        f" docker run -d --name proxy -v /srv/nginx:/etc/nginx {neighbor}; docker rm -f once"
+    )
+    one.refuses("container-dependents", "would keep using the old one: proxy")
+    run = verified(succeeded(one.run(fleet_accept=["container-dependents"])))
+    assert "the IP address on n: 10.78.0.3 -> 10.78.0.2" in json.dumps(run.report)

@@ -20,7 +20,7 @@ from .._runtime import view
 from .._runtime.container import Container
 from .._runtime.engine import image_of, labels, name_of, pid_of
 from .._runtime.launcher import ENDING, ImageLauncher
-from . import comparison, discovery, losses, mounts, revisions, start_variables, surroundings, unit
+from . import addresses, comparison, discovery, losses, mounts, revisions, start_variables, surroundings, unit
 from .compose_project import LABEL
 from .definitions import definition_of
 from .images import ARCHIVE, SAVED_VIEW, provide, unsaved_bytes
@@ -62,6 +62,9 @@ def inspect(params, check_mode):
     is_replaced = revisions.compare(container, image, version, params, check_mode)
     result["unsaved_bytes"] = unsaved_bytes(container.selection, image, version) if is_replaced else 0
     result.update(dependents=surroundings.dependents(described, others))
+    result["moving_address"] = addresses.survey(engine, described, others)
+    container.selection["moving_networks"] = result["moving_address"]["networks"]
+    result["stranded_udp_ports"] = addresses.stranded_udp_ports(engine, described)
     result.update(surroundings.for_clients(container, described))
     result.update(account=container.invocation()["account"], command=ImageLauncher(container).prefix())
     return dict(result, selection=container.selection, changed=False)

@@ -39,6 +39,7 @@ PING_PATHS = {"influxd": "/ping", "beam.smp": "/"}
 LONGEST_HEALTH_WAIT = 120.0
 """The most seconds after the server's start in which a failing health check is repeated."""
 HEALTH_PAUSE = 2.0
+ADDRESS = "the IP address on "
 EXIT_CODES = {TIMED_OUT: "it times out", 126: "its command cannot be executed", 127: "its command is not found"}
 
 
@@ -60,6 +61,7 @@ class ContainerObserver(object):
             if not pid_of(described):
                 raise FleetError("The container {0} does not run".format(self._container.name))
             observation["container"] = _concealed(description.settings(described))
+            observation["container"].update(self._moving_addresses(described))
             observation["image"] = _concealed(description.image_settings(image))
             observation.update(self._network(described))
             if self._observer.is_in_service():
@@ -68,6 +70,13 @@ class ContainerObserver(object):
                 observation["health"] = {rule.HEALTH_CHECK: rule.POSTPONED}
         except FleetError as error:
             observation["errors"].append(problem_of(error))
+
+    def _moving_addresses(self, described):
+        # type: (Dict[str, Any]) -> Dict[str, str]
+        """Return the addresses whose change preflight has announced, so that the report has the new ones."""
+        networks = described["NetworkSettings"].get("Networks") or {}
+        moving = set(self._container.selection.get("moving_networks", ())).intersection(networks)
+        return {ADDRESS + network: networks[network]["IPAddress"] for network in moving}
 
     def _network(self, described):
         # type: (Dict[str, Any]) -> Dict[str, Any]
@@ -141,6 +150,7 @@ class ContainerObserver(object):
         announced = announced + self.announcements()
         if "container" in before and "container" in after:
             names = description.differing(before["container"], after["container"], before["image"], after["image"])
+            announced += [{"kind": "container", "name": name} for name in names if name.startswith(ADDRESS)]
             # The kind published has the ports, as they were really bound.
             names = [name for name in names if not description.is_harmless(name) and not name.startswith(description.PORT)]
             before["container"] = _only(before["container"], names)

@@ -110,6 +110,19 @@ def _dependents(found: Facts) -> Iterator[Finding]:
         )
         remedy = "connect them through a user-defined network; or add container-dependents to fleet_accept, and recreate them afterwards"
         yield finding("container-dependents", "blocker", message, remedy)
+    networks, neighbors = found["moving_address"]["networks"], found["moving_address"]["neighbors"]
+    message = f"A new container gets another IP address on the network {name_list(networks)}"
+    if neighbors:
+        message += f", and these containers would keep using the old one: {some(neighbors)}"
+        remedy = "give it a fixed address; or add container-dependents to fleet_accept, and restart them in fleet_hook_always"
+        yield finding("container-dependents", "blocker", message, remedy)
+    elif networks:
+        remedy = "afterwards, restart any client that knows it by its address, or looks its name up only once"
+        yield finding("container-dependents", "warning", message, remedy)
+    if ports := found["stranded_udp_ports"]:
+        message = f"Podman would keep forwarding the steady senders on UDP port {name_list(ports)} to the old container"
+        remedy = "add container-dependents to fleet_accept, and restart the senders after the change"
+        yield finding("container-dependents", "blocker", message, remedy)
 
 
 def _identity(found: Facts, is_clustered: bool) -> Iterator[Finding]:

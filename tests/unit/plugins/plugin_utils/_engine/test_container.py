@@ -40,6 +40,8 @@ FOUND = {
     "reference": "influxdb:1.8.10",
     "obstacle": "",
     "not_compared": "",
+    "stranded_udp_ports": [],
+    "moving_address": {"networks": [], "neighbors": []},
     "changing": {},
     "account": [0, 0],
 }
@@ -57,6 +59,9 @@ PACKAGES = {"new": {"image": "influxdb:1.12.4"}, "old": {}}
         ({"pending": ["the user"]}, "/srv", "container-pending error"),
         ({"pending_others": ["more"]}, "/srv", "container-pending blocker"),
         ({"pending_defaults": ["more"]}, "/srv", "container-defaults warning"),
+        ({"moving_address": {"networks": ["n"], "neighbors": []}}, "/srv", "container-dependents warning"),
+        ({"moving_address": {"networks": ["n"], "neighbors": ["proxy"]}}, "/srv", "container-dependents blocker"),
+        ({"stranded_udp_ports": ["8089"]}, "/srv", "container-dependents blocker"),
         ({"not_compared": "a script"}, "/srv", "not-checked info"),
         ({"changing": {"name": True}}, "/srv", "container-identity error"),
         ({"changing": {"cookie": True}}, "/srv", "container-identity error"),

@@ -1,0 +1,91 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._container import addresses
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
+
+
+class Engine(object):
+    def __init__(self, name, used=(), **pool):
+        self.name = name
+        members = {number: {"IPv4Address": "10.0.0.{0}/24".format(number)} for number in used}
+        self.network = {"IPAM": {"Config": [{"Subnet": "fd00::/64"}, dict(pool, Subnet="10.0.0.0/24")]}, "Containers": members}
+
+    def inspect(self, _kind, _name):
+        return self.network
+
+
+def container(name, command="", depends_on="", **endpoint):
+    labels = {"com.docker.compose.service": name, "com.docker.compose.depends_on": depends_on}
+    return {
+        "Name": name,
+        "State": {"Running": True, "Pid": os.getpid()},
+        "Config": {"Labels": labels, "CreateCommand": command.split()},
+        "NetworkSettings": {"Networks": {"n": dict(endpoint, IPAddress="10.0.0.4", Aliases=["tsdb"])}},
+    }
+
+
+@pytest.fixture(autouse=True)
+def proxy_directory(monkeypatch, tmpdir):
+    monkeypatch.setattr(addresses, "PROXY_DIRECTORIES", [str(tmpdir)])
+
+
+@pytest.mark.parametrize(
+    "engine,server,changes",
+    [
+        (Engine("docker", [2, 3, 4]), container("db"), False),
+        (Engine("docker", [3, 4, 5]), container("db"), True),
+        (Engine("docker", [2, 3, 4], Gateway="10.0.0.254"), container("db"), True),
+        (Engine("docker", [4], IPRange="10.0.0.4/30"), container("db"), False),
+        (Engine("docker", [4]), container("db", IPAMConfig={"IPv4Address": "10.0.0.4"}), False),
+        (Engine("podman"), container("db"), True),
+        (Engine("podman"), container("db", "podman run --ip 10.0.0.4"), False),
+    ],
+)
+def test_a_new_address_is_predicted_where_it_has_neighbors(engine, server, changes):
+    assert bool(addresses.survey(engine, server, [container("app")])["networks"]) == changes
+    assert addresses.survey(engine, server, []) == {"networks": [], "neighbors": []}
+
+
+@pytest.mark.parametrize(
+    "text,depends_on,is_stranded",
+    [
+        ("location / { proxy_pass http://tsdb:8086; }", "", True),
+        ("backend b\n  server one db:8086 check", "", True),
+        ("backend b\n  server one db:8086 resolvers docker", "", False),
+        ("# proxy_pass http://db:8086;\nproxy_pass http://other-db:3000;", "db:service_started:false", False),
+        ("", "init:service_started:false,db:service_started:true", True),
+    ],
+)
+def test_neighbors_that_keep_an_address(tmpdir, text, depends_on, is_stranded):
+    tmpdir.mkdir("conf.d").join("a.conf").write(text)
+    neighbors = addresses.survey(Engine("podman"), container("db"), [container("app", depends_on=depends_on)])["neighbors"]
+    assert neighbors == (["app"] if is_stranded else [])
+
+
+@pytest.mark.parametrize("required,expected", [("db.service", ["app"]), ("other-db.service", [])])
+def test_a_unit_that_would_be_restarted_with_the_server(monkeypatch, required, expected):
+    monkeypatch.setattr(addresses, "run_command", lambda _argv: Result(0, "Requires=a.mount {0}\nPartOf=\n".format(required), ""))
+    server, neighbor = container("db"), container("app")
+    for described in (server, neighbor):
+        described["Config"]["Labels"][addresses.UNIT_LABEL] = described["Name"] + ".service"
+    assert addresses.survey(Engine("podman"), server, [neighbor])["neighbors"] == expected
+
+
+def test_udp_senders_are_found_in_the_flows_of_the_kernel(monkeypatch, tmpdir):
+    ports = {"1/udp": [{"HostPort": "8289"}], "2/udp": [{"HostPort": "33075"}], "3/tcp": [{"HostPort": "8086"}], "4/udp": None}
+    server = {"NetworkSettings": {"Ports": ports}}
+    monkeypatch.setattr(addresses, "FLOWS", str(tmpdir / "flows"))
+    assert addresses.stranded_udp_ports(Engine("podman"), server) == ["33075", "8289"]
+    tmpdir.join("flows").write("ipv4 2 udp 17 29 src=1 dst=2 sport=33075 dport=8289 [UNREPLIED] src=3 dst=1 sport=8089 dport=33075 use=2\n")
+    assert addresses.stranded_udp_ports(Engine("podman"), server) == ["8289"]
+    assert addresses.stranded_udp_ports(Engine("docker"), server) == []
