@@ -196,8 +196,8 @@ def test_options_as_the_podman_collection_writes_them(one):
     one.engine = "podman"
     # As on most hosts, Podman then sets its limits only at the start.
     write(one, "/etc/containers/containers.conf.d/limits.conf", "[containers]\ndefault_ulimits = []\n")
-    options = "--read-only=True --tls-verify=False --detach=True"
-    one.begin(f"podman container run --name db {options} {QUIET} {DATA} -p 8086:8086 {OLD}")
+    options = "--read-only=True --tls-verify=False --detach=True --network host"
+    one.begin(f"podman container run --name db {options} {QUIET} {DATA} {OLD}")
     verified(succeeded(one.run()))
     one.serves(NEW)
     assert (

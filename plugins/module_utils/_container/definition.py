@@ -87,7 +87,11 @@ class Definition(object):
     def require_as_planned(self, reference):
         # type: (str) -> None
         """Raise FleetError if the running server is to get another image, and its new container would differ in more."""
-        if self.container.server() and self.engine.inspect("image", reference).get("Id") != self.container.inspect().get("Image"):
+        if not self.container.server():
+            return
+        # An automatic rollback returns to the image of preflight. The container that it replaces may be the one that differs.
+        known_images = (self.container.inspect().get("Image"), self.container.selection.get("image"))
+        if self.engine.inspect("image", reference).get("Id", "") not in known_images:
             comparison.require_as_planned(self)
             self._was_compared = True
 

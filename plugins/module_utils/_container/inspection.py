@@ -51,7 +51,7 @@ def inspect(params, check_mode):
     version = version_of(engine, image, program)
     result.update(running=version, obstacle="", reference="", edits=[], edited=[], changing={}, image_variables=[])
     result.update(pending=[], pending_others=[], pending_defaults=[], pending_variables=[], not_compared="")
-    container.selection.update(package=package_name(program, version), version=version, files=[])
+    container.selection.update(package=package_name(program, version), version=version, image=image["Id"], files=[])
     try:
         _add_definition(container, params, result)
     except FleetError as error:

@@ -94,17 +94,28 @@ class ImageLauncher(object):
                 files.replace_file(path, path, uid, gid, stat.S_IMODE(info.st_mode), info.st_mtime)
         yield os.path.realpath(directory)
 
+    def _network(self):
+        # type: () -> str
+        """Return the mode in which a temporary container shares the server's network."""
+        server = self._container.server()
+        if not server:
+            return "none"
+        if self._container.engine.name == "docker":
+            return "container:" + str(self._container.name)
+        if procfs.try_inspect(server.pid, "ns/net", os.readlink) == os.readlink("/proc/self/ns/net"):
+            # Given the path of the host's namespace, Podman would try to set the host's sysctls.
+            return "host"
+        # Podman would refuse to remove a container that another one names.
+        return "ns:/proc/{0}/ns/net".format(server.pid)
+
     def _arguments(self, directory):
         # type: (str) -> List[str]
-        container, server = self._container, self._container.server()
-        network = "none"
-        if server:  # Podman would refuse to remove a container that another one names
-            network = "container:" + container.name if container.engine.name == "docker" else "ns:/proc/{0}/ns/net".format(server.pid)
+        container = self._container
         mounts = [(one["source"], one["target"], "ro") for one in container.layout.mounts if os.path.exists(one["source"])]
         root = container.layout.root
         mounts += [(root + path, path, "ro") for path in view.copies(root) if is_below(path, "/run/secrets")]
         mounts += [(directory, path, "rw") for path in sorted({directory, os.path.realpath(directory)}) if directory]
-        options = ["--network=" + network, "--user={0}:{1}".format(*self.account), "--oom-score-adj=1000"]
+        options = ["--network=" + self._network(), "--user={0}:{1}".format(*self.account), "--oom-score-adj=1000"]
         options += ["--security-opt=label=disable"]  # relabelling would take the mounts from the server
         options += ["--group-add={0}".format(group) for group in self.account.groups]
         return TEMPORARY + options + ["--volume=" + ":".join(one) for one in mounts] + [self._image]

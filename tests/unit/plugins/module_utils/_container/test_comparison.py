@@ -189,6 +189,8 @@ def test_a_resumed_change_is_compared_before_the_stop():
     definition.reference = lambda: "new"
     with pytest.raises(FleetError, match="the network n"):
         definition.require_compared()
+    runtime.selection["image"] = "new"  # it ran in preflight, so this is an automatic rollback
+    definition.require_compared()
 
 
 def test_a_compose_that_bypasses_the_recording_gets_no_up(runtime, monkeypatch):
