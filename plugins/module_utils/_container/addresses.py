@@ -25,7 +25,7 @@ from .._runtime.engine import labels, name_of, pid_of
 from .compose_project import LABEL
 
 try:
-    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Sequence, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -35,13 +35,16 @@ PROXY_DIRECTORIES = ("/etc/nginx", "/usr/local/etc/haproxy", "/etc/haproxy", "/c
 LOOKS_UP_AGAIN = re.compile(r"(?m)^[^#\n]*\s(resolve\s*;|resolvers\s)")
 
 
-def survey(engine, container, others):
-    # type: (Any, Dict[str, Any], List[Dict[str, Any]]) -> Dict[str, List[str]]
-    """Return the networks with neighbors on which the address will change, and the neighbors that then need a restart."""
+def survey(engine, container, others, files=()):
+    # type: (Any, Dict[str, Any], List[Dict[str, Any]], Sequence[str]) -> Dict[str, List[str]]
+    """Return the networks with neighbors on which the address will change, and the neighbors that then need a restart.
+
+    files: those of the container's definition.
+    """
     networks, stranded = [], set()
     for network, endpoint in sorted(_networks(container).items()):
         neighbors = [other for other in others if pid_of(other) and network in _networks(other)]
-        if not (neighbors and endpoint.get("IPAddress") and _changes(engine, container, network)):
+        if not (neighbors and endpoint.get("IPAddress") and _changes(engine, container, network, files)):
             continue
         networks.append(network)
         names = [name_of(container), endpoint["IPAddress"]] + list(endpoint.get("Aliases") or ())
@@ -57,7 +60,7 @@ def stranded_udp_ports(engine, container):
 
     The kernel keeps sending a flow to the old container for as long as its packets keep coming. Docker clears such flows; Podman does not.
     """
-    if engine.name != "podman":
+    if engine.name != "podman" or _borrows_network(container):
         return []
     ports = set()  # type: Set[str]
     for port, bindings in (container["NetworkSettings"].get("Ports") or {}).items():
@@ -73,14 +76,20 @@ def _networks(container):
     return container["NetworkSettings"].get("Networks") or {}
 
 
-def _changes(engine, container, network):
-    # type: (Any, Dict[str, Any], str) -> bool
+def _borrows_network(container):
+    # type: (Dict[str, Any]) -> bool
+    """Return whether the addresses and ports belong to another container, as in a pod, and so stay."""
+    return bool(container["HostConfig"]["NetworkMode"].startswith("container:"))
+
+
+def _changes(engine, container, network, files):
+    # type: (Any, Dict[str, Any], str, Sequence[str]) -> bool
     endpoint = _networks(container)[network]
-    if (endpoint.get("IPAMConfig") or {}).get("IPv4Address"):
+    if _borrows_network(container) or (endpoint.get("IPAMConfig") or {}).get("IPv4Address"):
         return False
-    if engine.name == "podman":
-        command = " ".join(container["Config"].get("CreateCommand") or ())
-        return not re.search(r"\bip[= ]{0}\b".format(re.escape(endpoint["IPAddress"])), command)
+    if engine.name == "podman":  # it does not show whether an address was requested
+        texts = [" ".join(container["Config"].get("CreateCommand") or ())] + [procfs.read_text(path) for path in files]
+        return not re.search(r"(?<![\d.]){0}\b".format(re.escape(endpoint["IPAddress"])), "\n".join(texts))
     return _has_lower_free_address(engine.inspect("network", network), endpoint["IPAddress"])
 
 
@@ -120,6 +129,9 @@ def _declares_restart(neighbor, container):
     """Return whether a neighbor's depends_on has restart: true for a container. Compose records it as SERVICE:CONDITION:true."""
     own, theirs = labels(container), labels(neighbor)
     if own.get(LABEL + "project") != theirs.get(LABEL + "project"):
+        return False
+    links = [link for endpoint in _networks(neighbor).values() for link in endpoint.get("Links") or ()]
+    if any(link.startswith(name_of(container) + ":") for link in links):  # Compose records a link in the same way
         return False
     dependencies = [entry.split(":") for entry in theirs.get(LABEL + "depends_on", "").split(",")]
     return any(parts[0] == own.get(LABEL + "service") and parts[-1] == "true" for parts in dependencies)

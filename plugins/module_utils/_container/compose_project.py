@@ -80,7 +80,9 @@ class Project(object):
         self._base += ["--file=" + path for path in compose_paths] + ["--env-file=" + path for path in environment_paths]
         has_underscores = re.match(re.escape("{0}_{1}_".format(self.name, self.service)) + r"\d+\Z", container.name)
         self._keeps_old_name = has_underscores is not None and not self.is_version_1
-        self._profiles = [] if self.is_version_1 else ["--profile", "*"]
+        self._profiles = []  # type: List[str]
+        if not self.is_version_1:  # an edit must not change a service of another profile either
+            self._profiles = ["--profile", "*"]
         self._model = {}  # type: Dict[str, Any]
         self._model_texts = []  # type: List[str]
 

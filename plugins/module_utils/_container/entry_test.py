@@ -24,7 +24,6 @@ from ansible.module_utils.common.text.converters import to_native
 
 from .._errors import FleetError, problem_of
 from .._host.command import TIMED_OUT
-from .._host.error_output import failure_text
 from .._host.job import monotonic, wait_until
 from .._runtime import health, successor
 from .._runtime.launcher import MARK
@@ -205,16 +204,5 @@ def _check_health(test, check, engine, attempt):
     elif result.rc == TIMED_OUT:
         error = "it does not end within {0:g} seconds".format(seconds)
     else:
-        error = "exit code {0}, {1}".format(result.rc, to_native(failure_text(result)))
-    attempt.health_error = mask_check(engine.mask(error), check)
-
-
-def mask_check(text, check):
-    # type: (str, health.Check) -> str
-    """Mask the logins that are written in a check's command. A tool may repeat them in its error."""
-    command = " ".join(check.argv)
-    secrets = re.findall(r"(?i)(?:token|bearer|basic|password|passwd|secret|\bp|-u|--user|-t)[ =]+['\"]?([^\s'\"&]+)", command)
-    secrets += [secret.partition(":")[2] for secret in secrets]
-    for secret in sorted(filter(None, secrets), key=len, reverse=True):
-        text = re.sub(r"(?<!\w){0}(?!\w)".format(re.escape(secret)), "***", text)
-    return text
+        error = "exit code {0}".format(result.rc)  # its output can repeat a login
+    attempt.health_error = engine.mask(error)

@@ -52,6 +52,7 @@ def inspect(params, check_mode):
     result.update(running=version, obstacle="", reference="", edits=[], edited=[], changing={}, image_variables=[])
     result.update(pending=[], pending_others=[], pending_defaults=[], pending_variables=[], not_compared="")
     container.selection.update(package=package_name(program, version), version=version, image=image["Id"], files=[])
+    container.selection["was_down"] = not container.server()
     try:
         _add_definition(container, params, result)
     except FleetError as error:
@@ -62,7 +63,7 @@ def inspect(params, check_mode):
     is_replaced = revisions.compare(container, image, version, params, check_mode)
     result["unsaved_bytes"] = unsaved_bytes(container.selection, image, version) if is_replaced else 0
     result.update(dependents=surroundings.dependents(described, others))
-    result["moving_address"] = addresses.survey(engine, described, others)
+    result["moving_address"] = addresses.survey(engine, described, others, container.selection["files"])
     container.selection["moving_networks"] = result["moving_address"]["networks"]
     result["stranded_udp_ports"] = addresses.stranded_udp_ports(engine, described)
     result.update(surroundings.for_clients(container, described))

@@ -35,7 +35,9 @@ def describe(engine, container):
 
 def _described(engine, container, mount, file_systems):
     # type: (Any, Dict[str, Any], Dict[str, Any], Dict[str, str]) -> Dict[str, Any]
-    volume = engine.inspect("volume", mount["Name"]) if mount["Type"] == "volume" else {}
+    volume = {}  # type: Dict[str, Any]
+    if mount["Type"] == "volume":
+        volume = engine.inspect("volume", mount["Name"])
     options = volume.get("Options") or {}
     is_bound = "bind" in options.get("o", "")  # the engine mounts it only while the container runs
     source = os.path.realpath(options["device"] if is_bound else mount["Source"])

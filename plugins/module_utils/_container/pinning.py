@@ -47,9 +47,10 @@ def for_rollback(definition, record):
     versioned = former._replace(digest="") if former.version else _with_version(former, record)
     if _needs_digest(former, record, definition.pulls):
         shown = former if former.has_own_tag else versioned
+        may_pull = bool(definition.container.server())  # a slow registry must not prolong an outage
         for digest in _registry_digests(record):
             pinned = shown._replace(digest=digest)
-            if _names(engine, pinned, record) and _can_write(definition, pinned):
+            if _names(engine, pinned, record, may_pull) and _can_write(definition, pinned):
                 return str(pinned)
 
     # An image that never was in a registry has no digest. Its own tag stays while it names the image.
@@ -82,11 +83,11 @@ def _with_version(reference, record):
     return Reference(reference.repository, "-".join(filter(None, [version, reference.variant])), "")
 
 
-def _names(engine, reference, record):
-    # type: (Any, Reference, Dict[str, Any]) -> bool
+def _names(engine, reference, record, may_pull=True):
+    # type: (Any, Reference, Dict[str, Any], bool) -> bool
     """Return whether a reference names the staged image on this node. A pull gives a loaded image its digest back."""
     image = engine.inspect("image", str(reference))
-    if reference.digest and not image:
+    if reference.digest and may_pull and not image:
         logins.pull(engine, str(reference))
         image = engine.inspect("image", str(reference))
     return bool(image.get("Id") == record["id"])

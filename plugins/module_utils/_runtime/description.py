@@ -49,7 +49,6 @@ _OF_THE_CLIENT = (
 _ENGINE_DEFAULTS = ("CgroupnsMode", "CgroupManager", "IpcMode", "LogConfig", "MaskedPaths", "ReadonlyPaths")
 """These change with an engine's version or its own configuration, and no client notices them."""
 _BOOKKEEPING = re.compile(r"com\.docker\.compose\.|desktop\.docker\.io/|dbfleet\.|PODMAN_SYSTEMD_UNIT$")
-_GENERATED_ANNOTATION = re.compile(r"io\.(container|kubernetes|podman)\.|org\.(opencontainers|systemd)\.")
 _HEALTH_DEFAULTS = {"Interval": 30 * 10**9, "Timeout": 30 * 10**9, "Retries": 3}
 _UNSHOWN_OPTIONS = ("--ip", "--ip6", "--mac-address", "--secret")
 """Podman's description lacks these until the start."""
@@ -201,8 +200,8 @@ def _config_settings(described):
 def _other_fields(container):
     # type: (Dict[str, Any]) -> Dict[str, str]
     fields = dict(container["HostConfig"], Pod=container.get("Pod"), **container["Config"])  # type: Dict[str, Any]
-    annotations = fields.get("Annotations") or {}
-    fields["Annotations"] = {key: value for key, value in annotations.items() if not _GENERATED_ANNOTATION.match(key)}
+    if _is_podman(container):  # it adds its own and the image's
+        fields["Annotations"] = _podman_values(container, "--annotation")
     if (fields.get("RestartPolicy") or {}).get("Name") == "no":
         fields["RestartPolicy"] = None
     if fields["NetworkMode"].startswith("container:"):  # the start copies it from the other container

@@ -264,10 +264,12 @@ def _judge(observer, container, baseline, after, reads):
 
     accept = observer.params["accept"]
     before, announced = observer.expected(after, baseline["announced"])
+    # A rollback cannot record a server that is down, and its owner may have changed the container since the upgrade.
+    is_outdated = baseline["verified"] and runtime().selection.get("was_down")
+    if is_outdated or not container:
+        before = {key: value for key, value in before.items() if key not in rule.CONTAINER_KINDS}
     if container:
         before, after, announced = container.comparable(before, after, announced)
-    else:
-        before = {key: value for key, value in before.items() if key not in rule.CONTAINER_KINDS}
     before, after = dict(before), dict(after)
     recorded = _recorded_answers(baseline)
     source = None if after.get("deferred") else observer.answer_source(after)

@@ -29,6 +29,7 @@ def container(name, command="", depends_on="", **endpoint):
     return {
         "Name": name,
         "State": {"Running": True, "Pid": os.getpid()},
+        "HostConfig": {"NetworkMode": "n"},
         "Config": {"Labels": labels, "CreateCommand": command.split()},
         "NetworkSettings": {"Networks": {"n": dict(endpoint, IPAddress="10.0.0.4", Aliases=["tsdb"])}},
     }
@@ -48,6 +49,7 @@ def proxy_directory(monkeypatch, tmpdir):
         (Engine("docker", [4], IPRange="10.0.0.4/30"), container("db"), False),
         (Engine("docker", [4]), container("db", IPAMConfig={"IPv4Address": "10.0.0.4"}), False),
         (Engine("podman"), container("db"), True),
+        (Engine("podman"), dict(container("db"), HostConfig={"NetworkMode": "container:infra"}), False),
         (Engine("podman"), container("db", "podman run --ip 10.0.0.4"), False),
     ],
 )
@@ -83,9 +85,20 @@ def test_a_unit_that_would_be_restarted_with_the_server(monkeypatch, required, e
 
 def test_udp_senders_are_found_in_the_flows_of_the_kernel(monkeypatch, tmpdir):
     ports = {"1/udp": [{"HostPort": "8289"}], "2/udp": [{"HostPort": "33075"}], "3/tcp": [{"HostPort": "8086"}], "4/udp": None}
-    server = {"NetworkSettings": {"Ports": ports}}
+    server = dict(container("db"), NetworkSettings={"Ports": ports})
     monkeypatch.setattr(addresses, "FLOWS", str(tmpdir / "flows"))
     assert addresses.stranded_udp_ports(Engine("podman"), server) == ["33075", "8289"]
     tmpdir.join("flows").write("ipv4 2 udp 17 29 src=1 dst=2 sport=33075 dport=8289 [UNREPLIED] src=3 dst=1 sport=8089 dport=33075 use=2\n")
     assert addresses.stranded_udp_ports(Engine("podman"), server) == ["8289"]
     assert addresses.stranded_udp_ports(Engine("docker"), server) == []
+    assert addresses.stranded_udp_ports(Engine("podman"), dict(server, HostConfig={"NetworkMode": "container:infra"})) == []
+
+
+def test_a_link_asks_for_no_restart():
+    linked = container("app", depends_on="db:service_started:true", Links=["db:influxdb"])
+    assert addresses.survey(Engine("podman"), container("db"), [linked]) == {"networks": ["n"], "neighbors": []}
+
+
+def test_compose_can_give_podman_a_fixed_address(tmpdir):
+    tmpdir.join("compose.yml").write("ipv4_address: 10.0.0.4")
+    assert not addresses.survey(Engine("podman"), container("db"), [container("app")], [str(tmpdir / "compose.yml")])["networks"]

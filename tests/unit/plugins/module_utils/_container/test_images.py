@@ -68,6 +68,7 @@ class Definition(object):
     def __init__(self, engine, reference="", pulls=False, takes_digest=True):
         self.engine, self.written, self.pulls, self.takes_digest = engine, reference, pulls, takes_digest
         self.container = Container(engine)
+        self.container.server = lambda: True
 
     def edits(self, reference):
         if "@" in reference and not self.takes_digest:
@@ -142,6 +143,12 @@ def test_a_rollback_writes_a_reference_that_no_pull_moves(former, expected, tag_
 def test_a_rollback_adds_a_digest_only_if_it_works(former, facts, options, expected):
     engine = Engine({former: OLD}, {"influxdb:2.7.12@" + DIGEST: OLD})
     assert pinning.for_rollback(Definition(engine, **options), record(former, **facts)) == expected
+
+
+def test_a_rollback_does_not_wait_for_a_registry_while_the_server_is_down():
+    definition = Definition(Engine({"influxdb:2": OLD}, {"influxdb:2.7.12@" + DIGEST: OLD}), pulls=True)
+    definition.container.server = lambda: None
+    assert pinning.for_rollback(definition, record("influxdb:2")) == "influxdb:2.7.12"
 
 
 def swap(monkeypatch, tmpdir, definition, change_id, old_record):
@@ -302,7 +309,7 @@ def test_a_failed_health_check_is_explained_without_its_login(monkeypatch, error
     result = attempt()
     entry_test._check_health(Server(), health.Check(["influx", "--token", "hunter2"], 1, 1, 0, 1), Engine({}), result)
     assert result.lacks_program == lacks_program
-    assert result.health_error.endswith(error.replace("hunter2", "***"))
+    assert result.health_error == (error if lacks_program else "exit code 1")
 
 
 def test_a_failure_of_the_engine_is_not_blamed_on_the_image(monkeypatch):

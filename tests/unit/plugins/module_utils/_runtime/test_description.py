@@ -107,6 +107,7 @@ def test_what_podman_decides_at_the_start_is_no_difference():
     created["OCIRuntime"] = "runc"
     started = changed(["Config", "Env"], ["A=1", "HOME=/root", "S=***"], created)
     started["HostConfig"]["PortBindings"]["8086/tcp"][0]["HostPort"] = "40000"
+    started["Config"]["Annotations"] = {"com.docker.official-images.bashbrew.arch": "amd64"}
     started["HostConfig"]["Ulimits"] = [{"Name": "RLIMIT_NOFILE", "Soft": 1, "Hard": 1}]
     assert differing(created, started) == []
     with_limit = changed(["Config", "CreateCommand"], started["Config"]["CreateCommand"] + ["--ulimit", "nofile=1"], started)

@@ -116,6 +116,16 @@ def test_changed_settings_are_named_without_their_secrets(node):
     assert SECRET not in str(result) + node.directory.join(baseline.NAME).read()
 
 
+@pytest.mark.parametrize("is_verified, expected", [(True, []), (False, ["container-changed"])])
+def test_a_server_that_was_down_is_not_held_to_the_container_of_a_finished_upgrade(node, is_verified, expected):
+    node.record()
+    if is_verified:
+        node.compare()
+    node.container.description["HostConfig"]["Memory"] = 1 << 30
+    node.container.selection["was_down"] = True
+    assert node.finding_ids() == expected
+
+
 def test_what_preflight_named_stays_announced_in_a_later_run(node):
     node.container.selection["expected"] = ["the setting Memory", "the published port 8086/tcp"]
     node.record()
