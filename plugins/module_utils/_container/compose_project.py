@@ -33,6 +33,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 LABEL = "com.docker.compose."
+PLUGIN, STANDALONE = ["docker", "compose"], ["docker-compose"]
 SUPPLY = "if a start script sets variables, give them all in fleet_container_variables"
 CLONE_NEWNS, MS_BIND, MS_REC, MS_PRIVATE = 0x20000, 0x1000, 0x4000, 0x40000
 
@@ -131,16 +132,20 @@ class Project(object):
     def _program(self):
         # type: () -> List[str]
         """Return the Compose to call. Version 1 is called only for a container that it made."""
-        was_version_1 = self._label("version").startswith("1.")
-        programs = [["docker", "compose"], ["docker-compose"]]
-        if was_version_1 or self._engine.name != "docker":
-            programs.reverse()
+        is_docker = self._engine.name == "docker"
+        if is_docker and self._label("version").startswith("1.") and self._version(STANDALONE).startswith("1."):
+            self.is_version_1 = True
+            return STANDALONE
+        # Versions hash a service differently, so this should be the one that the owner calls.
+        programs = [PLUGIN, STANDALONE] if is_docker else [STANDALONE, PLUGIN]
         for program in programs:
-            version = run_command(program + ["version", "--short"], self.environ).out
-            self.is_version_1 = was_version_1 and self._engine.name == "docker" and version.startswith("1.")
-            if self.is_version_1 or re.match(r"v?([2-9]|\d\d)\.|dev", version):
+            if re.match(r"v?([2-9]|\d\d)\.|dev", self._version(program)):
                 return program
         raise unsafe("Compose made the container, but root has no Compose 2 or later", "install the Compose plugin of Docker")
+
+    def _version(self, program):
+        # type: (List[str]) -> str
+        return str(run_command(program + ["version", "--short"], self.environ).out)
 
     def texts(self):
         # type: () -> List[str]
