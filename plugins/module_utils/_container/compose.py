@@ -19,7 +19,7 @@ from .._host import procfs
 from .._runtime import description
 from .._runtime.engine import image_of
 from .._runtime.view import DIRECTORY, locked
-from . import compose_files, docker_api, recorder, stand_in
+from . import compose_files, docker_api, probe_container, recorder
 from .comparison import IMAGE, Forecast
 from .compose_project import LABEL, SUPPLY, Project
 from .definition import Definition, require_writable, unsafe
@@ -153,7 +153,7 @@ class Compose(Definition):
         if len(recording.requests) > 1:
             raise unsafe("The service {0} has several containers".format(self._project.service), "give each server a service of its own")
         if recording.requests and (recording.is_complete or not result.rc):
-            described = stand_in.of_request(self.container, recording.requests[0], running["Image"])
+            described = probe_container.of_request(self.container, recording.requests[0], running["Image"])
             return Forecast(described, recording.side_effects)
         if recording.side_effects:
             return Forecast({}, recording.side_effects)

@@ -15,7 +15,7 @@ from .._errors import FleetError, name_list
 from .._host.job import wait_until
 from .._runtime import description
 from .._runtime.engine import image_of, labels, variables
-from . import docker_create, podman_create, stand_in
+from . import docker_create, podman_create, probe_container
 from .comparison import Forecast
 from .definition import Definition, unsafe
 
@@ -100,7 +100,7 @@ class Plain(Definition):
         """A difference is no edit that the operator could apply, so it is an error here."""
         self.edits(image_of(running))
         image = self.container.described()[1]
-        copy = self._stand_in(running, image, image)
+        copy = self._probe(running, image, image)
         self._require_alike(running, image, copy, image)
         return Forecast(copy, [])
 
@@ -108,16 +108,17 @@ class Plain(Definition):
         # type: (str) -> None
         self.edits(reference)
         (old, old_image), image = self.container.described(), self.engine.inspect("image", reference)
-        self._require_alike(old, old_image, self._stand_in(old, old_image, image), image)
+        self._require_alike(old, old_image, self._probe(old, old_image, image), image)
 
-    def _stand_in(self, model, model_image, image):
+    def _probe(self, model, model_image, image):
         # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
         """Describe the copy of a container with an image."""
         config, name = own_config(model, model_image, self._kept), self.container.name
         if self.engine.name == "docker":
-            return stand_in.of_request(self.container, docker_create.request_like(model, config, name, image["Id"]), image["Id"])
+            request = docker_create.request_like(model, config, name, image["Id"])
+            return probe_container.of_request(self.container, request, image["Id"])
         command = podman_create.command_like(self.engine, model, config, name, image["Id"])
-        described = stand_in.of_command(self.container, command, image["Id"], {}, "/")
+        described = probe_container.of_command(self.container, command, image["Id"], {}, "/")
         for network, aliases in podman_create.later_networks(model, described).items():
             described["NetworkSettings"].setdefault("Networks", {})[network] = {"Aliases": aliases}
         return described
@@ -136,7 +137,7 @@ class Plain(Definition):
             return
         try:
             self._create(old, old_image, self._next, reference)
-            self._require_alike(old, old_image, stand_in.renamed(self._successor(), self.container.name), image)
+            self._require_alike(old, old_image, probe_container.renamed(self._successor(), self.container.name), image)
         except FleetError:
             self._discard()
             raise

@@ -17,7 +17,7 @@ from .._host.command import run_command
 from .._host.files import digest_of
 from .._host.store import read_json, write_json
 from .._runtime.engine import image_of, labels, name_of, pid_of
-from . import run_options, stand_in, unit_command
+from . import probe_container, run_options, unit_command
 from .comparison import Forecast
 from .definition import Definition, require_writable, unsafe
 from .reference import DIGEST, REPOSITORY, TAG, parse
@@ -136,7 +136,7 @@ class Unit(Definition):
         for invocation in reversed(invocations):
             command = run_options.parse(invocation.words, usage)
             if parse(command.image).shares_repository(written):
-                described = stand_in.of_command(self.container, command, running["Image"], invocation.environ, invocation.directory)
+                described = probe_container.of_command(self.container, command, running["Image"], invocation.environ, invocation.directory)
                 return Forecast(described, [])
         return Forecast({}, ["whatever was edited in " + path for path in self._edited_since_start(running)])
 

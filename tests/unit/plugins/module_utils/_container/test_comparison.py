@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a definition would create: the recording of a client, the stand-in, and the weight of each difference."""
+"""What a definition would create: the recording of a client, the probe container, and the weight of each difference."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -23,9 +23,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._container import 
     docker_api,
     docker_create,
     mounts,
+    probe_container,
     recorder,
     run_options,
-    stand_in,
     start_variables,
     unit_command,
 )
@@ -111,7 +111,7 @@ class Engine(object):
         self.calls.append((arguments, environ))
         self.created = {}
         if arguments[0] != "rm":
-            self.created = dict(copy.deepcopy(RUNNING), Name="/db" + stand_in.ENDING, Config={"Labels": {stand_in.MARK: ""}})
+            self.created = dict(copy.deepcopy(RUNNING), Name="/db" + probe_container.ENDING, Config={"Labels": {probe_container.MARK: ""}})
             self.created["Mounts"] = [{"Type": "volume", "Name": ID, "Destination": "/data", "RW": True}]
 
     attempt = call
@@ -126,11 +126,11 @@ def runtime(monkeypatch, tmpdir):
     return Fake(name="db", engine=Engine())
 
 
-def test_the_stand_in_of_a_command_gets_no_data_label_or_secret(runtime):
+def test_the_probe_container_of_a_command_gets_no_data_label_or_secret(runtime):
     line = "docker run --name db --label a=b --env PW=secret --volume ./d:/data:ro --mount src=v,dst=/v --mount type=tmpfs,dst=/t influxdb"
-    described = stand_in.of_command(runtime, run_options.parse(line.split(), ""), "old", {"X": "1"}, "/nowhere")
+    described = probe_container.of_command(runtime, run_options.parse(line.split(), ""), "old", {"X": "1"}, "/nowhere")
     arguments, environ = runtime.engine.calls[0]
-    assert " ".join(arguments) == "create --name db-dbfleet-stand-in --label=DBFLEET_TEST --env PW --mount type=tmpfs,dst=/t old"
+    assert " ".join(arguments) == "create --name db-dbfleet-probe --label=DBFLEET_TEST --env PW --mount type=tmpfs,dst=/t old"
     assert environ == {"PW": "secret", "X": "1"} and not runtime.engine.created
     named = description.settings(described)
     assert [named["the " + name] for name in ("name", "label a", "mount at /data", "mount at /v")] == [
@@ -138,11 +138,11 @@ def test_the_stand_in_of_a_command_gets_no_data_label_or_secret(runtime):
     ]
 
 
-def test_the_stand_in_of_a_request_gets_no_data_label_or_network(runtime, monkeypatch):
+def test_the_probe_container_of_a_request_gets_no_data_label_or_network(runtime, monkeypatch):
     monkeypatch.setattr(docker_api, "post", lambda engine, path, body: engine.call([path], body))
     host_config = {"NetworkMode": "n", "Binds": ["data:/data:Z"], "Mounts": [{"Type": "bind", "Source": "/nowhere", "Target": "/b"}]}
     request = docker_create.Request("db", {"HostConfig": host_config, "Labels": {"a": "b"}}, {"n": {"Aliases": ["tsdb"]}}, "")
-    named = description.settings(stand_in.of_request(runtime, request, "old"))
+    named = description.settings(probe_container.of_request(runtime, request, "old"))
     body = runtime.engine.calls[0][1]
     assert body["HostConfig"] == {"NetworkMode": "bridge", "Binds": [], "Mounts": [], "Links": None} and "a" not in body["Labels"]
     assert [named["the " + name] for name in ("label a", "mount at /data", "mount at /b", "aliases on n")] == [
@@ -281,7 +281,7 @@ def test_the_variable_behind_a_difference_is_found_by_trying_it():
 def test_podman_shows_a_requested_address_only_by_having_it(requested, is_same):
     running = dict(RUNNING, State={"Running": True, "Pid": 5}, NetworkSettings={"Networks": {"n": {"IPAddress": "10.0.0.2"}}})
     endpoint = {"IPAMConfig": {"IPv4Address": requested}}
-    stand_in._as_podman_shows({"HostConfig": {}, "NetworkSettings": {"Networks": {"n": endpoint}}}, {}, running)
+    probe_container._as_podman_shows({"HostConfig": {}, "NetworkSettings": {"Networks": {"n": endpoint}}}, {}, running)
     assert (endpoint["IPAMConfig"] is None) == is_same
 
 

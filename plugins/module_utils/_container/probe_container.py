@@ -4,9 +4,9 @@
 
 """Lets the engine say what container a request would give, with all the defaults that it adds.
 
-The engine creates a stand-in, which never starts and is removed at once. It gets none of the requested volumes and directories,
-because creating a container can create, fill or relabel them. It gets no labels, by which Compose, proxies and updaters would adopt it.
-Both are added to its description afterwards, as are its name and, for a request to the API, its networks.
+The engine creates a probe container, which never starts and is removed at once. It gets none of the requested volumes and
+directories, because creating a container can create, fill or relabel them. It gets no labels, by which Compose, proxies and updaters
+would adopt it. Both are added to its description afterwards, as are its name and, for a request to the API, its networks.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -30,12 +30,15 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-ENDING = "-dbfleet-stand-in"
+ENDING = "-dbfleet-probe"
 WITH_DATA = ("bind", "volume")
-"""The types of mount that a stand-in does not get."""
+"""The types of mount that a probe container does not get."""
 BUILT_IN_NETWORKS = ("bridge", "host", "none")
 GUARD = "/.dbfleet"
-"""Podman starts containers with a restart policy at boot, even if they never ran. A stand-in that a crash left lacks this mount then."""
+"""A mount whose source ends with the boot, so that a probe container that a crash has left cannot start.
+
+Podman starts containers with a restart policy at boot, even if they never ran.
+"""
 
 
 def of_request(container, request, image_id):
