@@ -86,7 +86,7 @@ class Compose(Definition):
 
     def image_variables(self):
         # type: () -> List[str]
-        names = compose_files.variables_of_images("\n".join(self._project.texts()))
+        names = self._project.variables_of_images()
         return [name for name in sorted(names) if IMAGE in self._settings_that_follow(name)]
 
     def _where_to_name(self, reference):
@@ -102,7 +102,7 @@ class Compose(Definition):
         # type: () -> Set[str]
         """Return the variables that both name the image and reach the container, as when .env is also its env_file."""
         environment = self._service().get("environment") or {}
-        names = compose_files.variables_of_images("\n".join(self._project.texts()))
+        names = self._project.variables_of_images()
         return {name for name in names if name in environment and str(environment[name]) in self.reference()}
 
     def follows_image(self):

@@ -203,6 +203,11 @@ class Project(object):
         # type: () -> Set[str]
         return compose_files.variables_in("\n".join(self.texts()))
 
+    def variables_of_images(self):
+        # type: () -> Set[str]
+        """Return the variables that the image of any service uses."""
+        return compose_files.variables_of_images("\n".join(self.texts()))
+
     def known_variables(self):
         # type: () -> Set[str]
         """Return the names of the variables that Compose gets from us or from a file."""

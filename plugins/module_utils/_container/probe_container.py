@@ -20,7 +20,7 @@ import os
 
 from .._host.store import native
 from .._runtime import description, view
-from .._runtime.engine import pid_of
+from .._runtime.engine import name_of, pid_of
 from .._runtime.launcher import MARK
 from . import docker_api, run_options
 from .run_options import Option
@@ -121,7 +121,7 @@ def of_command(container, command, image_id, environ, directory):
 def renamed(described, name):
     # type: (Dict[str, Any], str) -> Dict[str, Any]
     """Return a description as it would be under another name, which also occurs in links."""
-    text = json.dumps(described).replace(described["Name"].lstrip("/"), json.dumps(name)[1:-1])
+    text = json.dumps(described).replace(name_of(described), json.dumps(name)[1:-1])
     return dict(native(json.loads(text)))
 
 
