@@ -36,6 +36,7 @@ bugfixes:
   - Containers - no longer refuse projects of docker-compose 1, an ``.env`` that is also an ``env_file``, a broken inactive profile, lists of included
     files, options such as ``--read-only=True``, or one image in different stores. Root's ``podman login`` is found.
   - Containers - a rollback never writes a moving tag. A new container no longer relabels the running one's data, or keeps a random MAC address.
+  - couchdb_replication - recreate a job that the replicator overlooks, instead of waiting until the limit.
   - influxdb - refuse the members of a 0.11 cluster, which were taken for standalone servers and split.
   - influxdb_enterprise - refuse a data node without a usable ``client.json``, and a meta node without ``raft.db``. A data node that serves no
     database stays drained.

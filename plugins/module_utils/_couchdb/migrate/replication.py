@@ -71,8 +71,8 @@ REMEDIES = (
 )
 DELETE_ATTEMPTS = 10
 STALLED = 10.0
-"""Seconds without progress after which the source is searched for ids that the replicator cannot handle, and a crashing job is
-recreated once."""
+"""Seconds without progress after which the source is searched for ids that the replicator cannot handle, and a job that is crashing
+or was overlooked is recreated once."""
 PAUSES = (0.3, 5.0)
 """First and longest polling interval. CouchDB delays the start of a job by up to five seconds."""
 
@@ -272,7 +272,8 @@ class Replication(object):
     def _wait(self, name, poller, report):
         # type: (str, Poller, pair.Report) -> Found
         poller.reset()
-        searched = name != self._wanted["_id"]
+        is_ours = name == self._wanted["_id"]
+        may_search = may_recreate_overlooked = is_ours
         while True:
             job = self._job(self._target.document(REPLICATOR, name) or {"_id": name})
             if job["state"] == "completed":
@@ -280,20 +281,28 @@ class Replication(object):
             info = job.get("info") or {}
             report({"docs_read": info.get("docs_read") or 0, "state": job["state"]})
             keep_waiting = job["state"] != "failed" and poller.wait(job)
-            if not searched and job["state"] in ("running", "crashing") and (poller.idle() >= STALLED or not keep_waiting):
-                searched = True
+            is_stalled = poller.idle() >= STALLED or not keep_waiting
+            recreate = False
+            if is_stalled and may_recreate_overlooked and job["state"] is None:
+                # The replicator skips the first documents of a _replicator that was recreated within a second (3.3.1).
+                may_recreate_overlooked = False
+                recreate = True
+            elif is_stalled and may_search and job["state"] in ("running", "crashing"):
+                may_search = False
+                copied = long_ids.copy(self._source, self._target, self._databases)
                 # The scheduler's own restart of a job can keep failing as unauthorized although the credentials are valid (3.2.2).
-                if long_ids.copy(self._source, self._target, self._databases) or job["state"] == "crashing":
-                    self._start()
-                    poller.reset()
-                    continue
-            if not keep_waiting:
+                recreate = copied > 0 or job["state"] == "crashing"
+            if recreate:
+                self._start()
+                poller.reset()
+            elif not keep_waiting:
                 raise self._stuck(job)
 
     def _stuck(self, job):
         # type: (Found) -> FleetError
         error = to_native((job.get("info") or {}).get("error") or "")
-        found = "The replication of {0} makes no progress. It is {1}".format(to_native(self._databases[0]), job["state"])
+        state = STATES.get(job["state"], job["state"])
+        found = "The replication of {0} makes no progress. It is {1}".format(to_native(self._databases[0]), state)
         remedy = next((text for words, text in REMEDIES if any(word in error for word in words)), "")
         damaged = [] if remedy else self._unreadable()
         if damaged:

@@ -13,6 +13,7 @@ import json
 import os
 import secrets
 import subprocess
+import time
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass, field
@@ -155,10 +156,21 @@ class Server:
 
     def reset(self) -> None:
         """Delete every database, `_replicator` first, and create empty system databases."""
+        self._outlive_replicator_name()
         for name in self.get("/_all_dbs"):
             self.delete("/" + quote(name, safe=""))
         for name in SYSTEM_DATABASES:
             self.put(f"/{name}?q=1")
+
+    def _outlive_replicator_name(self) -> None:
+        """Wait until a new `_replicator` gets another shard name, which has the second of its creation.
+
+        Under the same name, the replicator would resume at its old sequence, and skip the first documents.
+        """
+        status, shard_map = self.request("GET", "/_node/_local/_dbs/_replicator")
+        if status == 200:
+            created = int(bytes(shard_map["shard_suffix"]).lstrip(b"."))
+            time.sleep(max(0, created + 1 - time.time()))
 
     def _checked(self, method: str, path: str, body: Any, **options: Any) -> Any:
         status, content = self.request(method, path, body, **options)

@@ -382,3 +382,10 @@ def test_a_job_that_keeps_crashing_is_recreated_once(clusters):
     with pytest.raises(FleetError, match="crashing"):
         clusters.ask(state="completed")
     assert [method for method, _path in clusters.changes()] == ["PUT", "DELETE", "PUT"]
+
+
+def test_a_job_that_the_replicator_overlooks_is_recreated_once(clusters):
+    clusters.events.append(lambda: clusters.told({"state": None, "id": None}))
+    with pytest.raises(FleetError, match="It is initializing"):
+        clusters.ask(state="completed")
+    assert [method for method, _path in clusters.changes()] == ["PUT", "DELETE", "PUT"]
