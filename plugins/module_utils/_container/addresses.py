@@ -22,6 +22,7 @@ from .._host import procfs
 from .._host.command import run_command
 from .._runtime import view
 from .._runtime.engine import labels, name_of, pid_of
+from .._runtime.published import borrows_network
 from .compose_project import LABEL
 
 try:
@@ -60,7 +61,7 @@ def stranded_udp_ports(engine, container):
 
     The kernel keeps sending a flow to the old container for as long as its packets keep coming. Docker clears such flows; Podman does not.
     """
-    if engine.name != "podman" or _borrows_network(container):
+    if engine.name != "podman" or borrows_network(container):
         return []
     ports = set()  # type: Set[str]
     for port, bindings in (container["NetworkSettings"].get("Ports") or {}).items():
@@ -76,16 +77,10 @@ def _networks(container):
     return container["NetworkSettings"].get("Networks") or {}
 
 
-def _borrows_network(container):
-    # type: (Dict[str, Any]) -> bool
-    """Return whether the addresses and ports belong to another container, as in a pod, and so stay."""
-    return bool(container["HostConfig"]["NetworkMode"].startswith("container:"))
-
-
 def _changes(engine, container, network, files):
     # type: (Any, Dict[str, Any], str, Sequence[str]) -> bool
     endpoint = _networks(container)[network]
-    if _borrows_network(container) or (endpoint.get("IPAMConfig") or {}).get("IPv4Address"):
+    if borrows_network(container) or (endpoint.get("IPAMConfig") or {}).get("IPv4Address"):
         return False
     if engine.name == "podman":  # it does not show whether an address was requested
         texts = [" ".join(container["Config"].get("CreateCommand") or ())] + [procfs.read_text(path) for path in files]

@@ -17,7 +17,8 @@ __metaclass__ = type
 import collections
 
 from .._errors import FleetError, name_list, problem_of
-from .._runtime import description
+from .._runtime import description, published
+from .._runtime.engine import name_of
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
@@ -91,22 +92,38 @@ def compare(definition):
         for name in description.differing(now, then, defaults, defaults):
             if name not in ignored:
                 differences.add(name, now.get(name, ""), then.get(name, ""))
-        owner, next_owner = (_network_owner(definition.engine, container) for container in (running, forecast.container))
-        if owner and next_owner and owner != next_owner:
-            differences.add(NETWORK_OWNER, owner, next_owner)
+        _compare_network_owners(definition, running, forecast.container, differences)
+    elif not definition.container.server():
+        differences.gap = "a script or a shell creates it, and no server runs to show whether its files were edited"
     elif not forecast.side_effects:
         differences.gap = "a script or a shell creates it. Its files were not edited since the start"
     differences.vital += forecast.side_effects
     return differences
 
 
-def _network_owner(engine, container):
+def _compare_network_owners(definition, running, successor, differences):
+    # type: (Any, Dict[str, Any], Dict[str, Any], Differences) -> None
+    """Add a difference if two containers that use the network of another, as in a pod, do not use that of the same one."""
+    if not (published.borrows_network(running) and published.borrows_network(successor)):
+        return
+    owner = _name_of_network_owner(definition.engine, running)
+    next_owner = _name_of_network_owner(definition.engine, successor)
+    if owner and owner == next_owner:
+        return
+    if not owner and not definition.container.server():
+        # A pod ends with its containers, and a rollback must still be possible.
+        differences.gap = "the container whose network it used no longer exists"
+        return
+    differences.add(NETWORK_OWNER, owner, next_owner)
+
+
+def _name_of_network_owner(engine, container):
     # type: (Any, Dict[str, Any]) -> str
-    """Return the name of the container whose network a container uses, as in a pod; or ""."""
-    kind, _colon, owner = container["HostConfig"]["NetworkMode"].partition(":")
-    if kind != "container":
+    """Return the name of the container whose network another one borrows, or "" if it does not exist."""
+    owner = published.network_owner(engine, container)
+    if owner is container:
         return ""
-    return str(engine.inspect("container", owner).get("Name", "")).lstrip("/")
+    return name_of(owner)
 
 
 def require_as_planned(definition):

@@ -45,30 +45,47 @@ def inspect(params, check_mode):
     if params["survey"]:
         start_variables.give(container.selection, params["variables"])
     image = container.described()[1]
-    if not (container.server() or check_mode or engine.inspect("image", image["Id"])):  # pruned while it had no container
-        for archive in glob.glob(os.path.join(params["state_dir"], "stage", "*" + ENDING + ARCHIVE)):
-            provide(engine, archive[: -len(ARCHIVE)])
+    if not check_mode:
+        _load_if_pruned(container, image)
     version = version_of(engine, image, program)
-    result.update(running=version, obstacle="", reference="", edits=[], edited=[], changing={}, image_variables=[])
-    result.update(pending=[], pending_others=[], pending_defaults=[], pending_variables=[], not_compared="")
     container.selection.update(package=package_name(program, version), version=version, image=image["Id"], files=[])
     container.selection["was_down"] = not container.server()
-    try:
-        _add_definition(container, params, result)
-    except FleetError as error:
-        result["obstacle"] = str(error)
+    result["running"] = version
+    _add_definition(container, params, result)
+
+    result.update(edited=[], changing={})
     if params["survey"] and container.server():
-        result.update(edited=losses.edited_files(container, described, image), changing=losses.erlang_identity(container, described))
-    container.selection["updaters"] = surroundings.updaters(described, others)
+        result["edited"] = losses.edited_files(container, described, image)
+        result["changing"] = losses.erlang_identity(container, described)
+    result["unsaved_bytes"] = 0
     is_replaced = revisions.compare(container, image, version, params, check_mode)
-    result["unsaved_bytes"] = unsaved_bytes(container.selection, image, version) if is_replaced else 0
-    result.update(dependents=surroundings.dependents(described, others))
-    result["moving_address"] = addresses.survey(engine, described, others, container.selection["files"])
-    container.selection["moving_networks"] = result["moving_address"]["networks"]
-    result["stranded_udp_ports"] = addresses.stranded_udp_ports(engine, described)
-    result.update(surroundings.for_clients(container, described))
+    if is_replaced:
+        result["unsaved_bytes"] = unsaved_bytes(container.selection, image, version)
+
+    _add_surroundings(container, described, others, result)
     result.update(account=container.invocation()["account"], command=ImageLauncher(container).prefix())
     return dict(result, selection=container.selection, changed=False)
+
+
+def _load_if_pruned(container, image):
+    # type: (Container, Dict[str, Any]) -> None
+    """Load the saved images if a stopped server's image is gone. A prune removes it while it has no container."""
+    if container.server() or container.engine.inspect("image", image["Id"]):
+        return
+    for archive in glob.glob(os.path.join(container.selection["state_dir"], "stage", "*" + ENDING + ARCHIVE)):
+        provide(container.engine, archive[: -len(ARCHIVE)])
+
+
+def _add_surroundings(container, described, others, result):
+    # type: (Container, Dict[str, Any], List[Dict[str, Any]], Dict[str, Any]) -> None
+    """Add what a new container means for its neighbors and clients, and who else updates it."""
+    engine, selection = container.engine, container.selection
+    selection["updaters"] = surroundings.updaters(described, others)
+    result["dependents"] = surroundings.dependents(described, others)
+    result["moving_address"] = addresses.survey(engine, described, others, selection["files"])
+    selection["moving_networks"] = result["moving_address"]["networks"]
+    result["stranded_udp_ports"] = addresses.stranded_udp_ports(engine, described)
+    result.update(surroundings.for_clients(container, described))
 
 
 def _select(engine, described, program, state_dir):
@@ -101,6 +118,17 @@ def _select(engine, described, program, state_dir):
 
 
 def _add_definition(container, params, result):
+    # type: (Container, Dict[str, Any], Dict[str, Any]) -> None
+    """Add what the definition names and would create, or the obstacle that prevents knowing it."""
+    result.update(obstacle="", reference="", edits=[], image_variables=[])
+    result.update(pending=[], pending_others=[], pending_defaults=[], pending_variables=[], not_compared="")
+    try:
+        _read_definition(container, params, result)
+    except FleetError as error:
+        result["obstacle"] = str(error)
+
+
+def _read_definition(container, params, result):
     # type: (Container, Dict[str, Any], Dict[str, Any]) -> None
     definition = definition_of(container)
     result["reference"], version = definition.reference(), defined_version(definition)

@@ -25,13 +25,19 @@ Binding = collections.namedtuple("Binding", ["port", "address", "host_port", "is
 """port is the container's, as in "8086/tcp". is_chosen: the engine chose host_port, and a new container can get another."""
 
 
+def borrows_network(container):
+    # type: (Dict[str, Any]) -> bool
+    """Return whether a container's addresses and ports belong to another one, as in a pod."""
+    return bool(container["HostConfig"]["NetworkMode"].startswith(SHARED))
+
+
 def network_owner(engine, container):
     # type: (Any, Dict[str, Any]) -> Dict[str, Any]
-    """Return the container that has this one's addresses, names and published ports."""
-    mode = container["HostConfig"]["NetworkMode"]
-    if not mode.startswith(SHARED):
+    """Return the container that has this one's addresses, names and published ports. That is itself if the other is gone."""
+    if not borrows_network(container):
         return container
-    return engine.inspect("container", mode[len(SHARED) :]) or container
+    owner_id = container["HostConfig"]["NetworkMode"][len(SHARED) :]
+    return engine.inspect("container", owner_id) or container
 
 
 def bindings(engine, owner, files):

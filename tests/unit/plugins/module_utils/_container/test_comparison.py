@@ -172,12 +172,31 @@ def test_differences_are_weighed_and_show_no_secret():
     assert (differences.acceptable, differences.harmless, differences.gap) == (["the setting Memory"], ["the setting LogConfig"], "")
 
 
-def test_another_pod_is_a_difference():
+@pytest.mark.parametrize(
+    "owners,is_serving,values,gap",
+    [
+        ({"a": "one", "b": "one"}, True, [], ""),
+        ({"a": "one", "b": "two"}, True, ["one -> two"], ""),
+        ({"a": "one"}, True, ["one -> none"], ""),
+        ({"b": "two"}, True, ["none -> two"], ""),
+        ({}, True, ["none -> none"], ""),
+        ({"b": "two"}, False, [], "the container whose network it used no longer exists"),
+    ],
+)
+def test_the_owner_of_a_borrowed_network_is_compared(owners, is_serving, values, gap):
     running, other = [dict(RUNNING, HostConfig={"NetworkMode": "container:" + owner}) for owner in "ab"]
-    definition = definition_with(lambda _running: comparison.Forecast(other, []))
+    definition = definition_with(lambda _running: comparison.Forecast(other, []), is_serving=is_serving)
     definition.container.described = lambda: (running, {"Config": {}})
-    definition.engine = Fake(inspect=lambda _kind, name: {"Name": name + "-infra"})
-    assert comparison.compare(definition).values == {comparison.NETWORK_OWNER: "a-infra -> b-infra"}
+    definition.engine = Fake(inspect=lambda _kind, name: {"Name": owners[name]} if name in owners else {})
+    differences = comparison.compare(definition)
+    assert (list(differences.values.values()), differences.gap) == (values, gap)
+    assert differences.vital == [comparison.NETWORK_OWNER] * len(values)
+
+
+@pytest.mark.parametrize("is_serving", [True, False])
+def test_only_a_running_server_shows_that_a_script_was_not_edited(is_serving):
+    definition = definition_with(lambda _running: comparison.Forecast({}, []), is_serving=is_serving)
+    assert ("were not edited" in comparison.compare(definition).gap) == is_serving
 
 
 def test_a_resumed_change_is_compared_before_the_stop():
