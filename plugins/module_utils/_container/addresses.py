@@ -55,13 +55,16 @@ def survey(engine, container, others, files=()):
     return {"networks": networks, "neighbors": sorted(stranded)}
 
 
-def stranded_udp_ports(engine, container):
-    # type: (Any, Dict[str, Any]) -> List[str]
+def stranded_udp_ports(engine, container, files=()):
+    # type: (Any, Dict[str, Any], Sequence[str]) -> List[str]
     """Return the host's UDP ports whose senders would not reach a new container.
 
-    The kernel keeps sending a flow to the old container for as long as its packets keep coming. Docker clears such flows; Podman does not.
+    The kernel keeps sending a flow to the old address for as long as its packets keep coming. Docker clears such flows; Podman does not.
     """
     if engine.name != "podman" or borrows_network(container):
+        return []
+    networks = _networks(container)
+    if networks and not any(_changes(engine, container, network, files) for network in networks):
         return []
     ports = set()  # type: Set[str]
     for port, bindings in (container["NetworkSettings"].get("Ports") or {}).items():

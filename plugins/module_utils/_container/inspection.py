@@ -84,7 +84,7 @@ def _add_surroundings(container, described, others, result):
     result["dependents"] = surroundings.dependents(described, others)
     result["moving_address"] = addresses.survey(engine, described, others, selection["files"])
     selection["moving_networks"] = result["moving_address"]["networks"]
-    result["stranded_udp_ports"] = addresses.stranded_udp_ports(engine, described)
+    result["stranded_udp_ports"] = addresses.stranded_udp_ports(engine, described, selection["files"])
     result.update(surroundings.for_clients(container, described))
 
 

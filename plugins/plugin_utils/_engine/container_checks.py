@@ -120,8 +120,8 @@ def _dependents(found: Facts) -> Iterator[Finding]:
         remedy = "afterwards, restart any client that knows it by its address, or looks its name up only once"
         yield finding("container-dependents", "warning", message, remedy)
     if ports := found["stranded_udp_ports"]:
-        message = f"Podman would keep forwarding any steady sender on UDP port {name_list(ports)} to the old container"
-        remedy = "add container-dependents to fleet_accept, and restart the senders after the change"
+        message = f"Podman would keep forwarding any steady sender on UDP port {name_list(ports)} to the old address"
+        remedy = "give the container a fixed address; or add container-dependents to fleet_accept, and restart the senders after the change"
         yield finding("container-dependents", "blocker", message, remedy)
 
 

@@ -94,6 +94,15 @@ def test_udp_senders_are_found_in_the_flows_of_the_kernel(monkeypatch, tmpdir):
     assert addresses.stranded_udp_ports(Engine("podman"), dict(server, HostConfig={"NetworkMode": "container:infra"})) == []
 
 
+def test_udp_senders_reach_a_fixed_address(monkeypatch, tmpdir):
+    server = container("db")
+    server["NetworkSettings"]["Ports"] = {"1/udp": [{"HostPort": "8289"}]}
+    monkeypatch.setattr(addresses, "FLOWS", str(tmpdir / "flows"))
+    tmpdir.join("db.container").write("IP=10.0.0.4")
+    assert addresses.stranded_udp_ports(Engine("podman"), server) == ["8289"]
+    assert addresses.stranded_udp_ports(Engine("podman"), server, [str(tmpdir / "db.container")]) == []
+
+
 def test_a_link_asks_for_no_restart():
     linked = container("app", depends_on="db:service_started:true", Links=["db:influxdb"])
     assert addresses.survey(Engine("podman"), container("db"), [linked]) == {"networks": ["n"], "neighbors": []}
