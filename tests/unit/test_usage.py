@@ -94,6 +94,26 @@ def test_a_site_playbook_selects_imports_by_tag(run):
     assert "TASK [" not in text.partition("PLAY [Report the status")[0]
 
 
+def test_a_false_condition_on_an_import_skips_only_that_playbook(run):
+    names = ("influxdb", "couchdb", "rollback", "status", "rehearse", "cleanup", "report", "influxdb_rebalance")
+    plays = [{"import_playbook": f"dbfleet.upgrade.{name}", "when": "false"} for name in names]
+    later = {"hosts": "node", "gather_facts": False, "tasks": [{"debug": {"msg": "the later play ran"}}]}
+    code, text = run([*plays, later])
+    assert code == 0 and "the later play ran" in text, text
+
+
+def test_a_condition_that_only_the_nodes_meet_is_explained(run):
+    code, text = run([{"import_playbook": "dbfleet.upgrade.influxdb", "when": "'influxdb' in group_names"}])
+    assert code and "is true for this host, but false for localhost" in text, text
+
+
+def test_a_skipped_host_does_not_keep_the_settings_of_an_earlier_run(run):
+    status = {"import_playbook": "dbfleet.upgrade.status"}
+    upgrade = {"import_playbook": "dbfleet.upgrade.influxdb", "when": "inventory_hostname == 'localhost'"}
+    code, text = run([status, upgrade])
+    assert code and "The settings of node were not collected" in text, text
+
+
 def entry_points():
     """Ansible itself refuses those that lack a required argument."""
     return [

@@ -33,11 +33,22 @@ def requested(host: str, hostvars: HostVars) -> Facts:
     """Return the settings that the first play collected for a host."""
     collected: Facts | None = hostvars[host].get("fleet_wish")
     if not collected:
-        raise FleetError(
-            f"The settings of {host} were not collected",
-            remedy="fix the error shown above for this host, and run the whole playbook, without --start-at-task",
-        )
+        raise _not_collected(host)
     return collected
+
+
+def require_current(host: str, hostvars: HostVars, previous_run: str) -> None:
+    """Raise FleetError if a host's settings, and so its results, are those of an earlier run in the same playbook."""
+    if requested(host, hostvars).get("previous_run", "") != previous_run:
+        raise _not_collected(host)
+
+
+def _not_collected(host: str) -> FleetError:
+    return FleetError(
+        f"The settings of {host} were not collected",
+        remedy="fix the error shown above for this host, and run the whole playbook, without --start-at-task."
+        " A condition on its import must be the same for all hosts; select hosts with fleet_hosts",
+    )
 
 
 def _common_value(name: str, by_host: Facts) -> Any:

@@ -15,11 +15,7 @@ from .._report.artifacts import job_name
 from .hooks import hook_files
 from .packages import packages
 from .peers import outside_peers
-from .settings import (
-    deadline_time,
-    settings,
-    soak_seconds,
-)
+from .settings import deadline_time, require_current, settings, soak_seconds
 
 
 def start(run: Facts, hostvars: HostVars, selection: Facts) -> dict[str, Any]:
@@ -27,7 +23,7 @@ def start(run: Facts, hostvars: HostVars, selection: Facts) -> dict[str, Any]:
 
     selection: matched (the hosts of the pattern), limit (the hosts that --limit leaves, or None), group (the playbook's whole group),
     named (whether the user chose hosts), default_group (its name, unless fleet_hosts is set), awx_sliced,
-    and report_dir (used if the settings cannot be read).
+    previous_run (the id of the playbook's run before this one), and report_dir (used if the settings cannot be read).
     """
     allowed = set(selection["limit"] or selection["matched"])
     found: dict[str, Any] = {
@@ -49,6 +45,8 @@ def _validate(found: dict[str, Any], run: Facts, hostvars: HostVars, selection: 
             f"The group {selection['default_group']} matches no host of the inventory",
             remedy="check the inventory (-i), or select another group with -e fleet_hosts=GROUP",
         )
+    for host in found["hosts"]:
+        require_current(host, hostvars, selection.get("previous_run", ""))
     wanted = found["settings"] = settings(found["hosts"], hostvars)
     if run["direction"] == "rollback" and not selection["named"]:
         raise FleetError(

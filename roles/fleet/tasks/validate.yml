@@ -11,3 +11,11 @@
     msg: Nothing was changed. See the verdict above.
   when: hostvars['localhost'].fleet_input_error | length > 0
   run_once: true
+
+# The tasks above run on the play's first host. If a "when" on the import skips them there, the run would silently do nothing.
+- name: Refuse a condition that skips only a part of the run
+  ansible.builtin.fail:
+    msg: >-
+      The condition on this playbook's import is true for this host, but false for {{ ansible_play_hosts_all[0] }}. Nothing was changed.
+      What to do: set its variable for all hosts and localhost, in group_vars/all or with -e. Select hosts with fleet_hosts.
+  when: fleet_wish.previous_run | default(none) == hostvars['localhost'].fleet_run.id | default('')

@@ -9,6 +9,11 @@
         file: upgrade.yml
         apply:
           throttle: 0
-      loop: "{{ [fleet_plan_node.wave] if __fleet_run and inventory_hostname in hostvars['localhost'].fleet_queue and fleet_ready else [] }}"
+      # The loop is evaluated before a "when" on the playbook's import, so it must not fail without a run.
+      # Unless that condition skips it, the included file then gives the usage error.
+      loop: >-
+        {{ [0] if hostvars['localhost'].fleet_queue is undefined
+           else [fleet_plan_node.wave] if inventory_hostname in hostvars['localhost'].fleet_queue and fleet_ready
+           else [] }}
       loop_control:
         loop_var: fleet_wave

@@ -47,7 +47,13 @@ def collect_settings(fleet: Fleet) -> None:
         "joins": variables.get("influxdb_to_enterprise_method") == "join",
         "hooks": {name: variables[f"fleet_hook_{name}"] for name in HOOKS},
         "run": {name: variables[f"fleet_{name}"] for name in RUN_SETTINGS},
+        "previous_run": _latest_run_id(fleet),
     }
+
+
+def _latest_run_id(fleet: Fleet) -> str:
+    """Return the id of the run that this playbook started last, or "". It tells new settings from those of an earlier import."""
+    return str(fleet.run.variables.get("fleet_run", {}).get("id", ""))
 
 
 def check_spelling(fleet: Fleet) -> None:
@@ -59,6 +65,7 @@ def start_run(fleet: Fleet) -> None:
     """Select the hosts, validate their settings and read the packages. Bad input is recorded, so that it reaches the report."""
     check_spelling(fleet)
     run, now = fleet.run, datetime.now(timezone.utc)
+    selection = _selection(fleet)  # before this run becomes the latest
     run.info = {
         "id": f"{now:%Y%m%dT%H%M%SZ}-{random.SystemRandom().randrange(99999)}",
         "started": now.timestamp(),
@@ -66,7 +73,7 @@ def start_run(fleet: Fleet) -> None:
         "direction": fleet.variables.get("fleet_direction", "upgrade"),
         "check": fleet.host.check_mode,
     }
-    run.start = start(run.info, fleet.host.hostvars, _selection(fleet))
+    run.start = start(run.info, fleet.host.hostvars, selection)
     run.selected_hosts, run.settings = run.start["hosts"], run.start["settings"]
     run.planned, run.queue, run.locked = [], [], []
     results = [{**_read_package(fleet, one), "item": one} for one in run.start["packages"]]
@@ -89,6 +96,7 @@ def _selection(fleet: Fleet) -> Facts:
         # AWX runs the slices of a job as a workflow that has the job template's name.
         "awx_sliced": variables.get("awx_workflow_job_name") == variables.get("awx_job_template_name", ""),
         "report_dir": fleet.report_dir,
+        "previous_run": _latest_run_id(fleet),
     }
 
 
