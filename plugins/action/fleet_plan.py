@@ -16,6 +16,7 @@ from ansible import constants as C
 from ..module_utils import _limits
 from ..module_utils._errors import FleetError
 from ..module_utils._host.files import replacing
+from ..plugin_utils._ansible import console
 from ..plugin_utils._ansible.action import ControllerAction
 from ..plugin_utils._inputs.files import find_file
 from ..plugin_utils._plan.model import DIRECTIONS, FORWARD, REFUSED, Plan, read_plan
@@ -62,7 +63,7 @@ class ActionModule(ControllerAction):
             plan = _require_match(read_plan(json.loads(unpack(arguments["artifact"], "plan"))), plan)
         is_compact = C.DEFAULT_STDOUT_CALLBACK == "dbfleet.upgrade.fleet" and not self.display.verbosity
         # The summary explains a refusal.
-        self.display.display(table(plan, with_reason=plan.verdict != REFUSED, is_compact=is_compact))
+        console.show(table(plan, with_reason=plan.verdict != REFUSED, is_compact=is_compact))
         if dest and not self.task.check_mode and not _same_file(saved, dest):
             _save(plan, dest)
         return {

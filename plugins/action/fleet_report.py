@@ -11,6 +11,7 @@ import time
 from pathlib import Path
 from typing import Any
 
+from ..plugin_utils._ansible import console
 from ..plugin_utils._ansible.action import ControllerAction
 from ..plugin_utils._records import Facts, Result
 from ..plugin_utils._report import files
@@ -57,7 +58,7 @@ class ActionModule(ControllerAction):
         if not arguments["quiet"]:
             html = None if self.task.check_mode else str(directory / files.HTML)
             lines = [summary(report, html, bool(arguments["plan"])), *decisions(report, arguments["accept"])]
-            self.display.display("\n".join(lines))
+            console.show("\n".join(lines))
         return {
             "changed": False,  # no node changes
             "quiet": arguments["quiet"],

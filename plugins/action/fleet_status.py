@@ -9,6 +9,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from ..plugin_utils._ansible import console
 from ..plugin_utils._ansible.action import ControllerAction
 from ..plugin_utils._records import Result
 from ..plugin_utils._report import files
@@ -30,7 +31,7 @@ class ActionModule(ControllerAction):
         arguments = to_builtin(self._validate(ARGUMENTS))
         nodes = without_secrets(arguments["nodes"])
         status = {"format": 1, "nodes": nodes}
-        self.display.display(table(nodes))
+        console.show(table(nodes))
         if arguments["dest"] and not self.task.check_mode:
             files.write(Path(arguments["dest"]), {"status.json": files.dumped(status)})
         return {"changed": False, "status": status, "hops": select_hops(nodes, arguments["hops"])}

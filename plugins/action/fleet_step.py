@@ -17,7 +17,7 @@ from typing import Any
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure, AnsibleError
 
 from ..module_utils._errors import FleetError
-from ..plugin_utils._ansible import compatibility
+from ..plugin_utils._ansible import compatibility, console
 from ..plugin_utils._ansible.action import Base
 from ..plugin_utils._ansible.follower import HEARTBEAT
 from ..plugin_utils._ansible.heartbeat import WORKER
@@ -62,12 +62,12 @@ class ActionModule(Base):
             host.set(**pending)
         if misuse := entry_point_error(*entry_point(self.task), Fleet(host)):
             if self.task.no_log:
-                self.display.display(misuse)
+                console.show(misuse)
             return {"msg": misuse, "failed": True}
         label = f"{host.name}  {self.task.name or name}"
         try:
             # A little later than the heartbeat of an action that the step calls, which says more.
-            with WORKER.every(HEARTBEAT + 0.5, time.monotonic(), lambda text: self.display.display(f"{label}: {text}")):
+            with WORKER.every(HEARTBEAT + 0.5, time.monotonic(), lambda text: console.show(f"{label}: {text}")):
                 result = _run_step(name, host, executor)
         except AnsibleConnectionFailure as error:
             if self.task.delegate_to or not self.task.ignore_unreachable:

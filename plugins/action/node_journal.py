@@ -13,6 +13,7 @@ from typing import Any
 from ansible import constants as C
 
 from ..module_utils._host.journal import ARGUMENTS, mask_secrets
+from ..plugin_utils._ansible import console
 from ..plugin_utils._ansible.action import Action
 from ..plugin_utils._engine.results import latest_timeline
 from ..plugin_utils._records import Result
@@ -30,7 +31,7 @@ class ActionModule(Action):
             timeline, took = advance(timeline, event, time.time())
             if event["state"] != "started":
                 reported = line(str(self.task_vars.get("inventory_hostname", "")), event, took)
-                self.display.display(reported, color=COLORS[event["state"]])
+                console.show(reported, color=COLORS[event["state"]])
         result = {"changed": args["write"]}
         if args["write"] and not self.task.check_mode:
             result.update(self._call("dbfleet.upgrade.node_journal", args))

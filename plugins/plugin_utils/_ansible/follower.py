@@ -16,6 +16,7 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 
 from ...module_utils._host.progress import Deadline
 from .._records import Result
+from . import console
 from .action import Action
 from .heartbeat import WORKER
 
@@ -135,7 +136,7 @@ class FollowingAction(Action):
 
     def _print(self, text: str) -> None:
         WORKER.reset()
-        self._display.display(f"{self._host()}  {self.label}: {text}")
+        console.show(f"{self._host()}  {self.label}: {text}")
 
     def _show(self, status: str) -> None:
         """Display the state of the work, which the heartbeat repeats."""

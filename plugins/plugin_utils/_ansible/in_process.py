@@ -21,11 +21,11 @@ from ansible.errors import AnsibleActionFail
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.plugins.action import ActionBase
 from ansible.plugins.action.normal import ActionModule as NormalAction
-from ansible.utils.display import Display
 
 from ...module_utils._errors import FleetError, without_secrets
 from ...module_utils._http import routing
 from .._records import Result
+from . import console
 from .action import Base
 from .follower import playbook_alive
 from .ssh_routes import Routes
@@ -75,7 +75,7 @@ class ProgressAction(ApiAction):
                 raise AnsibleActionFail("ansible-playbook has exited")
             if time.monotonic() - last_shown[0] >= QUIET:
                 last_shown[0] = time.monotonic()
-                Display().display(f"{name}  {self.label}: {self._format_overall(progress)}")
+                console.show(f"{name}  {self.label}: {self._format_overall(progress)}")
 
         return SimpleNamespace(
             SPEC=self.module.SPEC, execute=lambda params, check_mode: self.module.execute(params, check_mode, show)

@@ -10,10 +10,9 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from ansible.utils.display import Display
-
 from ...module_utils._errors import FleetError, problem_of
 from ...module_utils._verdict import objection
+from .._ansible import console
 from .._records import Facts, Finding, HostVars, Result
 from .._steps.host import Host
 from .checks import blocker_messages
@@ -37,7 +36,7 @@ def poll(host: Host, query: Callable[[], Result], error_of: Callable[[Result], s
         if not (error := error_of(result)) or time.monotonic() > deadline:
             break
         if attempt % 10 == 2:
-            Display().display(f"{host.name}  waiting: {problem_of(error)}")
+            console.show(f"{host.name}  waiting: {problem_of(error)}")
         time.sleep(1)
         result = query()
     return result

@@ -10,8 +10,7 @@ import random
 import time
 from datetime import datetime, timezone
 
-from ansible.utils.display import Display
-
+from ..._ansible import console
 from ..._node.fleet import Fleet
 from ..._node.inventory import playbook_group, possible_peers
 from ..._records import Facts, Result
@@ -58,7 +57,7 @@ def _latest_run_id(fleet: Fleet) -> str:
 
 def check_spelling(fleet: Fleet) -> None:
     if warning := spelling_warning(fleet.variables, fleet.host.hostvars, fleet.variables["ansible_play_hosts_all"]):
-        Display().display(warning)
+        console.show(warning)
 
 
 def start_run(fleet: Fleet) -> None:
@@ -147,4 +146,4 @@ def start_wave(fleet: Fleet) -> None:
     run, wave = fleet.run, fleet.plan_node["wave"]
     run.wave_timing = waves.wave_timing(wave, run.settings, time.time())
     if not run.wave_timing["late"]:
-        Display().display(f"Wave {wave} of {len(run.plan['waves'])}: {', '.join(run.plan['waves'][wave - 1])}")
+        console.show(f"Wave {wave} of {len(run.plan['waves'])}: {', '.join(run.plan['waves'][wave - 1])}")

@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-from types import SimpleNamespace
 from unittest.mock import Mock, patch
 
 from ansible.playbook.task import Task
@@ -27,6 +26,5 @@ def run_action(plugin, args, call, lines, clock=lambda: 0.0, sleep=lambda _: Non
         assert line.startswith(f"db1  {action.label}: ")
         lines.append(line.partition(": ")[2])
 
-    action._display = SimpleNamespace(display=display)
-    with patch.object(follower, "playbook_alive", alive):
+    with patch.object(follower, "playbook_alive", alive), patch.object(follower.console, "show", display):
         return action.run(None, {"inventory_hostname": "db1"})

@@ -38,7 +38,7 @@ def test_progress_is_shown_where_the_module_runs_beside_it(transport: str, monke
         return {"equal": params["target"]["port"] == 5984}
 
     monkeypatch.setattr(action.couchdb_compare, "execute", compare)
-    monkeypatch.setattr(in_process, "Display", lambda: SimpleNamespace(display=said.append))
+    monkeypatch.setattr(in_process.console, "show", said.append)
     monkeypatch.setattr(in_process.NormalAction, "run", lambda self, tmp, task_vars: {"asked": "elsewhere"})
     task = {"delegate_to": None, "async_val": 0, "environment": [], "args": ARGUMENTS, "check_mode": False}
     plugin = action.ActionModule.__new__(action.ActionModule)

@@ -11,9 +11,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
 
-from ansible.utils.display import Display
-
 from .....module_utils._errors import FleetError, problem_of
+from ...._ansible import console
 from ...._node import outage
 from ...._node.gates import fail_on, poll, require_no_blockers
 from ...._records import Result
@@ -56,7 +55,7 @@ def _optional_in_rollback(db: CloudantDb) -> Iterator[None]:
 
 
 def _warn(db: CloudantDb, error: str) -> None:
-    Display().display(f"{db.host.name}  the rollback continues after an error: {problem_of(error)}")
+    console.show(f"{db.host.name}  the rollback continues after an error: {problem_of(error)}")
 
 
 def write_record(db: CloudantDb) -> None:
@@ -225,7 +224,7 @@ def withdraw(db: CloudantDb, may_answer: bool = False) -> None:
         else:
             return
     except ModuleError as error:  # it must not hide the reason for the withdrawal
-        Display().display(f"{db.host.name}  the node could not be taken out of service: {problem_of(str(error))}")
+        console.show(f"{db.host.name}  the node could not be taken out of service: {problem_of(str(error))}")
         return
     outage.begin(db.fleet, ends_with_swap=db.swap_admits)
 

@@ -17,12 +17,11 @@ import time
 from collections.abc import Sequence
 from typing import NoReturn
 
-from ansible.utils.display import Display
-
 from .....module_utils._couchdb.node.admission import may_answer
 from .....module_utils._errors import FleetError
 from .....module_utils._evidence import not_checked
 from .....module_utils._verdict import objection
+from ...._ansible import console
 from ...._node import outage
 from ...._node.checks import some
 from ...._node.gates import fail_on, poll, require_no_blockers
@@ -141,9 +140,7 @@ def compare_checkpoints(db: CloudantDb) -> None:
     db.checkpoints, db.polls = current, not sync["in_sync"]
     if db.polls:
         seconds, pairs = max(2, int(waited / 5)), sync["pairs"]
-        Display().display(
-            f"{db.host.name}  sync: {pairs['done']}/{pairs['total']} replica pairs, next poll in {seconds} s"
-        )
+        console.show(f"{db.host.name}  sync: {pairs['done']}/{pairs['total']} replica pairs, next poll in {seconds} s")
         time.sleep(seconds)
 
 

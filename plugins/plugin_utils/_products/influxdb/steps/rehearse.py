@@ -9,9 +9,8 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from ansible.utils.display import Display
-
 from .....module_utils._errors import FleetError
+from ...._ansible import console
 from ...._node import containers, images
 from ...._node.gates import fail_on, require_no_blockers
 from ...._node.sources import packages_of
@@ -112,7 +111,7 @@ def report(db: InfluxDB) -> None:
     run = db.fleet.run
     results = trial_report(run.selected_hosts, db.host.hostvars, run.id)
     db.host.set(influxdb_rehearse_report=results)
-    Display().display("\n".join(trial_lines(results)))
+    console.show("\n".join(trial_lines(results)))
     if not (db.host.check_mode or flag(run.settings["plan_only"])):
         files.write(Path(run.settings["report_dir"]).expanduser(), {"rehearsal.json": files.dumped(results)})
 

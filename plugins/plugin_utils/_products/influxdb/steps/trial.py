@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible.utils.display import Display
-
+from ...._ansible import console
 from ...._records import Facts, Finding, Result
 from ...._versions import release
 from ..scope import InfluxDB
@@ -132,4 +131,4 @@ def _show_unless_blocking(db: InfluxDB, item: Finding) -> None:
     """Print a finding that the run passes, because the plan is already printed."""
     if item["severity"] in ("info", "warning") or item["id"] in db.fleet.accept:
         advice = f". What to do: {item['remedy']}" if item["remedy"] else ""
-        Display().display(f"{db.host.name}  {item['message']}{advice}")
+        console.show(f"{db.host.name}  {item['message']}{advice}")

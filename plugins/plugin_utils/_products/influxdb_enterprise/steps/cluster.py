@@ -10,9 +10,8 @@ import time
 from collections.abc import Sequence
 from typing import Any
 
-from ansible.utils.display import Display
-
 from .....module_utils._errors import FleetError
+from ...._ansible import console
 from ...._node.gates import fail_on
 from ...._records import Facts, Finding, Result
 from .. import checks
@@ -84,7 +83,7 @@ def wait_until_settled(db: ClusterNode, version: str) -> None:
         if polls * POLL_INTERVAL > db.settle_limit:
             raise FleetError(problem)
         if polls % POLLS_PER_PROGRESS_LINE == 0:
-            Display().display(f"{db.host.name}  waiting for the cluster: {problem}")
+            console.show(f"{db.host.name}  waiting for the cluster: {problem}")
         time.sleep(POLL_INTERVAL)
 
 

@@ -12,12 +12,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ansible.utils.display import Display
-
 from .....module_utils._errors import FleetError
 from .....module_utils._evidence import not_checked
 from .....module_utils._text import plural
 from .....module_utils._verdict import ACCEPT_PARTIAL
+from ...._ansible import console
 from ...._node import outage
 from ...._node.changes import open_entry
 from ...._node.gates import require_no_blockers
@@ -89,7 +88,7 @@ def _drain(db: ClusterNode) -> None:
         )
         outage.begin(db.fleet)
         _set_state(db, "drain")
-        Display().display(f"{db.host.name}  drained in {plural(len(db.node['out']), 'load balancer')}")
+        console.show(f"{db.host.name}  drained in {plural(len(db.node['out']), 'load balancer')}")
 
 
 def _enable(db: ClusterNode) -> None:

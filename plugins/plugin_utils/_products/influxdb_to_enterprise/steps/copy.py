@@ -6,10 +6,9 @@
 
 from __future__ import annotations
 
-from ansible.utils.display import Display
-
 from .....module_utils._errors import FleetError
 from .....module_utils._verdict import objection, summary
+from ...._ansible import console
 from ...._node.gates import fail_on
 from ...._records import Result
 from .. import migration
@@ -42,7 +41,7 @@ def await_dual_writes(db: ToEnterprise) -> None:
         missing = ", ".join(migration.missing_writers(db.watched, in_cluster))
         if not missing or not retries:
             break
-        Display().display(f"{db.host.name}  waiting up to {retries * db.watch} s for writes to the cluster: {missing}")
+        console.show(f"{db.host.name}  waiting up to {retries * db.watch} s for writes to the cluster: {missing}")
     db.fleet.phase_detail = migration.transfer_summary(db.variables["__influxdb_to_enterprise_transfer"])
     advice = "Have these clients write to the cluster too, and keep writing to the server"
     db.fleet.waiting = f"{advice}: {missing}" if missing else ""

@@ -141,7 +141,7 @@ def test_progress_is_displayed_until_the_playbook_exits(monkeypatch: pytest.Monk
     plugin: Any = in_process.ProgressAction.__new__(in_process.ProgressAction)
     plugin.__dict__.update(vars(action()), label="work", describe=lambda progress: f"{progress['rows']} rows")
     plugin.module = SimpleNamespace(SPEC=module(dict).SPEC, execute=work)
-    monkeypatch.setattr(in_process, "Display", lambda: SimpleNamespace(display=said.append))
+    monkeypatch.setattr(in_process.console, "show", said.append)
     with pytest.raises(AnsibleActionFail, match="has exited"):
         plugin.run(None, {"inventory_hostname": "db1", **python("{{ mine }}")})
     assert said == ["db1  work: 1/3 databases", "db1  work: 1/3 databases; b, 7 rows"]
