@@ -19,6 +19,7 @@ from typing import Any, ClassVar
 
 from ansible.errors import AnsibleActionFail
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+from ansible.module_utils.errors import AnsibleValidationError, UnsupportedError
 from ansible.plugins.action import ActionBase
 from ansible.plugins.action.normal import ActionModule as NormalAction
 
@@ -132,13 +133,20 @@ def execute(module: ModuleType, arguments: dict[str, Any], check_mode: bool) -> 
     validation = ArgumentSpecValidator(**module.SPEC).validate(arguments)
     params = validation.validated_parameters
     if validation.error_messages:
-        result = failure("; ".join(validation.error_messages))
+        result = failure("; ".join(_message(error) for error in validation.errors.errors))
     else:
         try:
             result = {"changed": False, **module.execute(params, check_mode)}
         except FleetError as error:
             result = failure(str(error), **error.facts)
     return without_secrets(result, params, validation._no_log_values)
+
+
+def _message(error: AnsibleValidationError) -> str:
+    """Return the error as a module words it. Ansible's validator leaves the beginning of this one to its caller."""
+    if isinstance(error, UnsupportedError):
+        return f"Unsupported parameters for this module: {error.msg}"
+    return str(error.msg)
 
 
 def failure(message: str, **facts: Any) -> Result:

@@ -75,7 +75,10 @@ def test_invalid_arguments_are_refused_before_any_request() -> None:
     def never(_params: Answer, _check: bool) -> Answer:
         raise AssertionError("the server was asked")
 
-    for arguments, complaint in [({"port": "x"}, "unable to convert to int"), ({"prot": 1}, "prot")]:
+    for arguments, complaint in [
+        ({"port": "x"}, "unable to convert to int"),
+        ({"prot": 1}, "Unsupported parameters for this module: prot."),
+    ]:
         shown = in_process.execute(module(never), arguments, False)
         assert shown["failed"]
         assert complaint in shown["msg"]
