@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Skips the fixed wait of a postinst script for a service that the swap keeps from starting."""
+"""Skips the five seconds that CouchDB's postinst script waits for a service which the swap keeps from starting."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -20,7 +20,10 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SLEEP = '#!/bin/sh\n[ "$DPKG_MAINTSCRIPT_NAME" = postinst ] || PATH={0} exec sleep "$@"\n'.format(PATH)
+SLEEP = """#!/bin/sh
+[ "$DPKG_MAINTSCRIPT_PACKAGE $DPKG_MAINTSCRIPT_NAME $*" = "couchdb postinst 5" ] || PATH={0} exec sleep "$@"
+""".format(PATH)
+"""Any other sleep may belong to a loop that polls, and must still wait."""
 
 
 @contextlib.contextmanager

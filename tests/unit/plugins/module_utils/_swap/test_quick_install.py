@@ -14,7 +14,7 @@ import subprocess
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb import uncompressed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.sleep import without_sleep
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import sleep
 
 
 @pytest.mark.skipif(not os.path.exists("/usr/bin/dpkg-deb"), reason="needs dpkg")
@@ -34,8 +34,17 @@ def test_an_uncompressed_copy_has_the_same_content(tmpdir, monkeypatch, obstacle
     assert not tmpdir.join("copy").exists()
 
 
-@pytest.mark.parametrize(("script", "code"), [("postinst", 0), ("prerm", 1)])
-def test_only_postinst_skips_its_sleep(tmpdir, script, code):
-    with without_sleep(str(tmpdir)) as prefix:
-        assert subprocess.call(prefix + ["DPKG_MAINTSCRIPT_NAME=" + script, "sh", "-c", "sleep invalid"]) == code
+@pytest.mark.parametrize(
+    ("package", "script", "seconds", "is_skipped"),
+    [("couchdb", "postinst", "5", True), ("couchdb", "postinst", "1", False), ("couchdb", "prerm", "5", False), ("other", "postinst", "5", False)],
+)
+def test_only_the_fixed_wait_of_couchdb_is_skipped(tmpdir, tmpdir_factory, monkeypatch, package, script, seconds, is_skipped):
+    real = tmpdir_factory.mktemp("bin").join("sleep")
+    real.write('#!/bin/sh\necho "$1"\n')
+    real.chmod(0o700)
+    monkeypatch.setattr(sleep, "SLEEP", sleep.SLEEP.replace(sleep.PATH, real.dirname))
+    with sleep.without_sleep(str(tmpdir)) as prefix:
+        variables = ["DPKG_MAINTSCRIPT_PACKAGE=" + package, "DPKG_MAINTSCRIPT_NAME=" + script]
+        slept = subprocess.check_output(prefix + variables + ["sh", "-c", "sleep " + seconds])
+    assert slept.decode().split() == ([] if is_skipped else [seconds])
     assert not tmpdir.listdir()
