@@ -18,10 +18,11 @@ description:
   - The backup must be fully readable, and list every shard in O(data_dir) and O(wal_dir) except those of C(_internal). If a shard were
     missing, the new version would reuse its id for other data. It must also match O(expect) and O(shards), if they are given.
     On a node without shards, only O(expect) shows that O(host) is the right server.
-  - If F(raft.db) changes during the backup, the backup is repeated. Unverified backups are removed, and F(verified.json) in O(dest)
+  - If C(raft.db) changes during the backup, the backup is repeated. Unverified backups are removed, and C(verified.json) in O(dest)
     names the verified one.
-  - A verified backup is reused while F(raft.db) is unchanged.
-  - Does nothing on a node whose metastore is already migrated.
+  - A verified backup is reused while C(raft.db) is unchanged.
+  - Does nothing on a node whose metastore is already migrated, and warns if O(dest) has no earlier backup.
+    Use M(dbfleet.upgrade.influxdb_backup) there.
   - Needs root. The service's user needs no access to O(dest).
 attributes:
   check_mode:
@@ -71,7 +72,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 migrated:
-  description: Whether F(meta.db) has already replaced F(raft.db). The other results then describe an earlier backup in O(dest), if any.
+  description: Whether C(meta.db) has already replaced C(raft.db). The other results then describe an earlier backup in O(dest), if any.
   returned: success
   type: bool
 path:
@@ -84,7 +85,7 @@ sha256:
   returned: success
   type: str
 raft_sha256:
-  description: SHA-256 of F(raft.db) at the time of the backup. The backup is current while this is unchanged.
+  description: SHA-256 of C(raft.db) at the time of the backup. The backup is current while this is unchanged.
   returned: success
   type: str
 taken_at:
@@ -107,7 +108,7 @@ differences:
   elements: str
 on_disk:
   description: The databases and retention policies that have directories on disk.
-  returned: failure, if there is no F(raft.db)
+  returned: failure, if there is no C(raft.db)
   type: dict
   sample: {metrics: [default, one_week]}
 """

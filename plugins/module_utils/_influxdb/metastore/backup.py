@@ -33,6 +33,7 @@ RAFT, META_DB = "raft.db", "meta.db"
 ATTEMPT = re.compile(r"^attempt-(\d+)$")
 LOST = ", or restore the directory from a backup. No other file holds the users, durations and queries"
 NOT_SERVING = "check host and program. 0.10 or 0.11 must be running; if a later version is installed, reinstall the old one first"
+NOTHING_WRITTEN = "No backup was taken, because this node has the metastore of 0.12 or later. Use influxdb_backup for it."
 MAX_LISTED = 5
 """The most differences that a message lists. The result has all of them."""
 
@@ -42,7 +43,10 @@ def backup(params, run_command, clock, check_mode):
     """Return the result of influxdb_metastore_backup. clock returns seconds since 1970."""
     work = Backup(params, run_command, clock)
     if is_migrated(os_path(params["meta_dir"]), work.directories):
-        return dict(work.recorded(), changed=False, migrated=True)
+        result = dict(work.recorded(), changed=False, migrated=True)
+        if not result["path"]:
+            result["warnings"] = [NOTHING_WRITTEN]
+        return result
     kept = work.kept()
     if kept or check_mode:
         return dict(kept or EMPTY_RESULT, changed=not kept, migrated=False)

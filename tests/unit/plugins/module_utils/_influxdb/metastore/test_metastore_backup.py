@@ -273,7 +273,8 @@ def test_a_backup_needs_nothing_from_the_server_and_a_migrated_node_needs_no_bac
     with open(meta_db, "wb") as stream:
         stream.write(metastore_in(files.meta_00()))
     assert run(params, never) == dict(first, changed=False, migrated=True)
-    assert run(params, never, dest=params["dest"] + "-new")["path"] is None
+    nothing = run(params, never, dest=params["dest"] + "-new")
+    assert nothing["path"] is None and "Use influxdb_backup" in nothing["warnings"][0]
     with open(meta_db, "wb") as stream:
         stream.write(files.metastore())
     assert "restore the directory from a backup" in str(refused(params, never))
