@@ -110,7 +110,7 @@ metadata:
           type: list
           elements: dict
         subscriptions:
-          description: Policy, name, mode and destinations.
+          description: Policy, name, mode and destinations, whose secrets are masked.
           type: list
           elements: dict
     users:

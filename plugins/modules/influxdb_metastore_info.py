@@ -14,7 +14,7 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Reads a metastore backup of InfluxDB 0.10 to 1.x, or the F(meta.db) of 0.12 and later, without a server.
+  - Reads a metastore backup of InfluxDB 0.10 to 1.x, or the C(meta.db) of 0.12 and later, without a server.
   - Fails if the file is truncated, damaged or inconsistent, for example with duplicate shard ids. A changed character in a name is not
     detected; M(dbfleet.upgrade.influxdb_metastore_backup) compares a backup with the server.
   - Password hashes are not returned.
@@ -22,7 +22,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes.read_only
 options:
   path:
-    description: Path of the file. Unless its name starts with F(meta.db), it is read as a backup.
+    description: Path of the file. Unless its name starts with C(meta.db), it is read as a backup.
     type: path
     required: true
 seealso:
@@ -96,7 +96,7 @@ databases:
               type: list
               elements: int
         subscriptions:
-          description: Name, mode and destinations.
+          description: Name, mode and destinations, whose secrets are masked.
           type: list
           elements: dict
           sample: [{name: sub0, mode: ALL, destinations: ["udp://127.0.0.1:9999"]}]
@@ -154,7 +154,7 @@ meta_nodes:
   type: list
   elements: dict
 node:
-  description: The F(node.json) in a backup. Null for F(meta.db), and for backups of 0.12 and later.
+  description: The C(node.json) in a backup. Null for C(meta.db), and for backups of 0.12 and later.
   returned: success
   type: dict
   sample: {ID: 1}
@@ -172,7 +172,7 @@ counts:
 from ..module_utils._errors import run_module
 from ..module_utils._host.paths import os_path
 from ..module_utils._influxdb.formats.meta_file import counts, load, password_digests
-from ..module_utils._influxdb.metastore.stored_metadata import to_api_metadata
+from ..module_utils._influxdb.metastore.stored_metadata import masked_subscriptions, to_api_metadata
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -184,6 +184,9 @@ def info(path):
     # type: (str) -> Dict[str, Any]
     """Return the result of the module."""
     found = load(os_path(path))
+    for database in found["databases"]:
+        for policy in database["retention_policies"]:
+            policy["subscriptions"] = masked_subscriptions(policy)
     digests = password_digests(os_path(path))
     return dict(found, counts=counts(found), metadata=to_api_metadata(found), password_digests=digests, changed=False)
 

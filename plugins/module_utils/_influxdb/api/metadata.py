@@ -10,11 +10,11 @@ __metaclass__ = type
 
 import re
 
-from ..._errors import FleetError, problem_of
+from ..._errors import MASK, FleetError, problem_of
 from .query import quote
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -154,8 +154,18 @@ def _subscription(row):
         "policy": row["retention_policy"],
         "name": row["name"],
         "mode": row["mode"],
-        "destinations": sorted(row["destinations"]),
+        "destinations": masked_destinations(row["destinations"]),
     }
+
+
+def masked_destinations(urls):
+    # type: (Iterable[str]) -> List[str]
+    """Return a subscription's URLs, sorted and without secrets: the password, a token in the user's place, and the query."""
+    masked = []
+    for url in urls:
+        url = re.sub(r"(://(?:[^/:]*:)?)[^/]*@", r"\1" + MASK + "@", url, count=1)
+        masked.append(re.sub(r"\?.+", "?" + MASK, url))
+    return sorted(masked)
 
 
 def _user(client, row):

@@ -12,7 +12,7 @@ import json
 
 from ansible.module_utils.common.text.converters import to_native
 
-from ..._host.procfs import mask_logins
+from ..api.metadata import masked_destinations
 
 try:
     from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
@@ -106,6 +106,6 @@ def _properties(item):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     found = {key: item[key] for key in item if key not in ("name", "policy")}
     if "destinations" in found:
-        # A module's result may have the password of a URL masked, and a difference must not print one.
-        found["destinations"] = sorted(mask_logins(url) for url in found["destinations"])
+        # The fingerprints of earlier releases have the whole URLs.
+        found["destinations"] = masked_destinations(found["destinations"])
     return found

@@ -19,8 +19,7 @@ from ansible.module_utils.common.text.converters import container_to_text, to_na
 
 from ..._errors import FleetError
 from ..._host.paths import list_dir, path_text
-from ..._host.procfs import mask_logins
-from ..api.metadata import INTERNAL
+from ..api.metadata import INTERNAL, masked_destinations
 from ..formats.meta_file import shards_of
 from ..formats.shards import subdirectories
 
@@ -120,7 +119,7 @@ def _add_subscription(facts, database, policy, one):
     # type: (Facts, str, str, Dict[str, Any]) -> None
     facts["subscription", database, policy, one["name"]] = {
         "mode": one["mode"],
-        "list of destinations": u", ".join(sorted(mask_logins(url) for url in one["destinations"])),
+        "list of destinations": u", ".join(masked_destinations(one["destinations"])),
     }
 
 

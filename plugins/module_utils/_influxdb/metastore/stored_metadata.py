@@ -8,11 +8,11 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-from ..api.metadata import WRITE_LIMITS
+from ..api.metadata import WRITE_LIMITS, masked_destinations
 from ..api.timestamps import BILLION
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -29,12 +29,21 @@ def to_api_metadata(stored):
 def _database(database):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     policies = database["retention_policies"]
+    subscriptions = []
+    for policy in policies:
+        subscriptions += [dict(subscription, policy=policy["name"]) for subscription in masked_subscriptions(policy)]
     return {
         "name": database["name"],
         "retention_policies": [_policy(policy, database["default_policy"]) for policy in policies],
         "continuous_queries": database["continuous_queries"],
-        "subscriptions": [dict(one, policy=policy["name"]) for policy in policies for one in policy["subscriptions"]],
+        "subscriptions": subscriptions,
     }
+
+
+def masked_subscriptions(policy):
+    # type: (Dict[str, Any]) -> List[Dict[str, Any]]
+    """Return the subscriptions of a stored policy without the secrets in their URLs."""
+    return [dict(stored, destinations=masked_destinations(stored["destinations"])) for stored in policy["subscriptions"]]
 
 
 def _policy(policy, default):
