@@ -70,3 +70,16 @@ def test_no_role_option_is_marked_no_log():
     specs = list(ROOT.glob("roles/*/meta/argument_specs.yml"))
     assert specs
     assert [file for file in specs if "no_log:" in file.read_text(encoding="utf-8")] == []
+
+
+def test_a_task_with_a_secret_argument_is_not_logged():
+    """A callback gets the rendered arguments, and a module can mask only its own result."""
+    with_secret = []
+    for file in ROOT.glob("roles/*/tasks/*.yml"):
+        for task in tasks_in(yaml.safe_load(file.read_bytes())):
+            arguments = [value for key, value in task.items() if "." in key]
+            if re.search(r"password|secret|token|balancers", str(arguments)):
+                with_secret.append(task)
+    modules = [task for task in with_secret if "dbfleet.upgrade.fleet_step" not in task]
+    assert modules
+    assert [task["name"] for task in modules if task.get("no_log") is not True] == []

@@ -13,6 +13,7 @@
     password: "{{ cloudant_db_admin_password or omit }}"
     timeout: "{{ cloudant_db_timeout }}"
     name: "{{ item.1.name | default(omit) }}"
+  no_log: true  # display_args_to_stdout would show the password
   loop: "{{ cloudant_db_node.hosts | zip(cloudant_db_node.nodes) }}"
   loop_control:
     label: "{{ item.0 }}"

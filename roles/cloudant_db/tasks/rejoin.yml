@@ -37,6 +37,7 @@
       ca_path: "{{ cloudant_db_ca_path or omit }}"
       timeout: "{{ cloudant_db_timeout }}"
       wait: "{{ cloudant_db_maintenance_wait }}"
+  no_log: true  # display_args_to_stdout would show the password
   when: cloudant_db_flavour == 'couchdb'
   delegate_to: "{{ cloudant_db_delegate }}"
   become: false

@@ -25,6 +25,7 @@
         password: "{{ cloudant_db_admin_password or omit }}"
         timeout: "{{ cloudant_db_timeout }}"
         wait: "{{ cloudant_db_maintenance_wait }}"
+      no_log: true  # display_args_to_stdout would show the password
       delegate_to: "{{ cloudant_db_delegate }}"
       become: false
       vars:

@@ -15,16 +15,4 @@
     shards: "{{ influxdb_node.server.shards | selectattr('database', 'eq', __influxdb_to_enterprise_database) | list }}"
 
 - name: Restore the database with influxd-ctl
-  dbfleet.upgrade.influxdb_cluster_restore:
-    backup: "{{ influxdb_to_enterprise_restore.directory }}"
-    database: "{{ __influxdb_to_enterprise_database | string }}"
-    replication: "{{ influxdb_to_enterprise_move.copies }}"
-    program: "{{ influxdb_to_enterprise_influxd_ctl }}"
-    host: "{{ influxdb_to_enterprise_restore.meta_node.host }}"
-    port: "{{ influxdb_to_enterprise_restore.meta_node.port }}"
-    ssl: "{{ influxdb_to_enterprise_ssl }}"
-    validate_certs: "{{ influxdb_to_enterprise_target.validate_certs }}"
-    ca_path: "{{ influxdb_to_enterprise_ca_path or omit }}"
-    username: "{{ influxdb_to_enterprise_target.username or omit }}"
-    password: "{{ __influxdb_to_enterprise_password or omit }}"
-    accept: "{{ influxdb_to_enterprise_accepted }}"
+  dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.restore_database}

@@ -19,6 +19,7 @@
     wal_dir: "{{ __influxdb_to_enterprise_source.wal_dir }}"
     state_dir: "{{ fleet_state_dir }}"
     reconnect_timeout: "{{ fleet_reconnect_timeout }}"
+  no_log: true  # display_args_to_stdout would show the password
   register: __influxdb_to_enterprise_transfer
   vars:
     __influxdb_to_enterprise_source: "{{ influxdb_to_enterprise_join.source if influxdb_to_enterprise_join else influxdb_node.settings }}"

@@ -28,6 +28,7 @@
     data_nodes: "{{ influxdb_to_enterprise_endpoints.data_nodes }}"
     data_password: "{{ __influxdb_to_enterprise_password or omit }}"
     method: "{{ influxdb_to_enterprise_target.method }}"
+  no_log: true  # display_args_to_stdout would show the password
   delegate_to: "{{ influxdb_to_enterprise_target.delegate }}"
   become: false
   vars:

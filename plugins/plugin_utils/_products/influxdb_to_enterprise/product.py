@@ -34,6 +34,7 @@ PRODUCT = Product(
         preflight.derive_data_node,
         preflight.check_join,
         copy.save_state,
+        copy.restore_database,
         copy.prepare_cluster,
         copy.await_dual_writes,
         copy.create_queries,

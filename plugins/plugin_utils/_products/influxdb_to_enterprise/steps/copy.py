@@ -12,7 +12,7 @@ from ...._ansible import console
 from ...._node.gates import fail_on
 from ...._records import Result
 from .. import migration
-from ..scope import ToEnterprise
+from ..scope import ToEnterprise, login
 from . import modules
 
 
@@ -23,6 +23,25 @@ def _write_state(db: ToEnterprise, **changes: bool) -> None:
 def save_state(db: ToEnterprise) -> None:
     db.move = {**db.move, "note": migration.state_content(db.move, db.metadata_check)}
     _write_state(db)
+
+
+def restore_database(db: ToEnterprise) -> None:
+    """Restore the backup of the database that the task's loop has reached."""
+    meta_node = db.restore["meta_node"]
+    db.host.call(
+        "influxdb_cluster_restore",
+        backup=db.restore["directory"],
+        database=str(db.variables["__influxdb_to_enterprise_database"]),
+        replication=db.move["copies"],
+        program=db.influxd_ctl,
+        host=meta_node["host"],
+        port=meta_node["port"],
+        ssl=db.ssl,
+        validate_certs=db.target["validate_certs"],
+        ca_path=db.ca_path or None,
+        accept=db.accepted,
+        **login(db.data_options),
+    )
 
 
 def prepare_cluster(db: ToEnterprise) -> None:
