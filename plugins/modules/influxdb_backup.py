@@ -16,8 +16,8 @@ author:
 description:
   - Runs C(influxd backup) on the node of a running InfluxDB 0.10 to 1.x, then reads the whole backup.
   - The metadata must list every expected database and shard, every archive must be complete, and no expected shard may be missing. The
-    module then writes F(verified.json) with the digests of all files.
-  - An existing verified backup is kept. An interrupted one, marked by the file F(unfinished), is replaced. The module fails if a
+    module then writes C(verified.json) with the digests of all files.
+  - An existing verified backup is kept. An interrupted one, marked by the file C(unfinished), is replaced. The module fails if a
     verified backup was modified or O(dest) holds anything else.
   - Needs root. The service's user needs no access to O(dest).
 attributes:
@@ -74,7 +74,7 @@ options:
     description: Timeout in seconds for each run of influxd. By default a run is ended only after an hour without transferring data.
     type: int
   verify_only:
-    description: Only verify the backup in O(dest). Writes nothing, not even F(verified.json).
+    description: Only verify the backup in O(dest). Writes nothing, not even C(verified.json).
     type: bool
     default: false
 seealso:
@@ -115,7 +115,7 @@ path:
   returned: success
   type: str
 files:
-  description: Number of files, without F(verified.json).
+  description: Number of files, without C(verified.json).
   returned: success
   type: int
 bytes:

@@ -16,8 +16,8 @@ author:
 description:
   - Runs C(influxd-ctl backup) on a meta node, for a full backup of the whole cluster, and then reads it back.
   - A backup is verified when its manifest can be read, every archive is intact to its last byte, and every shard that has points in the
-    cluster has files in it. A file F(verified.json) with the digests of all files is then written, last of all.
-  - An intact verified backup is left unchanged. An interrupted one, marked by the file F(unfinished), is replaced. A modified backup or
+    cluster has files in it. A file C(verified.json) with the digests of all files is then written, last of all.
+  - An intact verified backup is left unchanged. An interrupted one, marked by the file C(unfinished), is replaced. A modified backup or
     other content in O(dest) is an error, so a backup never becomes incremental.
   - Configuration files, the license and hinted handoff queues are not included.
 extends_documentation_fragment:

@@ -234,7 +234,7 @@ problems:
         - V(meta-disagrees), a meta node that disagrees with the leader about the leader or the peers.
         - V(peers-differ), Raft peers that are not members, or the reverse.
         - V(member-silent), members without a version, see RV(members[].version).
-        - V(member-detached), a data node that responds but lacks the cluster's databases, as after a start without F(client.json).
+        - V(member-detached), a data node that responds but lacks the cluster's databases, as after a start without C(client.json).
         - V(member-unchecked), a node in O(data_nodes) for which that could not be ruled out. Both need O(shards).
         - V(shard-copy-lost), shards that an owner lacks although others have them, as after the loss of its disk.
         - V(shard-copies-missing), under-replicated shards.

@@ -19,7 +19,7 @@ description:
   - The restore is refused if a file of the backup has changed since it was verified, the cluster has a database other than C(_internal),
     or a member of it is down.
   - It is also refused if this host cannot connect to the cluster port of every data node, or one of them runs anti-entropy.
-  - F(restored.json) beside the backup records the target cluster. If that cluster still has the shards, nothing is done.
+  - C(restored.json) beside the backup records the target cluster. If that cluster still has the shards, nothing is done.
   - With O(database), it restores one database of InfluxDB OSS instead, from any host that reaches the cluster. The cluster may have
     other databases. The restored retention policies are compared with the backup. This is not tested on InfluxDB Enterprise.
 extends_documentation_fragment:

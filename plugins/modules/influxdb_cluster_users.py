@@ -14,7 +14,7 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Runs on the node of the server and reads its F(meta.db). The hashes go directly to the leading meta node and are never returned.
+  - Runs on the node of the server and reads its C(meta.db). The hashes go directly to the leading meta node and are never returned.
   - Creates the users that the cluster lacks. Existing users keep their passwords. M(dbfleet.upgrade.influxdb_metadata) adds the grants.
   - Uses an internal call of InfluxDB Cluster. On InfluxDB Enterprise it does nothing and returns RV(supported=false).
 extends_documentation_fragment:
@@ -32,7 +32,7 @@ options:
     description: PEM file on the node with the certificate authorities to trust. By default, those that the node trusts.
     type: path
   meta_dir:
-    description: Directory of the server's F(meta.db).
+    description: Directory of the server's C(meta.db).
     type: path
     default: /var/lib/influxdb/meta
   users:

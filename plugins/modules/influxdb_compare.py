@@ -45,7 +45,7 @@ extends_documentation_fragment:
   - dbfleet.upgrade.attributes
   - dbfleet.upgrade.node.reconnect
 notes:
-  - Needs root, or the user of the service. Measurements that differ are sorted in temporary files in F(/var/tmp).
+  - Needs root, or the user of the service. Measurements that differ are sorted in temporary files in C(/var/tmp).
   - Not tested on InfluxDB Enterprise.
 """
 

@@ -14,11 +14,11 @@ version_added: 0.1.0
 author:
   - dbfleet contributors (@dbfleet)
 description:
-  - Runs C(influxd restore -metadir) of 0.12 or later while the server is stopped. This creates F(meta.db) and removes F(raft.db), which
+  - Runs C(influxd restore -metadir) of 0.12 or later while the server is stopped. This creates C(meta.db) and removes C(raft.db), which
     prevents newer versions from starting.
-  - Fails without changes if influxd uses O(meta_dir), the backup's checksum differs, F(raft.db) changed after the backup, or a
-    F(meta.db) of other origin exists.
-  - Copies the directory to O(keep) first. Afterwards it verifies F(meta.db) against the backup, including passwords, and applies
+  - Fails without changes if influxd uses O(meta_dir), the backup's checksum differs, C(raft.db) changed after the backup, or a
+    C(meta.db) of other origin exists.
+  - Copies the directory to O(keep) first. Afterwards it verifies C(meta.db) against the backup, including passwords, and applies
     O(owner) and O(group).
   - On failure, the original directory is put back with its owners, modes and times. If the module is killed, the next run does that
     first.
@@ -42,7 +42,7 @@ options:
     description: The SHA-256 of the backup. By default, the recorded one.
     type: str
   raft_sha256:
-    description: The SHA-256 of F(raft.db) at the time of the backup. By default, the recorded one.
+    description: The SHA-256 of C(raft.db) at the time of the backup. By default, the recorded one.
     type: str
   keep:
     description:
@@ -81,12 +81,12 @@ EXAMPLES = r"""
 
 RETURN = r"""
 path:
-  description: The F(meta.db).
+  description: The C(meta.db).
   returned: success
   type: str
   sample: /var/lib/influxdb/meta/meta.db
 sha256:
-  description: SHA-256 of F(meta.db), which can differ between restores of one backup. Null if check mode skips the restore.
+  description: SHA-256 of C(meta.db), which can differ between restores of one backup. Null if check mode skips the restore.
   returned: success
   type: str
 kept:
@@ -110,7 +110,7 @@ reason:
   description:
     - V(running) means that influxd uses O(meta_dir).
     - V(no-backup) means that O(backup) has no verified backup.
-    - V(metastore-stale) means that F(raft.db) changed after the backup.
+    - V(metastore-stale) means that C(raft.db) changed after the backup.
   returned: these failures
   type: str
 """

@@ -81,7 +81,7 @@ seealso:
 notes:
   - Points with future times are left behind without an error. Only 0.7 can list them, so gather V(migration) with
     M(dbfleet.upgrade.influxdb_legacy_info) before the upgrade.
-  - The run that completes the migration leaves an empty file F(VERIFIED-*) in each old shard, so that later runs do not need the log.
+  - The run that completes the migration leaves an empty file C(VERIFIED-*) in each old shard, so that later runs do not need the log.
   - A server that is past 0.8.3 and has no unmigrated shard is left alone. In check mode, one that is still on 0.7 gets a warning.
   - The old shards stay in place. The server opens them, which changes their files but not their data.
   - Querying the status starts a migration, which logs one line for each marked shard that it skips.

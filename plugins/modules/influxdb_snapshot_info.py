@@ -64,7 +64,7 @@ users:
   description:
     - With O(check_restore), the keys C(snapshot) and C(current) hold the C(users), C(databases) and C(password_digests) of that metadata,
       as M(dbfleet.upgrade.influxdb_metastore_info) returns them. Databases have only their name.
-    - A key is missing if its F(meta.db) cannot be read.
+    - A key is missing if its C(meta.db) cannot be read.
   returned: success
   type: dict
 next:

@@ -131,6 +131,13 @@ def unmarked_modules(modules):
             yield f"plugins/modules/{name}.py: short_description must start with {docs.INTERNAL_MARK.strip()}"
 
 
+def unknown_markup(modules):
+    """Find F(...), which Ansible does not have and so prints as it is."""
+    for name, doc in modules.items():
+        if re.search(r"\bF\(", str(doc)):
+            yield f"plugins/modules/{name}.py: use C() in place of F()"
+
+
 def wrong_versions(root, modules):
     """Find a version that has already been released, and new modules that claim another."""
     version = interfaces.version(root)
@@ -152,6 +159,7 @@ def problems(root):
         *stale_files(root, generated),
         *mismatched_findings(root),
         *unmarked_modules(modules),
+        *unknown_markup(modules),
         *wrong_versions(root, modules),
         *broken_links({**pages, **generated}),
         *unknown_names(root, {path: markdown for path, markdown in pages.items() if path not in generated}),

@@ -90,6 +90,11 @@ def test_unmarked_modules(checks):
     assert [Path(problem.partition(":")[0]).stem for problem in found] == ["db_b", "fleet_c"]
 
 
+def test_unknown_markup(checks):
+    found = checks.unknown_markup({"a": {"notes": ["C(meta.db)"]}, "b": {"notes": ["F(meta.db)"]}})
+    assert [Path(problem.partition(":")[0]).stem for problem in found] == ["b"]
+
+
 @pytest.mark.parametrize(("version", "wrong"), [("0.10.0", []), ("0.9.0", ["galaxy", "new"])])
 def test_versions(checks, tmp_path, version, wrong):
     files = {"galaxy.yml": f"version: {version}", "changelogs/changelog.yaml": "releases: {0.9.0: {}}"}
