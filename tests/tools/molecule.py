@@ -72,6 +72,8 @@ def run_scenario(tools: Path, tree: Path, name: str, output: list[str]) -> None:
     settings = {
         **common.ansible_settings(tools, common.collections_path(tree)),
         **common.packed_once(common.collections_path(tree)),
+        # With a wildcard, Molecule also looks for a scenario named default, and logs its absence as critical.
+        "MOLECULE_GLOB": f"molecule/{name}/molecule.yml",
         "MOLECULE_COMMAND_BORDERS": "false",
         "DBFLEET_LAB": str(common.REPOSITORY / "tests" / "lab" / "lab"),
         "MOLECULE_EPHEMERAL_DIRECTORY": str(common.empty_directory(f"molecule-{name}")),
