@@ -400,7 +400,7 @@ options:
     type: bool
     default: false
   skip_sleep:
-    description: Under systemd, skip C(sleep 5) in the C(postinst) of the package C(couchdb), which waits for a start that the swap prevents.
+    description: Under systemd, skip C(sleep 5) in CouchDB's C(postinst), which waits for a start that the swap prevents.
     type: bool
     default: false
   couchdb:

@@ -36,7 +36,12 @@ def test_an_uncompressed_copy_has_the_same_content(tmpdir, monkeypatch, obstacle
 
 @pytest.mark.parametrize(
     ("package", "script", "seconds", "is_skipped"),
-    [("couchdb", "postinst", "5", True), ("couchdb", "postinst", "1", False), ("couchdb", "prerm", "5", False), ("other", "postinst", "5", False)],
+    [
+        ("couchdb", "postinst", "5", True),
+        ("couchdb", "postinst", "1", False),
+        ("couchdb", "prerm", "5", False),
+        ("other", "postinst", "5", False),
+    ],
 )
 def test_only_the_fixed_wait_of_couchdb_is_skipped(tmpdir, tmpdir_factory, monkeypatch, package, script, seconds, is_skipped):
     real = tmpdir_factory.mktemp("bin").join("sleep")
