@@ -23,9 +23,11 @@ options:
       - A server administrator. CouchDB 3 requires one to list members, configuration and databases.
       - The version and C(/_up) are requested without credentials, unless the server requires them (C(require_valid_user)).
     type: str
+    aliases: [login_user]
   password:
     description: Password of O(username). It is sent in a header or a body, never as a part of the URL.
     type: str
+    aliases: [login_password]
   auth:
     description:
       - How to log in.
@@ -71,6 +73,7 @@ options:
       - Name or address of a node, as seen from the host on which the module runs.
       - Do not use a load balancer, which may send each request to a different node.
     type: str
+    aliases: [hostname, login_host]
     default: localhost
 """
 
@@ -79,6 +82,7 @@ options:
   host:
     description: Name or address of a node or load balancer, as seen from the host that runs the module.
     type: str
+    aliases: [hostname, login_host]
     default: localhost
 """
 
@@ -137,9 +141,11 @@ options:
   username:
     description: A server administrator.
     type: str
+    aliases: [login_user]
   password:
     description: Password of O(username), sent by basic authentication.
     type: str
+    aliases: [login_password]
   timeout:
     description: Connection and read timeout in seconds.
     type: int
@@ -166,6 +172,7 @@ options:
       host:
         description: Name or address, as seen from the host on which the module runs.
         type: str
+        aliases: [hostname, login_host]
         required: true
       port:
         description: Port of the clustered HTTP interface.
@@ -185,9 +192,11 @@ options:
       username:
         description: A server administrator.
         type: str
+        aliases: [login_user]
       password:
         description: The password of that user. It is never a part of a URL.
         type: str
+        aliases: [login_password]
       auth:
         description: How the module logs in, with the password in every request or with a cookie.
         type: str

@@ -19,9 +19,11 @@ options:
   username:
     description: The user, where the page has C(stats auth).
     type: str
+    aliases: [login_user]
   password:
     description: Password of O(username). It is sent in a header.
     type: str
+    aliases: [login_password]
   socket:
     description:
       - The C(stats socket) on the host on which the module runs, for example V(/run/haproxy/admin.sock).

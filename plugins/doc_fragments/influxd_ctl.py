@@ -17,6 +17,7 @@ options:
   host:
     description: Name or address of the meta node that it queries.
     type: str
+    aliases: [hostname, login_host]
     default: localhost
   port:
     description: Port of the HTTP API of that meta node.

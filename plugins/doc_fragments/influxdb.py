@@ -21,11 +21,13 @@ options:
   username:
     description: An administrator. Other users do not see every database. Only needed with C(auth-enabled = true).
     type: str
+    aliases: [login_user]
   password:
     description:
       - Password of O(username).
       - It is sent in a header, never as a part of the URL, which the server would write to its log.
     type: str
+    aliases: [login_password]
   timeout:
     description:
       - Connect and read timeout in seconds. Requests are not retried.
@@ -44,6 +46,7 @@ options:
   host:
     description: Name or address of the server, as seen from the host on which the module runs.
     type: str
+    aliases: [hostname, login_host]
     default: localhost
 """
 

@@ -36,9 +36,11 @@ options:
   username:
     description: A user of the cluster. Required if the meta nodes use authentication (C(auth-enabled) of C([meta])).
     type: str
+    aliases: [login_user]
   password:
     description: Password of O(username). It is sent in a header.
     type: str
+    aliases: [login_password]
   shared_secret:
     description:
       - The C(shared-secret) in C([meta]) of the meta nodes, not their C(internal-shared-secret), in place of O(password). It is never sent.

@@ -13,6 +13,7 @@ options:
   host:
     description: Name or address of the server, as seen from the host on which the module runs.
     type: str
+    aliases: [hostname, login_host]
     default: localhost
   port:
     description: Port of the HTTP API; usually C(8084) for HTTPS.
@@ -34,11 +35,13 @@ options:
   username:
     description: A cluster administrator. Users of a database have no access.
     type: str
+    aliases: [login_user]
   password:
     description:
       - Password of O(username).
       - It is sent in a header, or in the URL if the user name or password contains a colon. That URL is neither displayed nor logged.
     type: str
+    aliases: [login_password]
   timeout:
     description: Connect and read timeout in seconds. Requests are not retried.
     type: int

@@ -43,9 +43,11 @@ options:
   username:
     description: An administrator of the target. Needed only with authentication.
     type: str
+    aliases: [login_user]
   password:
     description: Password of O(username). It is sent in a header, and written nowhere.
     type: str
+    aliases: [login_password]
   timeout:
     description: Seconds to wait for a connection, and for the next byte of a response.
     type: int

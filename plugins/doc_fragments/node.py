@@ -85,7 +85,9 @@ options:
   username:
     description: An administrator, if authentication is enabled.
     type: str
+    aliases: [login_user]
   password:
     description: The password of O(username).
     type: str
+    aliases: [login_password]
 """

@@ -71,17 +71,33 @@ def run_module(execute, argument_spec, **options):
 
     options.setdefault("supports_check_mode", True)
     module = AnsibleModule(argument_spec, **options)
+    params = without_aliases(module.params, argument_spec)
     try:
-        result, end = execute(module.params, module.check_mode), module.exit_json
+        result, end = execute(params, module.check_mode), module.exit_json
     except FleetError as error:
         result, end = dict(error.facts, failed=True, msg=str(error)), module.fail_json
     if module.no_log_values:
-        result = without_secrets(result, module.params, module.no_log_values)
+        result = without_secrets(result, params, module.no_log_values)
         module.no_log_values = set()
     for warning in result.pop("warnings", ()):
         module.warn(warning)
     # Outside the handler: ansible-core 2.19 and later would add the unmasked exception to the traceback.
     end(**result)
+
+
+def without_aliases(params, argument_spec):
+    # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    """Return validated parameters under their own names only.
+
+    Ansible also keeps the alias that was used. Code that stores parameters without "password" would store it under that name.
+    """
+    own = dict(params)
+    for name, option in argument_spec.items():
+        for alias in option.get("aliases", ()):
+            own.pop(alias, None)
+        if option.get("options") and isinstance(own.get(name), dict):
+            own[name] = without_aliases(own[name], option["options"])
+    return own
 
 
 def without_secrets(result, params, secrets):

@@ -31,9 +31,11 @@ options:
   username:
     description: An administrator of 1.x.
     type: str
+    aliases: [login_user]
   password:
     description: That user's password.
     type: str
+    aliases: [login_password]
   token:
     description: An operator token of InfluxDB 2.
     type: str

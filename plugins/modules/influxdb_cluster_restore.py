@@ -48,10 +48,12 @@ options:
   username:
     description: An administrator, if the data nodes require authentication. It is not given to C(influxd-ctl).
     type: str
+    aliases: [login_user]
     version_added: 0.4.0
   password:
     description: The password of O(username).
     type: str
+    aliases: [login_password]
     version_added: 0.4.0
   ca_path:
     description: A PEM file of CA certificates for data nodes that use HTTPS. Defaults to the system's.
@@ -124,6 +126,7 @@ import time
 
 from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
+from ..module_utils._http.connection import LOGIN
 from ..module_utils._influxdb.cluster.influxd_ctl import arguments
 from ..module_utils._influxdb.cluster.meta import local_meta_node
 from ..module_utils._influxdb.transfer.restore import restore
@@ -132,8 +135,8 @@ ARGUMENTS = arguments(
     backup={"type": "path", "required": True},
     database={"type": "str"},
     replication={"type": "int"},
-    username={"type": "str"},
-    password={"type": "str", "no_log": True},
+    username=LOGIN["username"],
+    password=LOGIN["password"],
     ca_path={"type": "path"},
     accept={"type": "list", "elements": "str", "default": []},
 )

@@ -61,6 +61,7 @@ differs:
 """
 
 from ..module_utils._errors import run_module
+from ..module_utils._http.connection import LOGIN
 from ..module_utils._influxdb.observe import pending
 
 try:
@@ -75,8 +76,8 @@ ARGUMENTS = {
     "config": {"type": "path", "required": True},
     "url": {"type": "str", "required": True},
     "certificate": {"type": "path"},
-    "username": {"type": "str"},
-    "password": {"type": "str", "no_log": True},
+    "username": LOGIN["username"],
+    "password": LOGIN["password"],
     "timeout": {"type": "int", "default": 30},
 }  # type: Dict[str, Dict[str, Any]]
 

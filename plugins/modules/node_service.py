@@ -196,6 +196,7 @@ not_checked:
 from ..module_utils._couchdb.observe.observer import CloudantObserver, CouchdbObserver
 from ..module_utils._errors import run_module
 from ..module_utils._haproxy.observer import HaproxyObserver
+from ..module_utils._http.connection import LOGIN
 from ..module_utils._influxdb.conversion.observer import Influxdb2Observer
 from ..module_utils._influxdb.join.observer import JoinObserver
 from ..module_utils._influxdb.observe.cluster_observer import DataNodeObserver, MetaNodeObserver
@@ -239,8 +240,8 @@ ARGUMENTS = {
     "certificate": {"type": "path"},
     "validate_certs": {"type": "bool", "default": True},
     "ca_path": {"type": "path"},
-    "username": {"type": "str"},
-    "password": {"type": "str", "no_log": True},
+    "username": LOGIN["username"],
+    "password": LOGIN["password"],
     "token": {"type": "str", "no_log": True},
     "keep_answers": {"type": "bool", "default": False},
     "only_container": {"type": "bool", "default": False},

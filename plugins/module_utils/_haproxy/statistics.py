@@ -17,6 +17,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from .._errors import FleetError
 from .._http import session as http_session
+from .._http.connection import LOGIN
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Optional, Set  # noqa: F401 (read by type comments)
@@ -54,8 +55,8 @@ def spec(**options):
     arguments = {
         "url": {"type": "str"},
         "socket": {"type": "path"},
-        "username": {"type": "str"},
-        "password": {"type": "str", "no_log": True},
+        "username": LOGIN["username"],
+        "password": LOGIN["password"],
         "validate_certs": {"type": "bool", "default": True},
         "ca_path": {"type": "path"},
         "timeout": {"type": "int", "default": 10},

@@ -51,18 +51,25 @@ _contexts = {}  # type: Dict[Tuple[bool, Optional[str]], Any]
 ADDRESS = {"host": {"type": "str", "required": True}, "port": {"type": "int"}}
 """The options of one of several servers, see target()."""
 
+HOST_ALIASES = ["hostname", "login_host"]
+LOGIN = {
+    "username": {"type": "str", "aliases": ["login_user"]},
+    "password": {"type": "str", "no_log": True, "aliases": ["login_password"]},
+}
+"""The aliases are the names in the modules of community.general and community.postgresql."""
+
 
 def arguments(port):
     # type: (int) -> Dict[str, Dict[str, Any]]
     """Return the options of a module that queries one server."""
     return {
-        "host": {"type": "str", "default": "localhost"},
+        "host": {"type": "str", "default": "localhost", "aliases": HOST_ALIASES},
         "port": {"type": "int", "default": port},
         "ssl": {"type": "bool", "default": False},
         "validate_certs": {"type": "bool", "default": True},
         "ca_path": {"type": "path"},
-        "username": {"type": "str"},
-        "password": {"type": "str", "no_log": True},
+        "username": LOGIN["username"],
+        "password": LOGIN["password"],
         "timeout": {"type": "int", "default": 30},
     }
 

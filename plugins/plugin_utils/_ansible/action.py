@@ -11,7 +11,7 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-from ...module_utils._errors import FleetError
+from ...module_utils._errors import FleetError, without_aliases
 from .._records import Result
 
 
@@ -61,7 +61,7 @@ class Action(Base):
 
     def _validate(self, spec: dict[str, Any], **rules: Any) -> Result:
         """Return the task's arguments, converted and with defaults."""
-        return dict(self.validate_argument_spec(argument_spec=spec, **rules)[1])
+        return without_aliases(self.validate_argument_spec(argument_spec=spec, **rules)[1], spec)
 
     def _call(self, module: str, arguments: Result) -> Result:
         """Return a module's result, also if it failed."""

@@ -23,7 +23,7 @@ from ansible.module_utils.errors import AnsibleValidationError, UnsupportedError
 from ansible.plugins.action import ActionBase
 from ansible.plugins.action.normal import ActionModule as NormalAction
 
-from ...module_utils._errors import FleetError, without_secrets
+from ...module_utils._errors import FleetError, without_aliases, without_secrets
 from ...module_utils._http import routing
 from .._records import Result
 from . import console
@@ -131,7 +131,7 @@ def can_run_in_process(action: ActionBase, task_vars: dict[str, Any]) -> bool:
 def execute(module: ModuleType, arguments: dict[str, Any], check_mode: bool) -> Result:
     """Validate the arguments, run the module, and return its result with secrets masked."""
     validation = ArgumentSpecValidator(**module.SPEC).validate(arguments)
-    params = validation.validated_parameters
+    params = without_aliases(validation.validated_parameters, module.SPEC["argument_spec"])
     if validation.error_messages:
         result = failure("; ".join(_message(error) for error in validation.errors.errors))
     else:

@@ -29,6 +29,7 @@ from ansible.plugins.loader import connection_loader
 
 from ...module_utils._errors import FleetError, name_list
 from ...module_utils._http import relay, routing
+from ...module_utils._http.connection import HOST_ALIASES
 
 SETTINGS = ("influxdb_api", "influxdb_enterprise", "cloudant_db", "cloudant_new")
 """Prefixes of the variables PREFIX_host and PREFIX_port, which override the address of a node's API."""
@@ -229,7 +230,7 @@ def hosts_in(value: Any, key: str = "") -> Iterator[str]:
     elif isinstance(value, list):
         for item in value:
             yield from hosts_in(item, key)
-    elif value and key == "host":
+    elif value and key in ("host", *HOST_ALIASES):
         yield str(value).strip("[]").lower()
     elif value and key.endswith("url"):
         with contextlib.suppress(ValueError):  # the module reports a malformed URL

@@ -25,7 +25,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-OPTIONS = dict(SERVER, host={"type": "str", "required": True})
+OPTIONS = dict(SERVER, host={"type": "str", "required": True, "aliases": SERVER["host"]["aliases"]})
 
 PROGRESS_INTERVAL = 5.0
 """Seconds between progress reports."""

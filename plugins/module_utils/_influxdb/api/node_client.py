@@ -22,7 +22,7 @@ from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
 from ..._http.client import basic_auth
-from ..._http.connection import USER_AGENT
+from ..._http.connection import LOGIN, USER_AGENT
 from ..._http.ready import OTHER_CERTIFICATE, Probe, describe
 from .metadata import read_shards, version_tuple
 from .query import FORM, QueryFailed, QueryReader, body_of, encode_form
@@ -35,8 +35,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 ARGUMENTS = {
     "url": {"type": "str", "default": "http://127.0.0.1:8086"},
     "certificate": {"type": "path"},
-    "username": {"type": "str"},
-    "password": {"type": "str", "no_log": True},
+    "username": LOGIN["username"],
+    "password": LOGIN["password"],
     "token": {"type": "str", "no_log": True},
     "timeout": {"type": "int", "default": 30},
 }  # type: Dict[str, Dict[str, Any]]
