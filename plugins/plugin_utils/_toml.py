@@ -25,7 +25,9 @@ except ImportError:
     HAS_TOMLKIT = False
 
 _SECRET = re.compile(
-    r"""(?P<key>[\w."'-]*(?:secret|password|token|credential|license-key)[\w."'-]*[ \t]*=[ \t]*)(?!\s)"""
+    # Only at the start of a word, or a long one would be searched again from each of its characters.
+    r"""(?<![\w."'-])(?=[\w."'-]*(?:secret|password|token|credential|license-key))"""
+    r"""(?P<key>[\w."'-]+[ \t]*=[ \t]*)(?!\s)"""
     r"""(?:\"{3}[\s\S]*?\"{3}|'{3}[\s\S]*?'{3}|\[[^\]]*\]|(?!""\s*$|''\s*$)[^\n])[^\n]*""",
     re.IGNORECASE | re.MULTILINE,
 )

@@ -15,6 +15,7 @@ import socket
 
 from ansible.module_utils.common.text.converters import to_native
 
+from .._limits import CONFIGURATION
 from . import procfs
 
 try:
@@ -38,7 +39,7 @@ def file_variables(paths, version):
     """Return the variables of environment files for a version of systemd. It ignores an invalid name, such as "export GOGC"."""
     comment = r"[#;][^\r\n]*|" if version >= COMMENTS_END_SINCE else r"[#;](?:[^\\\r\n]|\\.)*|"
     found = {}
-    for match in [one for path in paths for one in re.finditer(comment + _ASSIGNMENT, procfs.read_text(path), re.DOTALL)]:
+    for match in [one for path in paths for one in re.finditer(comment + _ASSIGNMENT, _read_variables(path), re.DOTALL)]:
         if match.group("bare") is not None and _NAME.match(match.group("name").rstrip(" \t")):
             quoted = re.findall(_QUOTED, match.group("quoted"), re.DOTALL)
             parts = [single + re.sub(r'\\\n|\\(["\\`$])', _captured, double) for single, double in quoted]
@@ -50,7 +51,15 @@ def script_variables(paths):
     # type: (List[str]) -> Dict[str, str]
     """Return the assignments of files that an init script sources, without expanding variables."""
     pattern = r"(?m)^[ \t]*(?:export[ \t]+)?(\w+=.*)"
-    return assignments([words(line)[0] for path in paths for line in re.findall(pattern, procfs.read_text(path))])
+    return assignments([words(line)[0] for path in paths for line in re.findall(pattern, _read_variables(path))])
+
+
+def _read_variables(path):
+    # type: (str) -> str
+    """Return the text of an environment file, or "" if it is missing. Raises FleetError if it is too large to parse."""
+    if os.path.isfile(path):
+        CONFIGURATION.check(path, os.path.getsize(path))
+    return procfs.read_text(path)
 
 
 def _captured(match):

@@ -200,3 +200,10 @@ def test_a_missing_library_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(toml, "HAS_TOMLKIT", False)
     with pytest.raises(FleetError, match="tomlkit is missing on the Ansible controller"):
         toml.parse("", "the file")
+
+
+@pytest.mark.parametrize("word", ["x", "secret"])
+def test_a_long_word_is_masked_in_one_pass(word):
+    """If the time grew with the square of its length, this would take days."""
+    comment = "# " + word * 500_000 + "\n"
+    assert toml.mask(comment + 'a.my-secret = "x"\n') == comment + "a.my-secret = ***\n"

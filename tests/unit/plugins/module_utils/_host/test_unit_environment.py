@@ -8,6 +8,8 @@ __metaclass__ = type
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import unit_files
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.unit_environment import (
     at_next_start,
@@ -50,3 +52,13 @@ def test_drop_ins_outlast_the_packaged_unit_and_its_file(tmpdir):
     found = with_another_unit("db", lambda argv: Result(0, "Id=db.service" * ("show" in argv), ""), ["TWO"], str(tmpdir))
     directory = str(tmpdir / "etc/systemd/system/db.service.d")
     assert found == {"AUTH": ("false", directory + "/b.conf"), "FILE": ("unit", directory + "/a.conf")}
+
+
+@pytest.mark.parametrize("read", [unit_files.script_variables, lambda paths: unit_files.file_variables(paths, 252)])
+def test_an_environment_file_may_have_4_mib(tmpdir, read):
+    path = tmpdir.join("influxdb")
+    path.write("GOGC=10\n".ljust(4 << 20, "#"))
+    assert read([str(path), str(tmpdir.join("missing"))]) == {"GOGC": "10"}
+    path.write("#", "a")
+    with pytest.raises(FleetError, match="exceeds the limit of 4 MiB"):
+        read([str(path)])
