@@ -14,6 +14,7 @@ plugin_routing:
     cloudant_node_info: {action_plugin: dbfleet.upgrade.api}
     cloudant_security_sync: {action_plugin: dbfleet.upgrade.api}
     couchdb_info: {action_plugin: dbfleet.upgrade.api}
+    couchdb_maintenance: {action_plugin: dbfleet.upgrade.api}
     couchdb_metadata: {action_plugin: dbfleet.upgrade.api}
     couchdb_security: {action_plugin: dbfleet.upgrade.api}
     haproxy_info: {action_plugin: dbfleet.upgrade.api}
@@ -42,6 +43,7 @@ action_groups:
     - cloudant_sync
     - couchdb_compare
     - couchdb_info
+    - couchdb_maintenance
     - couchdb_metadata
     - couchdb_replication
     - couchdb_security

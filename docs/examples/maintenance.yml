@@ -3,18 +3,18 @@
 ---
 # Needs admin_user, admin_password and members: [{host: db1.example.com, port: 5984}, ...].
 # The first member is the node to work on, and node_name is its Erlang name, such as couchdb@db1.example.com.
-- name: Work on one CouchDB or Cloudant node in maintenance mode
+- name: Work on one CouchDB node in maintenance mode
   hosts: localhost
   gather_facts: false
   module_defaults:
-    dbfleet.upgrade.cloudant_maintenance:
+    dbfleet.upgrade.couchdb_maintenance:
       host: "{{ members[0].host }}"
       port: "{{ members[0].port }}"
       username: "{{ admin_user }}"
       password: "{{ admin_password }}"
   tasks:
     - name: Enable maintenance mode and wait until the peers see it
-      dbfleet.upgrade.cloudant_maintenance:
+      dbfleet.upgrade.couchdb_maintenance:
         state: enabled
         observers: "{{ members[1:] }}"
 
@@ -28,5 +28,5 @@
         password: "{{ admin_password }}"
 
     - name: Disable maintenance mode
-      dbfleet.upgrade.cloudant_maintenance:
+      dbfleet.upgrade.couchdb_maintenance:
         state: disabled

@@ -20,6 +20,7 @@ NAMES = (
     "cloudant_node_info",
     "cloudant_security_sync",
     "couchdb_info",
+    "couchdb_maintenance",
     "couchdb_metadata",
     "couchdb_security",
     "haproxy_info",

@@ -24,32 +24,12 @@ extends_documentation_fragment:
   - dbfleet.upgrade.cloudant.client
   - dbfleet.upgrade.requests
   - dbfleet.upgrade.cloudant.host
-attributes:
-  check_mode:
-    support: full
-    description: Runs the checks and predicts the new state, without waiting.
-  diff_mode:
-    support: full
-    description: Status of C(/_up) and flag, before and after.
+  - dbfleet.upgrade.maintenance
 options:
-  state:
-    description:
-      - The desired state.
-      - V(disabled) sets the flag to C(false) instead of removing it, so that C(true) in an earlier ini file cannot take effect after a
-        restart.
-    type: str
-    choices: [enabled, disabled, nolb]
-    required: true
-  node:
-    description:
-      - Erlang name of the node. Defaults to the node at O(host).
-      - To set the flag through a peer, point O(host) at the peer and O(up) at the node itself.
-      - Required if the name cannot be detected, as before CouchDB 2.2, and for O(observers) with O(via=cast).
-    type: str
   via:
     description:
       - V(http) uses the configuration API, and needs O(username) and O(password).
-      - V(cast) uses Cloudant's command, and must run on the node as root.
+      - V(cast) uses Cloudant's command, and must run on the node as root. O(observers) then need O(node).
     type: str
     choices: [http, cast]
     default: http
@@ -65,84 +45,9 @@ options:
     type: str
     choices: [auto, couchdb, cloudant]
     default: auto
-  up:
-    description: The address for C(/_up), if it differs from O(host) and O(port).
-    type: dict
-    suboptions:
-      host:
-        description: Name or address of the node.
-        type: str
-        required: true
-      port:
-        description: Its port; O(port) if not given.
-        type: int
-  observers:
-    description: Peers that must see the node's flag.
-    type: list
-    elements: dict
-    default: []
-    suboptions:
-      host:
-        description: Name or address of the member.
-        type: str
-        required: true
-      port:
-        description: Its port; O(port) if not given.
-        type: int
-  balancers:
-    description:
-      - Statistics pages of the HAProxy instances that must show the node as out of rotation, or as UP for V(disabled).
-      - Out of rotation is C(NOLB), or C(DOWN) after a restart in maintenance mode.
-    type: list
-    elements: dict
-    default: []
-    suboptions:
-      stats_url:
-        description: URL of the statistics page (C(stats uri)).
-        type: str
-        required: true
-      stats_user:
-        description: User of the page (C(stats auth)).
-        type: str
-      stats_password:
-        description: Password of the page.
-        type: str
-      backend:
-        description: Name of the backend, or C(listen) section, that has the node as a server.
-        type: str
-        required: true
-      validate_certs:
-        description: Whether the certificate of an HTTPS page is verified.
-        type: bool
-        default: true
-      ca_path:
-        description: PEM file with the certificate authorities to trust for the page, on the host on which the module runs.
-        type: path
-  server:
-    description:
-      - Possible names of the node's server in O(balancers), or its address there, with an optional port.
-      - Servers are matched by address if HAProxy has C(stats show-legends), and otherwise by these names or the Erlang host name.
-    type: list
-    elements: str
-    default: []
-  wait:
-    description:
-      - Seconds to wait for the effect. After that the module fails, and the flag stays set.
-      - The node is not taken out of service if a peer or balancer is unreachable, or if HAProxy only checks the TCP port.
-      - With O(state=enabled), the node is first drained with V(nolb). If a balancer keeps it in rotation, the flag is restored.
-    type: int
-    default: 60
-  interval:
-    description: Seconds between polls.
-    type: float
-    default: 1.0
 seealso:
   - module: dbfleet.upgrade.cloudant_cluster_info
   - module: dbfleet.upgrade.haproxy_info
-notes:
-  - The flag is written to the last ini file, so it survives a restart unless that file is replaced.
-  - If CouchDB cannot write the file, the flag lasts until the next start and RV(persistent) is false.
-  - The flag is read from memory, so one set with C(X-Couch-Persist:false) looks like a persistent one.
 """
 
 EXAMPLES = r"""
@@ -262,39 +167,23 @@ reason:
 
 import time
 
-from ..module_utils._couchdb.api.client import ARGUMENTS, connect
-from ..module_utils._couchdb.node.maintenance import prepare
+from ..module_utils._couchdb.api.client import connect
+from ..module_utils._couchdb.node.maintenance import ARGUMENTS, prepare
 from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
-from ..module_utils._http.connection import ADDRESS
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-PAGE = {
-    "stats_url": {"type": "str", "required": True},
-    "stats_user": {"type": "str"},
-    "stats_password": {"type": "str", "no_log": True},
-    "backend": {"type": "str", "required": True},
-    "validate_certs": {"type": "bool", "default": True},
-    "ca_path": {"type": "path"},
-}
-OPTIONS = {
-    "state": {"type": "str", "choices": ["enabled", "disabled", "nolb"], "required": True},
-    "node": {"type": "str"},
-    "via": {"type": "str", "choices": ["http", "cast"], "default": "http"},
-    "cast_path": {"type": "path", "default": "/opt/cloudant/bin/cast"},
-    "section": {"type": "str", "choices": ["auto", "couchdb", "cloudant"], "default": "auto"},
-    "up": {"type": "dict", "options": ADDRESS},
-    "observers": {"type": "list", "elements": "dict", "default": [], "options": ADDRESS},
-    "balancers": {"type": "list", "elements": "dict", "default": [], "options": PAGE},
-    "server": {"type": "list", "elements": "str", "default": []},
-    "wait": {"type": "int", "default": 60},
-    "interval": {"type": "float", "default": 1.0},
-}
-SPEC = {"argument_spec": dict(ARGUMENTS, **OPTIONS)}
+OPTIONS = dict(
+    ARGUMENTS,
+    via={"type": "str", "choices": ["http", "cast"], "default": "http"},
+    cast_path={"type": "path", "default": "/opt/cloudant/bin/cast"},
+    section={"type": "str", "choices": ["auto", "couchdb", "cloudant"], "default": "auto"},
+)
+SPEC = {"argument_spec": OPTIONS}
 
 
 def execute(params, check_mode):

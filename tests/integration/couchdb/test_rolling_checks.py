@@ -22,10 +22,10 @@ from ansible_collections.dbfleet.upgrade.plugins.modules import (
     cloudant_baseline,
     cloudant_cluster_info,
     cloudant_config_info,
-    cloudant_maintenance,
     cloudant_node_info,
     cloudant_security_sync,
     cloudant_sync,
+    couchdb_maintenance,
 )
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_db import compatibility, configuration
 from dbfleet_lab.cache import Cache
@@ -204,7 +204,7 @@ def test_a_member_leaves_maintenance_mode_through_nolb(nodes):
     nodes[0].put(MAINTENANCE, "true")
     seen = []
     for state in ("nolb", "enabled", "nolb", "disabled"):
-        call(cloudant_maintenance, nodes[0], host=HOST, state=state, node=nodes[0].name)
+        call(couchdb_maintenance, nodes[0], host=HOST, state=state, node=nodes[0].name)
         seen.append((nodes[0].request("GET", "/_up")[0], nodes[0].request("GET", "/shop")[0]))
     assert seen == [(404, 200), (404, 412), (404, 200), (200, 200)]
 

@@ -12,6 +12,8 @@ import re
 
 from ..._errors import FleetError, problem_of
 from ..._haproxy import statistics as haproxy
+from ..._http.connection import ADDRESS
+from ..api.client import ARGUMENTS as CONNECTION
 from ..api.client import connect_locally
 from .flag import VALUES, CastFlag, HttpFlag
 from .node import SECTIONS, own_name
@@ -23,6 +25,27 @@ try:
     Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+_PAGE = {
+    "stats_url": {"type": "str", "required": True},
+    "stats_user": {"type": "str"},
+    "stats_password": {"type": "str", "no_log": True},
+    "backend": {"type": "str", "required": True},
+    "validate_certs": {"type": "bool", "default": True},
+    "ca_path": {"type": "path"},
+}
+_OPTIONS = {
+    "state": {"type": "str", "choices": ["enabled", "disabled", "nolb"], "required": True},
+    "node": {"type": "str"},
+    "up": {"type": "dict", "options": ADDRESS},
+    "observers": {"type": "list", "elements": "dict", "default": [], "options": ADDRESS},
+    "balancers": {"type": "list", "elements": "dict", "default": [], "options": _PAGE},
+    "server": {"type": "list", "elements": "str", "default": []},
+    "wait": {"type": "int", "default": 60},
+    "interval": {"type": "float", "default": 1.0},
+}
+ARGUMENTS = dict(CONNECTION, **_OPTIONS)
+"""The options that couchdb_maintenance and cloudant_maintenance share."""
 
 EFFECT_LIMIT = 5.0
 """Seconds for /_up to follow the flag. It does so at once if the section is right."""

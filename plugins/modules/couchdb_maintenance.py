@@ -1,0 +1,77 @@
+#!/usr/bin/python
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+DOCUMENTATION = r"""
+module: couchdb_maintenance
+short_description: Set maintenance mode on a CouchDB node
+version_added: 0.4.0
+author:
+  - dbfleet contributors (@dbfleet)
+description:
+  - Sets C(maintenance_mode) on one node, and waits until its C(/_up), its peers and the load balancers show the effect.
+  - This is M(dbfleet.upgrade.cloudant_maintenance) without the options for Cloudant Local. That page describes the states and all results.
+extends_documentation_fragment:
+  - dbfleet.upgrade.cloudant
+  - dbfleet.upgrade.cloudant.client
+  - dbfleet.upgrade.requests
+  - dbfleet.upgrade.cloudant.host
+  - dbfleet.upgrade.maintenance
+seealso:
+  - module: dbfleet.upgrade.cloudant_cluster_info
+  - module: dbfleet.upgrade.cloudant_sync
+"""
+
+EXAMPLES = r"""
+- name: Take a node out of service
+  dbfleet.upgrade.couchdb_maintenance:
+    state: enabled
+    host: couchdb1.example.com
+    username: admin
+    password: "{{ couchdb_admin_password }}"
+  delegate_to: localhost
+"""
+
+RETURN = r"""
+before:
+  description: The previous status of C(/_up), its HTTP status code, and the flag.
+  returned: success
+  type: dict
+after:
+  description: The new state, predicted in check mode.
+  returned: success
+  type: dict
+persistent:
+  description: Whether the flag outlives a restart.
+  returned: success
+  type: bool
+"""
+
+import time
+
+from ..module_utils._couchdb.api.client import connect
+from ..module_utils._couchdb.node.maintenance import ARGUMENTS, prepare
+from ..module_utils._errors import run_module
+from ..module_utils._host.command import run_command
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SPEC = {"argument_spec": ARGUMENTS}
+
+
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    over_http = dict(params, via="http", section="auto")
+    return prepare(over_http, connect, run_command, time.time, time.sleep).ensure(params["state"], check_mode)
+
+
+if __name__ == "__main__":
+    run_module(execute, **SPEC)
