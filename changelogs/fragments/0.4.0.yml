@@ -31,7 +31,17 @@ minor_changes:
   - Containers - preflight warns of another variant of the image, an unhealthy container, and a host port or IP address that will change.
   - Containers - another image of the running version, such as ``couchdb:3.5.2.1``, is installed like a new revision of a package.
   - status - an unhealthy container is ``degraded``, and ``container_health`` has the engine's verdict.
+  - The public modules accept ``hostname``, ``login_host``, ``login_user`` and ``login_password``.
+  - influxdb_metastore_backup - warns if it takes no backup because the node runs 0.12 or later.
+security_fixes:
+  - The password in a subscription's URL was in module results and in the fact ``influxdb_node``, and so in the events of AWX, in ARA and in junit's XML.
+    If you store those, change the password.
+  - Callbacks no longer get the password among the arguments of the tasks for CouchDB's maintenance mode and for a migration into an InfluxDB cluster.
 bugfixes:
+  - A false ``when`` on ``import_playbook`` skips the playbook instead of failing. A condition that differs between the hosts is refused.
+  - With a JSON callback, the plan, progress and verdict go to standard error.
+  - A very long word in a configuration file no longer stalls the run. Environment files have the same limit as configuration files, 4 MiB.
+  - cloudant_db - skip only the ``sleep 5`` of CouchDB's ``postinst``, and no other wait of a package script.
   - Containers - refuse an unapplied change of a volume or network, and an image that keeps its data elsewhere.
   - Containers - no longer refuse projects of docker-compose 1, an ``.env`` that is also an ``env_file``, a broken inactive profile, lists of included
     files, options such as ``--read-only=True``, or one image in different stores. Root's ``podman login`` is found.
