@@ -73,13 +73,16 @@ def test_no_role_option_is_marked_no_log():
 
 
 def test_a_task_with_a_secret_argument_is_not_logged():
-    """A callback gets the rendered arguments, and a module can mask only its own result."""
+    """display_args_to_stdout shows the rendered arguments, and a module can mask only its own result."""
+    secret_names = ["password", "secret", "token", "balancers"]
+    for file in ROOT.glob("roles/*/vars/main.yml"):
+        variables = yaml.safe_load(file.read_bytes())
+        secret_names += [name for name, value in variables.items() if "password" in str(value)]
     with_secret = []
     for file in ROOT.glob("roles/*/tasks/*.yml"):
         for task in tasks_in(yaml.safe_load(file.read_bytes())):
-            arguments = [value for key, value in task.items() if "." in key]
-            if re.search(r"password|secret|token|balancers", str(arguments)):
+            arguments = str([value for key, value in task.items() if "." in key or key == "module_defaults"])
+            if "dbfleet.upgrade.fleet_step" not in task and any(name in arguments for name in secret_names):
                 with_secret.append(task)
-    modules = [task for task in with_secret if "dbfleet.upgrade.fleet_step" not in task]
-    assert modules
-    assert [task["name"] for task in modules if task.get("no_log") is not True] == []
+    assert with_secret
+    assert [task["name"] for task in with_secret if task.get("no_log") is not True] == []

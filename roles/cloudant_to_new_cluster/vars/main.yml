@@ -1,5 +1,5 @@
 ---
-# Module options of both clusters. They hold passwords, so they never become facts or loop items.
+# Module options of the old cluster. They hold a password, so they never become facts or loop items.
 cloudant_to_new_cluster_old:
   host: "{{ cloudant_db_host or hostvars[inventory_hostname].ansible_host | default(inventory_hostname) }}"
   port: "{{ cloudant_db_port }}"
@@ -9,5 +9,3 @@ cloudant_to_new_cluster_old:
   username: "{{ cloudant_db_admin_user }}"
   password: "{{ cloudant_db_admin_password }}"
   timeout: "{{ cloudant_db_timeout }}"
-cloudant_to_new_cluster_new: "{{ cloudant_to_new_cluster_new_api.options
-  | combine({'password': hostvars[cloudant_to_new_cluster_new_api.node].cloudant_new_admin_password | default('', true)}) }}"

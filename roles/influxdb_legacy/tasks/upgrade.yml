@@ -53,19 +53,7 @@
       dbfleet.upgrade.fleet_step: {step: influxdb_legacy.plan_spaces}
 
     - name: Create the shard spaces, the least specific first
-      dbfleet.upgrade.influxdb_shard_space:
-        database: "{{ item.databases }}"
-        name: "{{ item.name }}"
-        regex: "{{ item.regex }}"
-        retention_policy: "{{ item.retentionPolicy }}"
-        shard_duration: "{{ item.shardDuration }}"
-        replication_factor: "{{ item.replicationFactor }}"
-        split: "{{ item.split }}"
-      loop: "{{ influxdb_legacy_spaces_to_create }}"
-      loop_control:
-        label: "{{ item.name }} ({{ item.regex }})"
-      module_defaults:
-        group/dbfleet.upgrade.influxdb_legacy: "{{ influxdb_legacy_connection }}"
+      dbfleet.upgrade.fleet_step: {step: influxdb_legacy.create_spaces}
 
     - name: Require the planned spaces in the planned order
       dbfleet.upgrade.fleet_step: {step: influxdb_legacy.verify_spaces}
@@ -83,22 +71,9 @@
 - name: Record the downtime
   dbfleet.upgrade.fleet_step: {step: influxdb_legacy.record_downtime}
 
-- name: Read the database names from the baseline
-  dbfleet.upgrade.fleet_step: {step: influxdb_legacy.read_databases}
-  when: influxdb_legacy_procedure.migrates
-
 - name: Migrate the shards of 0.7
-  dbfleet.upgrade.influxdb_migrate_data:
-    data_dir: "{{ influxdb_legacy_node.settings.data_dir }}"
-    log_file: "{{ influxdb_legacy_node.settings.log_file }}"
-    pause: "{{ influxdb_legacy_pause }}"
-    skip_unmigratable: true  # preflight refuses those that have points
-    stall_timeout: "{{ influxdb_legacy_migration_timeout }}"
-    databases: "{{ influxdb_legacy_databases }}"
-  register: __influxdb_legacy_migration
+  dbfleet.upgrade.fleet_step: {step: influxdb_legacy.migrate}
   when: influxdb_legacy_procedure.migrates
-  module_defaults:
-    group/dbfleet.upgrade.influxdb_legacy: "{{ influxdb_legacy_connection }}"
 
 - name: Record the upgrade result
   dbfleet.upgrade.fleet_step: {step: influxdb_legacy.record_upgraded}

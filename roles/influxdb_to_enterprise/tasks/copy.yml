@@ -6,8 +6,8 @@
   dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.import_metadata}
   when: influxdb_to_enterprise_joins
 
-- name: Copy new and changed values
-  ansible.builtin.import_tasks: transfer.yml
+- name: Copy the data into the cluster
+  dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.transfer}
 
 - name: Replicate the shards of a server that joins
   when: influxdb_to_enterprise_joins
@@ -30,4 +30,4 @@
       dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.create_queries}
 
     - name: Copy the rest
-      ansible.builtin.import_tasks: transfer.yml
+      dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.transfer}

@@ -31,7 +31,7 @@
           dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.require_same_metadata}
 
         - name: Copy the last writes from the server's files
-          ansible.builtin.import_tasks: transfer.yml
+          dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.transfer}
 
         - name: Compare the final content
           dbfleet.upgrade.fleet_step: {step: influxdb_to_enterprise.compare}

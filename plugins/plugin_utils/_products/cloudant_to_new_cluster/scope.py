@@ -38,7 +38,8 @@ class Migration(ProductScope):
     groups = Fact[dict[str, str]]({})  # the inventory groups of the old and the new cluster
     old_info = Fact[Result]({})  # the results of couchdb_info at detection
     new_info = Fact[Result]({})
-    new_api = Fact[Result]({})  # node, and options without the password, for vars/main.yml
+    jobs = Fact[Result]({})  # the result of couchdb_replication
+    comparison = Fact[Result]({})  # the result of couchdb_compare
     target_since = Fact[Result]({})  # that option of couchdb_compare
     data_dirs = Fact[dict[str, str]]({})  # by new node, if its free space is to be measured
 

@@ -36,6 +36,7 @@ class InfluxLegacy(ProductScope):
     quiet_port = Setting(int)
     shard_spaces = Setting(as_dict)
     pause = Setting(text)
+    migration_timeout = Setting(int)
     fingerprint_row_budget = Setting(int)
     cleanup = Setting(flag)
 
@@ -46,11 +47,11 @@ class InfluxLegacy(ProductScope):
     procedure = Fact[Result]({})  # the conditions of the tasks in upgrade.yml and rollback.yml
     restarts = Fact(False)
     spaces_to_create = Fact[list[Result]]([])
-    databases = Fact[list[str]]([])  # those of 0.7
+    migrated_shards = Fact(0)
 
     @property
     def connection(self) -> Facts:
-        """The options of a module that queries the server. vars/main.yml has the same for tasks."""
+        """The options of a module that queries the server."""
         return {
             **{key: self.address[key] for key in ("host", "port", "ssl")},
             "validate_certs": self.validate_certs,

@@ -36,6 +36,7 @@ PRODUCT = Product(
         copy.save_state,
         copy.restore_database,
         copy.prepare_cluster,
+        copy.transfer,
         copy.await_dual_writes,
         copy.create_queries,
         copy.compare,

@@ -59,6 +59,7 @@ class ToEnterprise(ProductScope):
     metadata_check = Fact[Result]({})  # the result of influxdb_metadata in check mode
     copies_users = Fact(False)  # with their password hashes
     restore = Fact[Result]({"databases": []})  # the options of the tasks in restore.yml
+    transfer_summary = Fact("")  # of the latest transfer
     watched = Fact[Result]({})  # the server's result of influxdb_writers_info, which reveals later writes
 
     # The method join:

@@ -35,8 +35,6 @@ def detect(db: Migration) -> None:
     request = {"patterns": db.databases, "finish": db.finish, "accept": fleet.accept, "urls": urls}
     db.batch = batch = plan_batch(stored, old, new, request)
     db.target_since = target_since(batch)
-    if db.nodes:
-        db.new_api = {"node": db.nodes[0], "options": {**db.new, "password": ""}}
     node = found["node"]
     fleet.phases = ["copy", "compare", "finish"]
     fleet.unprotected_conffiles = node["unprotected_conffiles"]

@@ -17,9 +17,6 @@ from ..batch import baselines
 from ..hosts import client_options
 from ..scope import Migration
 
-JOBS = "__cloudant_to_new_cluster_jobs"
-"""The registered result of couchdb_replication in copy.yml."""
-
 
 def replication_options(db: Migration) -> Facts:
     return {**db.pair, "state": "completed", "in_use": db.batch["in_use"], "parallel": db.parallel, "limit": db.limit}
@@ -60,9 +57,13 @@ def replicate_smallest(db: Migration) -> None:
     db.fleet.staged_detail = f"databases to copy: {len(pending)} of {len(db.batch['databases'])}"
 
 
+def replicate_pending(db: Migration) -> None:
+    db.jobs = db.api_client.call("couchdb_replication", **replication_options(db), databases=db.batch["pending"])
+
+
 def require_no_rejections(db: Migration) -> None:
     """Compare the databases with rejections: the replicator's count can include documents that have arrived since."""
-    names = results.rejected(db.variables[JOBS])
+    names = results.rejected(db.jobs)
     if names and (losses := results.losses(compare(db, names, with_views=False))):
         raise FleetError(
             f"The new cluster rejected documents. {'; '.join(losses)}. What to do: find the reason in its log."
@@ -88,7 +89,7 @@ def build_views(db: Migration) -> None:
     for result in (old, new):
         if result.get("failed"):
             raise ModuleError(result)
-    db.fleet.phase_detail = results.copy_summary(db.batch, db.variables[JOBS], new)
+    db.fleet.phase_detail = results.copy_summary(db.batch, db.jobs, new)
 
 
 def require_no_writes(db: Migration) -> None:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps after the comparison: its assessment, the verdict, and the end of a batch."""
+"""The comparison, its assessment, the verdict, and the end of a batch."""
 
 from __future__ import annotations
 
@@ -13,9 +13,13 @@ from ..scope import Migration
 from .replication import compare, replication_options
 
 
+def compare_databases(db: Migration) -> None:
+    db.comparison = compare(db, db.batch["pending"], with_views=True)
+
+
 def assess_comparison(db: Migration) -> None:
     """Copy and compare incomplete databases again, and record the verified ones."""
-    comparison = db.variables["__cloudant_to_new_cluster_comparison"]
+    comparison = db.comparison
     if names := results.incomplete(comparison):
         # A replication never returns to a document before its checkpoint, such as one that was purged in the new cluster.
         db.api_client.call("couchdb_replication", **replication_options(db), databases=names, since_seq="0")
@@ -44,3 +48,14 @@ def finish_batch(db: Migration) -> None:
     fail_on(objection(db.fleet.fingerprint))
     db.host.write_json(db.state_file, state.finished(db.batch))
     db.fleet.phase_detail = "replication documents removed; the old cluster keeps its data"
+
+
+def remove_replications(db: Migration) -> None:
+    db.api_client.call(
+        "couchdb_replication",
+        **db.pair,
+        databases=db.batch["jobs"],
+        former_sources=db.batch["state"]["sources"],
+        in_use=db.batch["in_use"],
+        state="absent",
+    )

@@ -10,8 +10,9 @@ import posixpath
 from typing import Any
 
 from .....module_utils._errors import FleetError
-from ...._node.gates import fail_on
+from ...._node.gates import fail_on, poll
 from ...._records import Result
+from ...._steps.errors import ModuleError
 from ..node import add_server_info, address, ready
 from ..scope import InfluxLegacy
 
@@ -37,6 +38,15 @@ def query_server(db: InfluxLegacy) -> Result:
     info = db.host.attempt("influxdb_legacy_info", **db.connection, **paths)
     db.node = add_server_info(db.node, info)
     return info
+
+
+def await_response(db: InfluxLegacy) -> None:
+    def query() -> Result:
+        return db.host.attempt("influxdb_legacy_info", **db.connection, gather=[])
+
+    result = poll(db.host, query, lambda info: info["msg"] if info.get("failed") else "", db.ready_timeout)
+    if result.get("failed"):
+        raise ModuleError(result)
 
 
 def require_version(db: InfluxLegacy, version: str) -> None:

@@ -112,6 +112,21 @@ def plan_spaces(db: InfluxLegacy) -> None:
         db.spaces_to_create = in_order_of_creation(_spaces(db))
 
 
+def create_spaces(db: InfluxLegacy) -> None:
+    for space in db.spaces_to_create:
+        db.host.call(
+            "influxdb_shard_space",
+            **db.connection,
+            database=space["databases"],
+            name=space["name"],
+            regex=space["regex"],
+            retention_policy=space["retentionPolicy"],
+            shard_duration=space["shardDuration"],
+            replication_factor=space["replicationFactor"],
+            split=space["split"],
+        )
+
+
 def verify_spaces(db: InfluxLegacy) -> None:
     if db.is_closed and db.is_first:
         shown = db.host.call("influxdb_shard_space_info", **db.connection)["spaces"]
@@ -139,14 +154,24 @@ def record_downtime(db: InfluxLegacy) -> None:
     outage.end(db.fleet)
 
 
-def read_databases(db: InfluxLegacy) -> None:
-    db.databases = db.host.read_json(f"{db.fleet.backup_dir}/fingerprint.json")["metadata"]["databases"]
+def migrate(db: InfluxLegacy) -> None:
+    baseline = db.host.read_json(f"{db.fleet.backup_dir}/fingerprint.json")
+    result = db.host.call(
+        "influxdb_migrate_data",
+        **db.connection,
+        data_dir=db.node["settings"]["data_dir"],
+        log_file=db.node["settings"]["log_file"],
+        pause=db.pause,
+        skip_unmigratable=True,  # preflight refuses those that have points
+        stall_timeout=db.migration_timeout,
+        databases=baseline["metadata"]["databases"],
+    )
+    db.migrated_shards = result.get("progress", {}).get("shards_done", 0)
 
 
 def record_upgraded(db: InfluxLegacy) -> None:
     fleet = db.fleet
     fleet.phase_detail = f"{fleet.plan_node['to']} is running, downtime {outage.describe(fleet)}"
     if db.migrates:
-        shards = db.variables["__influxdb_legacy_migration"].get("progress", {}).get("shards_done", 0)
-        fleet.phase_detail += f", {plural(shards, 'shard')} migrated"
+        fleet.phase_detail += f", {plural(db.migrated_shards, 'shard')} migrated"
     fleet.steps += ["upgraded"]

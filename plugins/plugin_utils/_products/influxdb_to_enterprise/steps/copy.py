@@ -51,6 +51,12 @@ def prepare_cluster(db: ToEnterprise) -> None:
     db.fleet.staged_detail = f"databases: {databases}, shards: {shards}"
 
 
+def transfer(db: ToEnterprise) -> None:
+    """Send what was written since the last transfer."""
+    result = db.host.call("influxdb_transfer", **modules.job_options(db), conflicts=db.conflicts)
+    db.transfer_summary = migration.transfer_summary(result)
+
+
 def await_dual_writes(db: ToEnterprise) -> None:
     db.watched = modules.watch_server(db, db.watch)
     for retries in range(db.wait // max(db.watch, 1), -1, -1):
@@ -61,7 +67,7 @@ def await_dual_writes(db: ToEnterprise) -> None:
         if not missing or not retries:
             break
         console.show(f"{db.host.name}  waiting up to {retries * db.watch} s for writes to the cluster: {missing}")
-    db.fleet.phase_detail = migration.transfer_summary(db.variables["__influxdb_to_enterprise_transfer"])
+    db.fleet.phase_detail = db.transfer_summary
     advice = "Have these clients write to the cluster too, and keep writing to the server"
     db.fleet.waiting = f"{advice}: {missing}" if missing else ""
 

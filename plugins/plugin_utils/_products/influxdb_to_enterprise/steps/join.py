@@ -124,7 +124,7 @@ def rebalance(db: ToEnterprise) -> None:
         "influxdb_cluster_rebalance", **modules.cluster_options(db), room=free or None, truncate=False, compare=False
     )
     db.notes = join_facts.rebalance_notes(result)
-    db.fleet.phase_detail = migration.transfer_summary(db.variables["__influxdb_to_enterprise_transfer"])
+    db.fleet.phase_detail = db.transfer_summary
 
 
 def finish_join(db: ToEnterprise) -> None:

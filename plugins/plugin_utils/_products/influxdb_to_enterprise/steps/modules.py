@@ -79,7 +79,7 @@ def create_users_and_metadata(db: ToEnterprise) -> Result:
 
 
 def job_options(db: ToEnterprise) -> Facts:
-    """Return the options that influxdb_transfer and influxdb_compare share. transfer.yml has the same."""
+    """Return the options that influxdb_transfer and influxdb_compare share."""
     return {
         **login(db.data_options),
         **db.source,

@@ -82,7 +82,7 @@ def test_recovery_removes_exemptions_even_if_the_old_cluster_is_down(direction, 
 def test_rejected_documents_that_arrived_later_are_no_failure():
     jobs = {"databases": {"x": {"doc_write_failures": 1}, "yy": {"doc_write_failures": 0}}}
     db, called = detected({"couchdb_compare": [{"databases": {"x": {}}}, DOWN]})
-    db.host.set(**{replication.JOBS: jobs})
+    db.jobs = jobs
     replication.require_no_rejections(db)
     assert [(one["databases"], one["views"]) for one in called.arguments("couchdb_compare")] == [(["x"], False)]
     with pytest.raises(FleetError, match="connection refused"):
@@ -117,7 +117,7 @@ def test_finish_implies_the_check_for_writes_which_copies_nothing():
 def test_incomplete_databases_are_copied_from_the_start(monkeypatch):
     monkeypatch.setattr(results, "assess", lambda batch, comparison, _accept: {**batch, "assessed": comparison})
     db, called = detected({"couchdb_compare": {"databases": {"x": {}}}})
-    db.host.set(__cloudant_to_new_cluster_comparison={"databases": {"x": {"differences": {"missing": 1}}, "yy": {}}})
+    db.comparison = {"databases": {"x": {"differences": {"missing": 1}}, "yy": {}}}
     verification.assess_comparison(db)
     assert called.names == ["couchdb_replication", "couchdb_compare", "node_note"]
     assert [(one["databases"], one["since_seq"]) for one in called.arguments("couchdb_replication")] == [(["x"], "0")]
@@ -158,7 +158,7 @@ def test_after_the_move_only_the_new_cluster_must_respond():
 def test_rejected_documents_that_are_still_missing_stop_the_copy(monkeypatch):
     monkeypatch.setattr(results, "losses", lambda _comparison: ["x: 1 document is missing"])
     db, _called = detected({"couchdb_compare": {"databases": {"x": {}}}})
-    db.host.set(**{replication.JOBS: {"databases": {"x": {"doc_write_failures": 1}}}})
+    db.jobs = {"databases": {"x": {"doc_write_failures": 1}}}
     with pytest.raises(FleetError, match=r"rejected documents\. x: 1 document is missing.*max_document_size is 1"):
         replication.require_no_rejections(db)
 

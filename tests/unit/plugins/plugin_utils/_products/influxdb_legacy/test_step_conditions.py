@@ -127,8 +127,7 @@ def test_a_server_that_already_admits_clients_is_neither_reconfigured_nor_restar
 
 @pytest.mark.parametrize(("change", "reported"), [(NOTE, True), (LATER, False)])
 def test_only_a_migration_reports_its_shards(change, reported):
-    migration = {"__influxdb_legacy_migration": {"progress": {"shards_done": 2}}}
-    db, _modules = member(change=change, fleet_swap=SWAPPED, **migration)
+    db, _modules = member(change=change, fleet_swap=SWAPPED, influxdb_legacy_migrated_shards=2)
     upgrade.record_upgraded(db)
     assert db.fleet.phase_detail.endswith(", 2 shards migrated") is reported
 
@@ -146,3 +145,12 @@ def test_old_shards_are_not_removed_without_a_verified_migration(cleanup, states
     with pytest.raises(FleetError, match="no record of a complete verification") if cleanup else nullcontext():
         verify.clean_up(db)
     assert [one["state"] for one in modules.arguments("influxdb_migrated_shards")] == states
+
+
+@pytest.mark.parametrize(("timeout", "responds"), [(1, False), (2, True)])
+def test_a_restart_waits_for_the_server_until_the_timeout(monkeypatch, timeout, responds):
+    monkeypatch.setattr("time.sleep", lambda _seconds: None)
+    down = {"failed": True, "msg": "connection refused"}
+    db, _modules = member({"influxdb_legacy_info": [down, down, {}]}, influxdb_legacy_ready_timeout=timeout)
+    with nullcontext() if responds else pytest.raises(FleetError, match="connection refused"):
+        server.await_response(db)
