@@ -14,6 +14,7 @@ import traceback
 from .._errors import FleetError, problem_of
 from .._host.error_output import error_line
 from .._host.paths import list_dir
+from .._host.procfs import mask_logins
 from .._packages.deb.uncompressed import uncompressed
 from .._packages.package_manager import Fields
 from . import check
@@ -135,7 +136,8 @@ class Swap(object):
         if not isinstance(error, FleetError):
             self.journal.record["log_tail"] += traceback.format_exc().splitlines()[-10:]
             return "{0}: {1}".format(type(error).__name__, error)
-        lines = error.facts.get("log_tail") or []
+        # A server logs the whole URL of a destination that it cannot use.
+        lines = [mask_logins(line) for line in error.facts.get("log_tail") or ()]
         self.journal.record["log_tail"] = self.journal.record["log_tail"] or lines
         why = error_line(lines)
         return str(error).rstrip(".") + ("; from its log: " + why if why else "")

@@ -6,13 +6,31 @@
 
 from __future__ import annotations
 
+import contextlib
+from collections.abc import Iterator
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
+from ansible.utils.display import Display
 
 from ...module_utils._errors import FleetError, without_aliases
 from .._records import Result
+
+
+@contextlib.contextmanager
+def hiding_file_content(action: ActionBase, module: str) -> Iterator[None]:
+    """With -vvv, keep SSH from showing what slurp returns, which may be a configuration with secrets."""
+    # At lower levels nothing is shown, and no_log would only hide the cause of a lost connection.
+    if not module.endswith(".slurp") or Display().verbosity < 3:
+        yield
+        return
+    context = action._connection._play_context  # SSH reads this copy, not the action's own
+    was_hidden, context.no_log = context.no_log, True
+    try:
+        yield
+    finally:
+        context.no_log = was_hidden
 
 
 class Base(ActionBase):
@@ -65,7 +83,8 @@ class Action(Base):
 
     def _call(self, module: str, arguments: Result) -> Result:
         """Return a module's result, also if it failed."""
-        return dict(self._execute_module(module_name=module, module_args=arguments, task_vars=self.task_vars))
+        with hiding_file_content(self, module):
+            return dict(self._execute_module(module_name=module, module_args=arguments, task_vars=self.task_vars))
 
 
 class ControllerAction(Action):

@@ -23,6 +23,7 @@ _INSTALL = "pip install 'ansible-core=={}.{}.*'".format(*NEWEST_TESTED)
 OF_ACTION = (
     "_cleanup_remote_tmp",
     "_connection._load_name",
+    "_connection._play_context",
     "_connection._shell",
     "_display",
     "_execute_module",

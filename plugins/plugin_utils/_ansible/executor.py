@@ -25,7 +25,7 @@ from ...module_utils._host import bytecode
 from ...module_utils._runtime import current
 from .._records import Facts, Result
 from . import payload
-from .action import Base
+from .action import Base, hiding_file_content
 from .compatibility import ANSIBLE_CORE
 from .follower import playbook_alive
 
@@ -62,13 +62,7 @@ class Executor:
         if delegate:
             task.delegate_to, task.become = delegate, False
             target = self._delegates[delegate] = self._delegates.get(delegate) or self._connect(task)
-        # With -vvv, SSH would show the content of a file, which may be a configuration with secrets.
-        was_hidden = target.play_context.no_log
-        target.play_context.no_log = was_hidden or module.endswith(".slurp")
-        try:
-            result = self._run_action(task, target)
-        finally:
-            target.play_context.no_log = was_hidden
+        result = self._run_action(task, target)
         if task.delegate_to:
             result.get("ansible_facts", {}).pop(INTERPRETER, None)
         self._collect(result, dry_run)
@@ -118,7 +112,7 @@ class Executor:
             handler._make_tmp_path = self._action._make_tmp_path
             handler._execute_module = partial(self._on_node, task, handler._execute_module)
         try:
-            with payload.collecting():
+            with payload.collecting(), hiding_file_content(handler, task.action):
                 return dict(handler.run(task_vars=target.variables))
         except AnsibleActionFail as error:
             return {"msg": str(error), **error.result, "failed": True}

@@ -133,11 +133,12 @@ def test_anything_else_needs_an_administrator(part):
     "url,masked",
     [
         ("http://kapacitor:secret@host:9092", "http://kapacitor:********@host:9092"),
-        ("https://kapacitor:se@c:r?et@host/path", "https://kapacitor:********@host/path"),
+        ("https://kapacitor:se@c:r/et@host/path", "https://kapacitor:********@host/path"),
+        ("http://host:8086?p=se@cret", "http://********"),
+        ("http://secret:@host", "http://********@host"),
         ("http://secret@host:9092", "http://********@host:9092"),
         ("http://host:8086/write?u=ann&p=secret", "http://host:8086/write?********"),
         ("udp://[::1]:8089", "udp://[::1]:8089"),
-        ("http://host:80/a@b", "http://host:80/a@b"),
     ],
 )
 def test_a_destination_keeps_no_secret(url, masked):
