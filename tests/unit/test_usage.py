@@ -107,6 +107,12 @@ def test_a_condition_that_only_the_nodes_meet_is_explained(run):
     assert code and "is true for this host, but false for localhost" in text, text
 
 
+def test_a_switch_that_only_the_nodes_have_is_named(run):
+    plays = [{"hosts": "node", "gather_facts": False, "tasks": [{"set_fact": {"upgrade_db": True}}]}]
+    code, text = run([*plays, {"import_playbook": "dbfleet.upgrade.influxdb", "when": "upgrade_db | bool"}])
+    assert code and "'upgrade_db' is undefined" in text and "defined for all hosts and localhost" in text, text
+
+
 def test_a_skipped_host_does_not_keep_the_settings_of_an_earlier_run(run):
     status = {"import_playbook": "dbfleet.upgrade.status"}
     upgrade = {"import_playbook": "dbfleet.upgrade.influxdb", "when": "inventory_hostname == 'localhost'"}

@@ -46,7 +46,7 @@ def require_current(host: str, hostvars: HostVars, previous_run: str) -> None:
 def _not_collected(host: str) -> FleetError:
     return FleetError(
         f"The settings of {host} were not collected",
-        remedy="fix the error shown above for this host, and run the whole playbook, without --start-at-task."
+        remedy="fix any error shown above for this host, and run the whole playbook, without --start-at-task."
         " A condition on its import must be the same for all hosts; select hosts with fleet_hosts",
     )
 

@@ -1,4 +1,9 @@
 ---
+# The next task has no_log, which would hide the error of a variable that only the nodes have.
+- name: Check that any condition on the playbook's import is defined for all hosts and localhost
+  dbfleet.upgrade.fleet_step: {step: fleet.check_usage}
+  run_once: true
+
 - name: Validate the input
   ansible.builtin.import_tasks: start.yml
 

@@ -34,6 +34,8 @@ PROBE = 'echo "machine=$(uname -m)"; ! rpm -q --whatprovides rpm >/dev/null 2>&1
 
 def select_package(db: InfluxDB) -> None:
     fleet = db.fleet
+    # The role collects the settings again after the run's start. A later run must not take them for its own.
+    fleet.request = {**fleet.request, "previous_run": "rehearsal"}
     fleet.packages = packages_of(fleet.run.packages_read["results"], fleet.request, db.host.shell(PROBE)["stdout"])
     fleet.role = role_for("influxdb", fleet.target_version)
     if fleet.container or fleet.image:
