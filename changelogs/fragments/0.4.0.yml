@@ -31,12 +31,13 @@ minor_changes:
   - Containers - preflight warns of another variant of the image, an unhealthy container, and a host port or IP address that will change.
   - Containers - another image of the running version, such as ``couchdb:3.5.2.1``, is installed like a new revision of a package.
   - status - an unhealthy container is ``degraded``, and ``container_health`` has the engine's verdict.
-  - The public modules accept ``hostname``, ``login_host``, ``login_user`` and ``login_password``.
+  - The modules for HTTP APIs accept ``hostname``, ``login_host``, ``login_user``, ``login_username`` and ``login_password``.
   - influxdb_metastore_backup - warns if it takes no backup because the node runs 0.12 or later.
 security_fixes:
   - The password in a subscription's URL was in module results and in the fact ``influxdb_node``, and so in the events of AWX, in ARA and in junit's XML.
     If you store those, change the password.
-  - Callbacks no longer get the password among the arguments of the tasks for CouchDB's maintenance mode and for a migration into an InfluxDB cluster.
+  - "``display_args_to_stdout`` no longer shows the passwords of CouchDB's maintenance mode, of migrations and of InfluxDB 0.7."
+  - "``-vvv`` no longer prints InfluxDB's configuration file in base64."
 bugfixes:
   - A false ``when`` on ``import_playbook`` skips the playbook instead of failing. A condition that differs between the hosts is refused.
   - With a JSON callback, the plan, progress and verdict go to standard error.

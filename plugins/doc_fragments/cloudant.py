@@ -23,7 +23,7 @@ options:
       - A server administrator. CouchDB 3 requires one to list members, configuration and databases.
       - The version and C(/_up) are requested without credentials, unless the server requires them (C(require_valid_user)).
     type: str
-    aliases: [login_user]
+    aliases: [login_user, login_username]
   password:
     description: Password of O(username). It is sent in a header or a body, never as a part of the URL.
     type: str
@@ -141,7 +141,7 @@ options:
   username:
     description: A server administrator.
     type: str
-    aliases: [login_user]
+    aliases: [login_user, login_username]
   password:
     description: Password of O(username), sent by basic authentication.
     type: str
@@ -192,7 +192,7 @@ options:
       username:
         description: A server administrator.
         type: str
-        aliases: [login_user]
+        aliases: [login_user, login_username]
       password:
         description: The password of that user. It is never a part of a URL.
         type: str

@@ -19,7 +19,7 @@ options:
   username:
     description: The user, where the page has C(stats auth).
     type: str
-    aliases: [login_user]
+    aliases: [login_user, login_username]
   password:
     description: Password of O(username). It is sent in a header.
     type: str

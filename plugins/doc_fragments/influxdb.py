@@ -21,7 +21,7 @@ options:
   username:
     description: An administrator. Other users do not see every database. Only needed with C(auth-enabled = true).
     type: str
-    aliases: [login_user]
+    aliases: [login_user, login_username]
   password:
     description:
       - Password of O(username).

@@ -36,7 +36,7 @@ options:
   username:
     description: A user of the cluster. Required if the meta nodes use authentication (C(auth-enabled) of C([meta])).
     type: str
-    aliases: [login_user]
+    aliases: [login_user, login_username]
   password:
     description: Password of O(username). It is sent in a header.
     type: str

@@ -35,7 +35,7 @@ options:
   username:
     description: A cluster administrator. Users of a database have no access.
     type: str
-    aliases: [login_user]
+    aliases: [login_user, login_username]
   password:
     description:
       - Password of O(username).

@@ -43,7 +43,7 @@ options:
   username:
     description: An administrator of the target. Needed only with authentication.
     type: str
-    aliases: [login_user]
+    aliases: [login_user, login_username]
   password:
     description: Password of O(username). It is sent in a header, and written nowhere.
     type: str

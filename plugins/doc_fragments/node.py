@@ -85,7 +85,7 @@ options:
   username:
     description: An administrator, if authentication is enabled.
     type: str
-    aliases: [login_user]
+    aliases: [login_user, login_username]
   password:
     description: The password of O(username).
     type: str

@@ -31,7 +31,7 @@ options:
   username:
     description: An administrator of 1.x.
     type: str
-    aliases: [login_user]
+    aliases: [login_user, login_username]
   password:
     description: That user's password.
     type: str

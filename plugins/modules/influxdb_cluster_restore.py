@@ -48,7 +48,7 @@ options:
   username:
     description: An administrator, if the data nodes require authentication. It is not given to C(influxd-ctl).
     type: str
-    aliases: [login_user]
+    aliases: [login_user, login_username]
     version_added: 0.4.0
   password:
     description: The password of O(username).

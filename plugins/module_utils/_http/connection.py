@@ -53,7 +53,7 @@ ADDRESS = {"host": {"type": "str", "required": True}, "port": {"type": "int"}}
 
 HOST_ALIASES = ["hostname", "login_host"]
 LOGIN = {
-    "username": {"type": "str", "aliases": ["login_user"]},
+    "username": {"type": "str", "aliases": ["login_user", "login_username"]},
     "password": {"type": "str", "no_log": True, "aliases": ["login_password"]},
 }
 """The aliases are the names in the modules of community.general and community.postgresql."""
