@@ -29,6 +29,7 @@ Forecast = collections.namedtuple("Forecast", ["container", "side_effects"])
 """container: the description of the next one, or {} if it is not known. side_effects: what else its creation would do, as names."""
 IMAGE = "the image"
 NETWORK_OWNER = description.NETWORK + "of another container"
+GONE = "one that no longer exists"
 VITAL = (
     description.NAME, description.USER, description.COMMAND, description.ENTRY_POINT, description.HOST_NAME, description.VARIABLE,
     description.MOUNT, description.PORT, description.NETWORK, description.ALIASES, description.OPTION,
@@ -114,7 +115,7 @@ def _compare_network_owners(definition, running, successor, differences):
         # A pod ends with its containers, and a rollback must still be possible.
         differences.gap = "the container whose network it used no longer exists"
         return
-    differences.add(NETWORK_OWNER, owner, next_owner)
+    differences.add(NETWORK_OWNER, owner or GONE, next_owner or GONE)
 
 
 def _name_of_network_owner(engine, container):

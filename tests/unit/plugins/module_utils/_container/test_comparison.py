@@ -177,9 +177,9 @@ def test_differences_are_weighed_and_show_no_secret():
     [
         ({"a": "one", "b": "one"}, True, [], ""),
         ({"a": "one", "b": "two"}, True, ["one -> two"], ""),
-        ({"a": "one"}, True, ["one -> none"], ""),
-        ({"b": "two"}, True, ["none -> two"], ""),
-        ({}, True, ["none -> none"], ""),
+        ({"a": "one"}, True, ["one -> " + comparison.GONE], ""),
+        ({"b": "two"}, True, [comparison.GONE + " -> two"], ""),
+        ({}, True, [comparison.GONE + " -> " + comparison.GONE], ""),
         ({"b": "two"}, False, [], "the container whose network it used no longer exists"),
     ],
 )
