@@ -1,0 +1,187 @@
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""No secret of a server or of the inventory reaches an event, the output, a report or a log.
+
+Each test plants marked secrets wherever its product can hold one, and searches what whole runs with -vvv and --diff leave.
+"""
+
+from __future__ import annotations
+
+import base64
+import re
+from contextlib import suppress
+
+import pytest
+import test_cloudant_lb
+from conftest import CORE, installation, packages
+from influxdb2_fleet import NODE, V1, start
+from test_cloudant_db import cluster  # noqa: F401 (a fixture)
+from test_influxdb_enterprise import DATA, METAS, OPTIONS, ROLLBACK, Cluster
+from test_influxdb_legacy import Legacy, fill
+from test_influxdb_to_enterprise import ADMIN, server  # noqa: F401 (a fixture)
+from test_new_cluster import FINISH, OFF, move  # noqa: F401 (a fixture)
+
+from dbfleet_lab.clients.influxdb_api import Influx
+from dbfleet_lab.packaging.influxdb2_packages import OLD as OLD_2
+
+SECRET = re.compile(r"planted-[a-z-]+|lab-[a-z]+-(?:pw|token)")
+"""Matches the planted secrets, and the lab's own."""
+BASE64 = re.compile(r"[A-Za-z0-9+/]{16,}={0,2}")
+VERBOSE = ("-vvv", "--diff")
+LOGS = (
+    "journalctl -o cat | grep -a 'Invoked with'; find /var/lib/dbfleet -name '*.log' -o -name journal.jsonl | xargs cat"
+)
+DESTINATIONS = "'http://kapacitor:planted-destination@127.0.0.1:1', 'http://127.0.0.1:2/?p=planted-query'"
+INFLUXDB_FILES = r"""
+printf '# password = "planted-comment"\n' >> /etc/influxdb/influxdb.conf
+printf 'INFLUXDB_HTTP_SHARED_SECRET=planted-variable\nRELAY=http://relay:planted-url@127.0.0.1:1\n' >> /etc/default/influxdb
+sed -i '/^\[http\]/a\  shared-secret = "planted-setting"' /etc/influxdb/influxdb.conf
+"""
+
+
+@pytest.fixture(autouse=True)
+def recorded_events(monkeypatch, tmp_path):
+    monkeypatch.setitem(installation(CORE).settings, "ANSIBLE_CALLBACKS_ENABLED", "packed_once,recorded_events")
+    monkeypatch.setenv("ANSIBLE_DISPLAY_ARGS_TO_STDOUT", "true")
+    monkeypatch.setenv("RECORDED_EVENTS", str(tmp_path / "events.txt"))
+
+
+def secrets_in(line):
+    """Return the secrets in a line, also those in base64, as in a file's content or a header."""
+    secrets = set(SECRET.findall(line))
+    for encoded in BASE64.findall(line):
+        with suppress(ValueError):
+            secrets.update(SECRET.findall(base64.b64decode(encoded).decode("latin-1")))
+    return secrets
+
+
+def require_no_secrets(nodes, names, *runs):
+    """Require that the runs succeeded, and that nothing which they left has a secret."""
+    for run in runs:
+        assert run.code == 0, run.report["verdict"]
+    files = [nodes.folder / "events.txt", *nodes.folder.glob("output-*"), *nodes.folder.glob("reports-*/*")]
+    texts = {str(path.relative_to(nodes.folder)): path.read_text("utf-8", "replace") for path in files}
+    texts |= {f"the logs of {name}": nodes.sh(name, LOGS) for name in names}
+    assert "fleet_run" in texts["events.txt"] and "reports-1/report.json" in texts
+    exposed = []
+    for source, text in texts.items():
+        for line in text.splitlines():
+            if secrets := secrets_in(line):
+                exposed.append(f"{source}: {sorted(secrets)} in {line[:150]}")
+    assert not exposed, "\n".join(exposed[:40])
+
+
+def plant_in_influxdb(nodes, name, client, destinations=DESTINATIONS, policy="autogen"):
+    nodes.sh(name, INFLUXDB_FILES + "systemctl restart influxdb")
+    client.wait()
+    client.query("CREATE DATABASE relayed")
+    client.query(f'CREATE SUBSCRIPTION relay ON relayed."{policy}" DESTINATIONS ALL {destinations}')
+
+
+def has_its_password(client):
+    client.wait()  # its connection ended with the old process
+    return "planted-destination" in str(client.query("SHOW SUBSCRIPTIONS"))
+
+
+def test_the_search_finds_a_secret_in_base64():
+    assert secrets_in("content: " + base64.b64encode(b"a = planted-setting").decode()) == {"planted-setting"}
+
+
+def test_influxdb(fleet):
+    nodes = fleet("--version", "1.4.3", "--auth")
+    client = Influx(nodes.address(NODE), ADMIN)
+    plant_in_influxdb(nodes, NODE, client)
+    package = {"file": str(packages() / "influxdb_1.8.10_amd64.deb")}
+    upgrade = nodes.run(*VERBOSE, fleet_target_version="1.8.10", fleet_package=package, influxdb_backup="legacy")
+    status = nodes.run(*VERBOSE, playbook="status")
+    rollback = nodes.run(*VERBOSE, playbook="rollback", fleet_hosts="influxdb")
+    require_no_secrets(nodes, [NODE], upgrade, status, rollback)
+    assert has_its_password(client)
+
+
+def test_the_metastore_of_influxdb_0_11(fleet):
+    nodes = fleet("--version", "0.11.1")
+    client = Influx(nodes.address(NODE))
+    plant_in_influxdb(nodes, NODE, client, "'udp://kapacitor:planted-destination@127.0.0.1:1'", "default")
+    require_no_secrets(nodes, [NODE], nodes.run(*VERBOSE, fleet_accept=["config-environment"]))
+    assert has_its_password(client)
+
+
+def test_the_conversion_to_influxdb_2(fleet):
+    nodes = start(fleet, V1)
+    plant_in_influxdb(nodes, NODE, nodes.client())
+    accepted = [*nodes.variables["fleet_accept"], "subscriptions", "shared-secret"]
+    require_no_secrets(nodes, [NODE], nodes.run(*VERBOSE, fleet_accept=accepted))
+
+
+def test_influxdb_2(fleet):
+    nodes = start(fleet, OLD_2)
+    nodes.restart(
+        "echo 'vault-token = \"planted-setting\"' >> /etc/influxdb/config.toml\n"
+        "echo INFLUXD_VAULT_TOKEN=planted-variable >> /etc/default/influxdb2"
+    )
+    require_no_secrets(nodes, [NODE], nodes.run(*VERBOSE))
+
+
+def test_influxdb_0_7(fleet):
+    login = {"influxdb_legacy_admin_user": "fleet", "influxdb_legacy_admin_password": "planted-login"}
+    nodes = fleet("--product", "influxdb_legacy", "--data", "none", kind=Legacy, **login)
+    fill(nodes.influx())
+    nodes.influx().post("/cluster_admins", {"name": "fleet", "password": "planted-login"})
+    nodes.sh(NODE, "echo '# password = \"planted-comment\"' >> /opt/influxdb/shared/config.toml")
+    require_no_secrets(nodes, [NODE], nodes.run(*VERBOSE))
+
+
+def test_an_influxdb_cluster(fleet):
+    login = {"influxdb_enterprise_admin_user": "fleet", "influxdb_enterprise_admin_password": "planted-login"}
+    nodes = fleet(*OPTIONS, kind=Cluster, **ROLLBACK, **login)
+    for name in (*METAS, *DATA):
+        nodes.sh(name, "for file in /etc/influxdb/*.conf; do echo '# license-key = \"planted-comment\"' >> $file; done")
+    require_no_secrets(nodes, [*METAS, *DATA], nodes.run(*VERBOSE, fleet_accept=["restart-differs"]))
+
+
+def test_a_migration_into_an_influxdb_cluster(server):  # noqa: F811 (the fixture)
+    plant_in_influxdb(server, "old1", Influx(server.address("old1"), ADMIN))
+    run = server.move(
+        *VERBOSE,
+        influxdb_to_enterprise_passwords=dict.fromkeys(("admin", "reader", "writer", "we ird"), "planted-user"),
+        influxdb_enterprise_admin_user="admin",
+        influxdb_enterprise_admin_password="planted-user",
+        influxdb_to_enterprise_finish=True,
+    )
+    require_no_secrets(server, ["old1"], run.wait())
+
+
+def plant_in_couchdb(couch):
+    for section, key in (("chttpd_auth", "secret"), ("jwt_keys", "hmac:_default"), ("replicator", "password")):
+        couch.put("_node", "_local", "_config", section, key, body=f"planted-{section.replace('_', '-')}")
+    couch.put(
+        "_users", "org.couchdb.user:ann", body={"name": "ann", "type": "user", "roles": [], "password": "planted-user"}
+    )
+    header = "Basic " + base64.b64encode(b"ann:planted-header").decode()
+    target = {"url": "http://127.0.0.1:1/b", "headers": {"Authorization": header}}
+    couch.put("_replicator", "relay", body={"source": "http://ann:planted-url@127.0.0.1:1/a", "target": target})
+
+
+def test_couchdb(cluster):  # noqa: F811 (the fixture)
+    nodes = cluster("--nodes", "2", "--balancers", "1")
+    plant_in_couchdb(nodes.couch("db1"))
+    nodes.set("db2", "chttpd_auth", "secret", "planted-chttpd-auth")
+    require_no_secrets(nodes, ["db1", "db2"], nodes.run(*VERBOSE))
+
+
+def test_a_migration_into_a_couchdb_cluster(move):  # noqa: F811 (the fixture)
+    plant_in_couchdb(move.old)
+    require_no_secrets(move, ["db1"], move.run(*VERBOSE, **OFF, **FINISH))
+
+
+def test_haproxy(fleet):
+    pair = test_cloudant_lb.start(fleet)
+    for name in ("lb1", "lb2"):
+        pair.sh(
+            name,
+            r"printf '\nuserlist operators\n    user ann insecure-password planted-user\n' >> /etc/haproxy/haproxy.cfg;"
+            r" sed -i '/interface eth0/a\    authentication {\n auth_type PASS\n auth_pass planted-vrrp\n }'"
+            " /etc/keepalived/keepalived.conf; systemctl reload haproxy keepalived",
+        )
+    require_no_secrets(pair, ["lb1", "lb2"], pair.run(*VERBOSE, playbook="cloudant_lb"))
