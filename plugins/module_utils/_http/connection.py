@@ -55,7 +55,7 @@ HOST_ALIASES = ["hostname", "login_host"]
 LOGIN = {
     "username": {"type": "str", "aliases": ["login_user", "login_username"]},
     "password": {"type": "str", "no_log": True, "aliases": ["login_password"]},
-}
+}  # type: Dict[str, Dict[str, Any]]
 """The aliases are the names in the modules of community.general and community.postgresql."""
 
 

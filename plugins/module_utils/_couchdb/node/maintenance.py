@@ -12,8 +12,8 @@ import re
 
 from ..._errors import FleetError, problem_of
 from ..._haproxy import statistics as haproxy
-from ..._http.connection import ADDRESS
-from ..api.client import ARGUMENTS as CONNECTION
+from ..._http import connection
+from ..api.client import ARGUMENTS as SERVER
 from ..api.client import connect_locally
 from .flag import VALUES, CastFlag, HttpFlag
 from .node import SECTIONS, own_name
@@ -26,7 +26,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-_PAGE = {
+_BALANCER = {
     "stats_url": {"type": "str", "required": True},
     "stats_user": {"type": "str"},
     "stats_password": {"type": "str", "no_log": True},
@@ -37,14 +37,14 @@ _PAGE = {
 _OPTIONS = {
     "state": {"type": "str", "choices": ["enabled", "disabled", "nolb"], "required": True},
     "node": {"type": "str"},
-    "up": {"type": "dict", "options": ADDRESS},
-    "observers": {"type": "list", "elements": "dict", "default": [], "options": ADDRESS},
-    "balancers": {"type": "list", "elements": "dict", "default": [], "options": _PAGE},
+    "up": {"type": "dict", "options": connection.ADDRESS},
+    "observers": {"type": "list", "elements": "dict", "default": [], "options": connection.ADDRESS},
+    "balancers": {"type": "list", "elements": "dict", "default": [], "options": _BALANCER},
     "server": {"type": "list", "elements": "str", "default": []},
     "wait": {"type": "int", "default": 60},
     "interval": {"type": "float", "default": 1.0},
 }
-ARGUMENTS = dict(CONNECTION, **_OPTIONS)
+ARGUMENTS = dict(SERVER, **_OPTIONS)
 """The options that couchdb_maintenance and cloudant_maintenance share."""
 
 EFFECT_LIMIT = 5.0
