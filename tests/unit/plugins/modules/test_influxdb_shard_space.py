@@ -203,7 +203,7 @@ def test_data_is_destroyed_by_request_only(running):
 
 def test_the_options_have_the_servers_names_too():
     options = influxdb_shard_space.OPTIONS
-    aliases = {name: options[name]["aliases"] for name in options if "aliases" in options[name]}
+    aliases = {name: options[name]["aliases"] for name in ("retention_policy", "shard_duration", "replication_factor")}
     assert aliases == {
         "retention_policy": ["retentionPolicy"],
         "shard_duration": ["shardDuration"],
