@@ -40,7 +40,6 @@ security_fixes:
   - "``-vvv`` no longer prints InfluxDB's configuration file in base64."
 bugfixes:
   - A false ``when`` on ``import_playbook`` skips the playbook instead of failing. A condition that differs between the hosts is refused.
-  - A single lost SSH session no longer ends the run while it only inspects a node.
   - With a JSON callback, the plan, progress and verdict go to standard error.
   - A very long word in a configuration file no longer stalls the run. Environment files have the same limit as configuration files, 4 MiB.
   - cloudant_db - skip only the ``sleep 5`` of CouchDB's ``postinst``, and no other wait of a package script.

@@ -30,8 +30,6 @@ from .compatibility import ANSIBLE_CORE
 from .follower import playbook_alive
 
 INTERPRETER = "discovered_interpreter_python"
-READS = ("_info", ".node_container", ".slurp", ".stat")
-"""How the names of the modules end that only inspect a node."""
 
 
 class Target(NamedTuple):
@@ -64,13 +62,7 @@ class Executor:
         if delegate:
             task.delegate_to, task.become = delegate, False
             target = self._delegates[delegate] = self._delegates.get(delegate) or self._connect(task)
-        try:
-            result = self._run_action(task, target)
-        except AnsibleConnectionFailure:
-            # Only a read is repeated, because the first call may still be running on the node.
-            if not module.endswith(READS):
-                raise
-            result = self._run_action(task, target)
+        result = self._run_action(task, target)
         if task.delegate_to:
             result.get("ansible_facts", {}).pop(INTERPRETER, None)
         self._collect(result, dry_run)
