@@ -73,7 +73,7 @@ def test_influxdb_up_and_back(fleet: Callable[..., Fleet], major: str, define: D
         ("snapshot", "v1", compose),
         ("stop", "v2", quadlet),
         ("install", "v1", docker_run),
-        ("metadata", "v2", unit),
+        ("stop", "v2", unit),
         ("start", "v1", podman_run),
         ("ready", "v2", compose),
     ],
