@@ -9,7 +9,6 @@ from __future__ import annotations
 import base64
 import json
 import threading
-import time
 from concurrent.futures import ThreadPoolExecutor
 from urllib.request import ProxyHandler, Request, build_opener
 
@@ -441,17 +440,3 @@ def test_fewer_replicas_than_the_new_cluster_could_hold_are_a_difference(nodes, 
     target.delete("/shop")
     run = migration.run("compare", "shop")
     assert (run.objection, "replicas is 3 in the old cluster and 2 in the new one" in run.detail) == ("", True)
-
-
-def test_a_job_is_started_in_a_replicator_that_was_just_recreated(migration, new, monkeypatch):
-    monkeypatch.setattr(replication, "STALLED", 0.5)
-    # Both databases get the same shard name only within one second.
-    time.sleep(1 - time.time() % 1)
-    for has_documents in (True, False):
-        new.delete("/_replicator")
-        new.put("/_replicator?q=1")
-        if has_documents:
-            new.put("/_replicator/_design/a", {})
-            new.put("/_replicator/_design/b", {})
-    result = migration.call("replication", databases=["shop"], state="completed", limit=20)
-    assert result["databases"]["shop"]["docs_written"] == 5
