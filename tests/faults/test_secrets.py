@@ -15,11 +15,11 @@ import pytest
 import test_cloudant_lb
 from conftest import CORE, installation, packages
 from influxdb2_fleet import NODE, V1, start
-from test_cloudant_db import cluster  # noqa: F401 (a fixture)
+from test_cloudant_db import cluster  # noqa: F401  # pylint: disable=unused-import
 from test_influxdb_enterprise import DATA, METAS, OPTIONS, ROLLBACK, Cluster
 from test_influxdb_legacy import Legacy, fill
-from test_influxdb_to_enterprise import ADMIN, server  # noqa: F401 (a fixture)
-from test_new_cluster import FINISH, OFF, move  # noqa: F401 (a fixture)
+from test_influxdb_to_enterprise import ADMIN, server  # noqa: F401  # pylint: disable=unused-import
+from test_new_cluster import FINISH, OFF, move  # noqa: F401  # pylint: disable=unused-import
 
 from dbfleet_lab.clients.influxdb_api import Influx
 from dbfleet_lab.packaging.influxdb2_packages import OLD as OLD_2
