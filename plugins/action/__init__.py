@@ -13,10 +13,9 @@ from importlib import import_module
 
 from ansible.errors import AnsibleError
 
-from ..plugin_utils._ansible import bytecode, compatibility
+from ..plugin_utils._ansible import compatibility
 
 compatibility.warn_if_untested()
-bytecode.install()
 try:
     import_module(".api", __name__)
     import_module("..plugin_utils._ansible.executor", __name__)

@@ -16,7 +16,7 @@ import stat
 import time
 
 from .._errors import FleetError
-from . import bytecode, links
+from . import links
 from .job import try_flock, wait_until
 from .journal import NAME as JOURNAL
 from .store import write_json
@@ -27,6 +27,8 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 NAME = "lock"
+FORMER_CACHE = "bytecode"
+"""Version 0.3.0 keeps compiled modules here while it holds the lock, so a killed run leaves them."""
 GUARD_SECONDS = 10
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
@@ -99,18 +101,9 @@ def acquire(state_dir, claim, now, takeover_from=None, break_lock=False, check_m
     try:
         result = _acquisition(read(state_dir), state_dir, claim, now, takeover_from, break_lock)
         write_json(os.path.join(state_dir, NAME), result["lock"], durable=True)
-        _create_cache(state_dir)
     finally:
         os.close(guard)
     return result
-
-
-def _create_cache(state_dir):
-    # type: (str) -> None
-    try:
-        os.mkdir(os.path.join(state_dir, bytecode.NAME), 0o700)
-    except OSError:  # it exists, or the disk is full
-        pass
 
 
 def require_held(state_dir, run_id):
@@ -135,7 +128,7 @@ def release(state_dir, claim, check_mode=False):
         lock = read(state_dir)
         ours = lock is not None and is_ours(lock, claim)
         if ours and not check_mode:
-            shutil.rmtree(os.path.join(state_dir, bytecode.NAME), ignore_errors=True)
+            shutil.rmtree(os.path.join(state_dir, FORMER_CACHE), ignore_errors=True)
             os.unlink(os.path.join(state_dir, NAME))
     finally:
         os.close(guard)

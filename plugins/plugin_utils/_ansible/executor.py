@@ -21,10 +21,8 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible.plugins import action as action_plugins
 from ansible.plugins.loader import action_loader, connection_loader, module_loader
 
-from ...module_utils._host import bytecode
 from ...module_utils._runtime import current
 from .._records import Facts, Result
-from . import payload
 from .action import Base, hiding_file_content
 from .compatibility import ANSIBLE_CORE
 from .follower import playbook_alive
@@ -112,7 +110,7 @@ class Executor:
             handler._make_tmp_path = self._action._make_tmp_path
             handler._execute_module = partial(self._on_node, task, handler._execute_module)
         try:
-            with payload.collecting(), hiding_file_content(handler, task.action):
+            with hiding_file_content(handler, task.action):
                 return dict(handler.run(task_vars=target.variables))
         except AnsibleActionFail as error:
             return {"msg": str(error), **error.result, "failed": True}
@@ -120,12 +118,8 @@ class Executor:
             handler.cleanup()
 
     def _on_node(self, task: Any, execute: Callable[..., Result], *arguments: Any, **options: Any) -> Result:
-        """Run a module for any selected container. Its bytecode goes beside this run's lock, or else in the step's temporary directory."""
-        environment, directory = task.environment, self._action._connection._shell.tmpdir
-        if self._variables.get("fleet_lock"):
-            directory = f"{self._action._templar.template(self._variables.get('fleet_state_dir'))}/{bytecode.NAME}"
-        if directory and task.action.startswith("dbfleet.upgrade."):
-            task.environment = [*(environment or []), _as_data({bytecode.VARIABLE: directory})]
+        """Run a module for any selected container."""
+        environment = task.environment
         if container := self._variables.get("fleet_runtime"):
             task.environment = [
                 *(task.environment or []),

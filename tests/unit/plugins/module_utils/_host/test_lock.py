@@ -38,7 +38,7 @@ def test_a_free_node_is_locked(folder):
     result = lock.acquire(folder, claim(), 100.0)
     assert (result["changed"], result["resumed"], result["former"]) == (True, False, None)
     assert lock.read(folder) == dict(claim(), acquired=100.0, renewed=100.0) == result["lock"]
-    assert sorted(os.listdir(folder)) == ["bytecode", "lock"]
+    assert sorted(os.listdir(folder)) == ["lock"]
     assert stat.S_IMODE(os.stat(folder).st_mode) == 0o700
     assert stat.S_IMODE(os.stat(os.path.dirname(folder)).st_mode) == 0o700
     assert stat.S_IMODE(os.stat(os.path.join(folder, "lock")).st_mode) == 0o600
@@ -146,6 +146,14 @@ def test_only_the_holder_releases_the_lock(folder):
     result = lock.release(folder, claim())
     assert (result["changed"], result["lock"], result["former"]["run_id"]) == (True, None, "r1")
     assert lock.read(folder) is None
+
+
+def test_the_cache_that_a_killed_run_of_an_earlier_release_left_is_removed(tmp_path):
+    (tmp_path / "bytecode").mkdir()
+    (tmp_path / "bytecode" / "0123").write_bytes(b"compiled")
+    lock.acquire(str(tmp_path), claim(), 100.0)
+    lock.release(str(tmp_path), claim())
+    assert os.listdir(str(tmp_path)) == []
 
 
 def test_one_concurrent_run_wins(folder):
