@@ -88,6 +88,11 @@ options:
     type: dict
     default: {}
     version_added: 0.3.0
+  served_shards:
+    description: What a data check has established about large shards, as in its baseline. The trial then queries a sample of their series.
+    type: dict
+    default: {}
+    version_added: 0.4.0
   full_census:
     description: Count every value of every shard on both servers.
     type: bool

@@ -151,9 +151,10 @@ def test_a_field_that_was_dropped_may_change_its_type(server, change):
     content = old.read_bytes()
     server.query("DROP MEASUREMENT m", "db")
     server.write("db", series(range(5), "1i"))
-    wait_until("the tombstones are compacted", lambda: not old.exists())
+    tombstone = old.with_suffix(".tombstone")
+    wait_until("the tombstones are compacted", lambda: not old.exists() and not tombstone.exists())
     old.write_bytes(content)
-    old.with_suffix(".tombstone").write_text("".join(f"m,n={number}#!~#v\n" for number in range(5)))
+    tombstone.write_text("".join(f"m,n={number}#!~#v\n" for number in range(5)))
     assert change.check()["damage"] == []
 
 

@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import workers
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import encoding, outline, tsm_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job, serving, task
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job, sampling, serving, task
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.check import Check
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.verify import Verification
 from dbfleet_lab.shell import wait_until
@@ -113,7 +113,8 @@ def test_a_large_shard_is_counted_as_stored_and_says_so(server, change, monkeypa
     assert "In 2 large shards, a value that was overwritten" in record["notes"][1]
 
 
-def test_work_pauses_inside_a_shard_and_gives_the_same_result(change):
+def test_work_pauses_inside_a_shard_and_gives_the_same_result(change, monkeypatch):
+    monkeypatch.setattr(sampling, "SMALL_INDEX", 1 << 30)
     results = list(calls(Check, change))
     assert len({one["progress"]["bytes_done"] for one in results if not one["progress"]["shards_done"]}) > 3
     assert results[-1]["baseline"] == change.check()["baseline"]
@@ -194,10 +195,3 @@ def test_the_bandwidth_is_limited(server, change, monkeypatch):
     assert sum(size for _rate, size in sizes) == pytest.approx(tsm_bytes(server), abs=100)
     with pytest.raises(FleetError, match="bandwidth is -1"):
         change.check(bandwidth=-1)
-
-
-def test_a_check_queries_each_name_once_in_each_database_also_across_calls(server, change):
-    server.query("CREATE DATABASE other")
-    server.write("other", [f"m,host={host:04}{'x/.' * 20} a=1 1" for host in range(500)])
-    for result in (change.check(), list(calls(Check, change))[-1]):
-        assert HOSTS + 500 <= result["progress"]["series_done"] < HOSTS + 520

@@ -40,7 +40,7 @@ ARGUMENTS = {
     "token": {"type": "str", "no_log": True},
     "timeout": {"type": "int", "default": 30},
 }  # type: Dict[str, Dict[str, Any]]
-SIZES = {"cache": ("tsm1_cache", "memBytes"), "files": ("tsm1_filestore", "diskBytes")}
+SIZES = {"cache": ("tsm1_cache", "memBytes"), "files": ("tsm1_filestore", "diskBytes"), "series": ("shard", "seriesCreate")}
 
 
 class Api(QueryReader):
@@ -70,7 +70,10 @@ class Api(QueryReader):
 
     def shard_sizes(self, name):
         # type: (str) -> Dict[str, int]
-        """Return by shard id the bytes in the "cache", or in the open TSM "files"; nothing if the server does not say."""
+        """Return by shard id the bytes in the "cache" or in the open TSM "files", or the number of "series" in the index.
+
+        The result is empty if the server does not say.
+        """
         module, column = SIZES[name]
         try:
             rows = self.query(u"SHOW STATS FOR '{0}'".format(module)) if self.version >= [1, 0] else []

@@ -38,7 +38,8 @@ def times(entries):
 class Layout(object):
     """Consecutive keys of one series. A tail is a field with its RECORD.
 
-    pairs unpacks each key and its record with the entries; first does so for the first key; entries unpacks the entries of each key.
+    pairs unpacks each key and its record with the entries; first does so for the first key; entries unpacks the entries of each key,
+    and prefixes the series of each.
     """
 
     def __init__(self, prefix_length, tails):
@@ -52,6 +53,7 @@ class Layout(object):
         self.first = _format(["2x{0}s{1}x{2}s".format(sizes[0][0], RECORD.size, sizes[0][1])])
         self.entries = _format("{0}x{1}s".format(2 + key + RECORD.size, entries) for key, entries in sizes)
         self.tails = _format("H{0}x{1}s{2}x".format(prefix_length, len(tail), size[1]) for tail, size in zip(tails, sizes))
+        self.prefixes = _format("2x{0}s{1}x".format(prefix_length, len(tail) + size[1]) for tail, size in zip(tails, sizes))
         self.expected = tuple(item for tail, size in zip(tails, sizes) for item in (size[0], tail))
         self.names = tuple(tail[:-2] for tail in tails)
         self.size, self.count = self.pairs.size, len(tails)
@@ -87,7 +89,7 @@ class Parser(object):
             prefix, beginning = data[at + 2 : cut], (cut - at, data[cut : middle + 3])
             layout = self._latest.get(beginning)
             is_known = layout and at + layout.size <= size and layout.tails.unpack_from(data, at) == layout.expected
-            if not (layout and is_known and data.count(prefix, at, at + layout.size) == layout.count):
+            if not (layout and is_known and layout.prefixes.unpack_from(data, at).count(prefix) == layout.count):
                 layout = self._learn(data, at, prefix, not found)
                 if not layout:
                     break

@@ -20,6 +20,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 SEPARATOR = b"#!~#"
 COMMA = re.compile(br"(?<!\\),")
 EQUALS = re.compile(br"(?<!\\)=")
+PLAIN_VALUE = re.compile(br"=[0-9A-Za-z_.:/-]+")
 
 
 def parse_series(series):
@@ -38,6 +39,15 @@ def measurement_of(series):
     """Return the measurement of a series key, with its escapes."""
     name = series.partition(b",")[0]
     return name if not name.endswith(b"\\") else COMMA.split(series, maxsplit=1)[0]
+
+
+def shape_of(series):
+    # type: (bytes) -> Tuple[bytes, bytes]
+    """Return what a series has in common with those that differ from it only in plain tag values, such as host names.
+
+    A value keeps everything from its first other character on, because servers differ in how they treat such characters.
+    """
+    return measurement_of(series), PLAIN_VALUE.sub(b"=*", series)
 
 
 def printable(name):

@@ -8,12 +8,14 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
+
 from . import column, index, keys, wal
 from .shard import Shard
 from .sorting import Cursor
 
 try:
-    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -29,9 +31,10 @@ WAL_TYPES = {b"\1": b"\0", b"\2": b"\1", b"\3": b"\2", b"\4": b"\3", b"\5": b"\4
 class Outline(Shard):
     """A column here may lack parts, so it may show a value that a later part overrides.
 
-    logged: the values in the WAL. length: the columns so far, about one for each series.
+    logged: the values in the WAL.
     mixed: the pairs of measurement and field that the columns so far have in two types.
     skip: a result of positions(), to leave out most of the columns before it.
+    excerpt: for a shard that is a single file, the state of its ExcerptBuilder. The columns are then only those of the excerpt.
     """
 
     def __init__(self, dirs, path, reads_wal=True):
@@ -39,7 +42,9 @@ class Outline(Shard):
         super(Outline, self).__init__(dirs, path)
         self._reads_wal = reads_wal
         self._place = dirs, path
-        self.logged = self.length = 0
+        self.logged = 0
+        self.excerpt = None  # type: Optional[Dict[str, Any]]
+        self._series_count = None  # type: Optional[int]
         self.skip = {}  # type: Dict[str, int]
         self._pieces = {}  # type: Dict[str, List[Tuple[bytes, int]]]
         self.mixed = set()  # type: Set[Tuple[bytes, bytes]]
@@ -63,10 +68,25 @@ class Outline(Shard):
 
     def columns(self):
         # type: () -> Iterator[Tuple[bytes, List[Any]]]
-        self.length = 0
+        is_complete = not self.skip and not self.excerpt
+        count, previous = 0, None
         for item in super(Outline, self).columns():
-            self.length += 1
+            series = item[0].partition(keys.SEPARATOR)[0]
+            if series != previous:
+                count, previous = count + 1, series
             yield item
+        if self.excerpt:
+            self._series_count = self.excerpt["series"]
+        elif is_complete:
+            self._series_count = count
+
+    def count_series(self):
+        # type: () -> int
+        """Return the number of series, including deleted ones. This completes mixed, and reads all columns unless that was done."""
+        if self._series_count is None:
+            self.skip = {}
+            collections.deque(self.columns(), 0)
+        return self._series_count or 0
 
     def positions(self, key):
         # type: (bytes) -> Dict[str, int]
@@ -109,11 +129,7 @@ class Outline(Shard):
         """
         deleted = None if self._deleted[source.name].is_empty() else Cursor(self._deleted[source.name].items())
         measurement, seen, shapes, covered = b"", set(), set(), b""  # type: bytes, Set[bytes], Set[Any], bytes
-        identity = "{0} {1}".format(source.name, source.status.st_size)
-        position, pieces = self.skip.get(identity, 0), self._pieces.setdefault(identity, [])
-        for data, found, following in source.series(position):
-            pieces.append((found[0][1], position))
-            position = following
+        for data, found in self._read_index(source):
             for at, prefix, layout in found:
                 if not (measurement and prefix.startswith(measurement)):
                     measurement, seen, shapes = keys.measurement_of(prefix[:-4]) + b",", set(), set()
@@ -135,3 +151,17 @@ class Outline(Shard):
                     yield key, (source, record[3:], tombstones)
                 if not deleted and len(shapes) < SHAPES:
                     shapes.add(layout)
+
+    def _read_index(self, source):
+        # type: (Any) -> Iterator[Tuple[bytes, List[Any]]]
+        """Yield the pieces of a file's index that the columns need, each with its series."""
+        if self.excerpt:
+            for data, found, _following in source.series_within(self.excerpt["ranges"]):
+                yield data, found
+            return
+        identity = "{0} {1}".format(source.name, source.status.st_size)
+        position, pieces = self.skip.get(identity, 0), self._pieces.setdefault(identity, [])
+        for data, found, following in source.series(position):
+            pieces.append((found[0][1], position))
+            position = following
+            yield data, found

@@ -18,6 +18,7 @@ from itertools import chain
 
 from . import encoding
 from .errors import MALFORMED, Damaged, parsing
+from .excerpt import ExcerptBuilder
 from .index import ENTRY, Parser, times
 
 try:
@@ -100,6 +101,19 @@ class TsmFile(object):
             if found:
                 yield data, found, position
 
+    def series_within(self, ranges):
+        # type: (List[List[int]]) -> Iterator[Tuple[bytes, List[Any], int]]
+        """Like series(), but only the pieces that cover some ascending ranges of the index. Each range begins with a series."""
+        position = 0
+        for start, end in ranges:
+            if end <= position:
+                continue
+            pieces = self.series(max(start, position))
+            for data, found, position in pieces:
+                yield data, found, position
+                if position >= end:
+                    break
+
     def batches(self):
         # type: () -> Iterator[Tuple[List[bytes], List[bytes]]]
         """Yield keys, and the RECORD and entries of each."""
@@ -135,14 +149,17 @@ class TsmFile(object):
         """Check every block. Return the number of values; None if blocks overlap in time, so that they may hold duplicates.
 
         step(bytes read) may raise, and a call with the same state then continues. So does digest(), with the bytes that were read here.
+        In the end, state["excerpt"] is that of an ExcerptBuilder.
         """
         state = {} if state is None else state
+        excerpt = ExcerptBuilder(self.index_bytes(), state.setdefault("excerpt", {}))
         for data, found, position in self.series(state.get("position", 0)):
             by_key = list(chain.from_iterable([layout.entries.unpack_from(data, at) for at, _prefix, layout in found]))
             entries = b"".join(by_key)
             numbers = struct.Struct(">" + "16xQI" * (len(entries) // ENTRY.size)).unpack(entries)
             values = state.get("values", 0) + self._check_blocks(numbers[0::2], numbers[1::2], state)
             overlaps = state.get("overlaps") or (len(numbers) > 2 * len(by_key) and _overlap(by_key, entries))
+            excerpt.add(state.get("position", 0), position, found)
             state.update(position=position, values=values, overlaps=overlaps)
             step(sum(numbers[1::2]))
         return None if state["overlaps"] else state["values"]

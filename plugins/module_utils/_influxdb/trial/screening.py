@@ -14,7 +14,8 @@ from ..._host.paths import os_path
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
 from ..formats.shard import wal_bytes
-from ..verify.unserved import ScreeningJob
+from ..verify.job import Job
+from ..verify.sampling import Sampling
 
 try:
     from typing import Any, Dict, Iterable, List  # noqa: F401 (read by type comments)
@@ -25,13 +26,14 @@ SMALL_WAL = 2 << 20
 """A larger one is slow to read. Without an index on disk that could lack its series, the size of the cache vouches for it."""
 
 
-class Screening(ScreeningJob):
+class Screening(Job):
     """params: those of the trial server. Shards have the live server's paths in arguments and results; a conversion keeps their ids."""
 
     def __init__(self, params, shards):
         # type: (Dict[str, Any], Iterable[str]) -> None
         super(Screening, self).__init__(params)
         self._wanted = {os.path.basename(shard): shard for shard in shards}
+        self._sampling = Sampling(self.api, self.dirs, params["served_shards"])
         self.pause = 0
 
     def shards(self):
@@ -50,10 +52,10 @@ class Screening(ScreeningJob):
         logged = wal_bytes(self.dirs, path)
         try:
             with Outline(self.dirs, path, logged <= SMALL_WAL or os.path.isdir(os.path.join(self.dirs["data"], path, "index"))) as outline:
-                found = self.screen(task, outline)
+                found = self._sampling.search(task, outline, self.pause)
         except Damaged:
             return {}
-        return {"screened": found["screened"], "passed": set(found["counts"]) <= set(known) and not found["skipped"]}
+        return {"passed": set(found["counts"]) <= set(known) and not found["skipped"]}
 
     def policy(self, task):
         # type: (Any) -> Dict[str, Any]

@@ -267,6 +267,7 @@ class Worker(object):
         write_json(os.path.join(self._workspace.storage, snapshot.CHECKED), checked["baseline"])
         self._params["exclude"] = self._params["exclude"] + checked["baseline"]["damaged"]
         self._params["unserved"] = checked["baseline"]["unserved"]
+        self._params["served_shards"] = checked["baseline"]["served_shards"]
 
     def _snapshot(self, dirs, converted):
         # type: (Dict[str, str], Any) -> None

@@ -15,7 +15,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import collections
 import contextlib
 import functools
 import os
@@ -29,7 +28,8 @@ from ..snapshot import placement
 from ..storage import field_index
 from . import job, memory
 from .probes import Probes
-from .unserved import ScreeningJob, Search
+from .sampling import Sampling, is_served
+from .unserved import Search
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
@@ -39,8 +39,13 @@ except ImportError:  # Python 2.7 on the node has no typing
 SIZES = ("index_bytes", "inmem_index_bytes", "wal_values", "series")
 
 
-class Check(ScreeningJob):
+class Check(job.Job):
     """Implements influxdb_data_check. Its baseline lets the verification recognize problems that predate the change."""
+
+    def __init__(self, params):
+        # type: (Dict[str, Any]) -> None
+        super(Check, self).__init__(params)
+        self._sampling = Sampling(self.api, self.dirs, {})
 
     def shards(self):
         # type: () -> List[str]
@@ -80,23 +85,22 @@ class Check(ScreeningJob):
             found = {}  # type: Dict[str, Any]
             if self.params["level"] != "metadata":
                 found = self._search(task, live)
-            if live.skip or not found:  # only a pass over all columns finds the fields in two types
-                live.skip = {}
-                collections.deque(live.columns(), 0)
-            result.update(conflict=self._conflict(task.path, live), size=_size(live))
+            result["size"] = _size(live)  # this reads what the search has left out, which may hold a field in two types
+            result["conflict"] = self._conflict(task.path, live)
+            if found and is_served(found):
+                result["note"] = self._sampling.note(task, live)
         result["unserved"] = ["The server set {0} aside as corrupt".format(path) for path in shards.set_aside(directory)]
         if found.get("counts"):
             result["unserved"].append("Shard {0}, {1}".format(task.path, found["examples"][min(found["examples"])]))
             result.update(counts=found["counts"], names=found["names"])
-        result.update(screened=found.get("screened"), skipped=found.get("skipped"), unqueried=found.get("unqueried"))
+        result.update(skipped=found.get("skipped"), unqueried=found.get("unqueried"))
 
     def _search(self, task, live):
         # type: (Any, Outline) -> Dict[str, Any]
-        if not (self.params.get("query_all") or self.params["cluster"] or "search" in task.memo):  # a data node may use another replica
-            found = self.screen(task, live)
-            if found["screened"]:
-                return found
-        return Search(self.api, self.dirs, task, self.pause).run(Probes(live))
+        self._sampling.begin_note(task, live)
+        if self.params.get("query_all") or self.params["cluster"]:  # a data node may answer from another replica
+            return Search(self.api, self.dirs, task, self.pause).run(Probes(live))
+        return self._sampling.search(task, live, self.pause)
 
     def _conflict(self, path, live):
         # type: (str, Outline) -> str
@@ -148,6 +152,7 @@ class Check(ScreeningJob):
         sizes = {}
         for name in SIZES:
             sizes[name] = sum(size[name] for size in self.results("size").values())
+        sizes.update(self._later_work())
         return {
             "damage": damage + self.sentences("damage"),
             "unserved": self.sentences("unserved"),
@@ -166,7 +171,18 @@ class Check(ScreeningJob):
                 "unserved": self.results("counts"),
                 "unserved_names": self.results("names"),
                 "unlisted": unlisted,
+                "served_shards": self.results("note"),
             },
+        }
+
+    def _later_work(self):
+        # type: () -> Dict[str, int]
+        """Return how many series a later pass samples instead of querying them, and the bytes of indexes that it then still reads."""
+        sizes = self.results("size")
+        notes = self.results("note")
+        return {
+            "sampled_series": sum(note["series"] for note in notes.values()),
+            "listed_bytes": sum(sizes[path]["index_bytes"] for path, note in notes.items() if "ranges" not in note),
         }
 
     def _unseen(self, paths):
@@ -196,4 +212,4 @@ def _size(shard):
     """Return what the time of a start and of the queries depends on."""
     index = sum(source.index_bytes() for source in shard.files)
     is_tsi1 = os.path.isdir(os.path.join(shard.data_dir, "index"))
-    return dict(zip(SIZES, (index, 0 if is_tsi1 else index, shard.logged, shard.length)))
+    return dict(zip(SIZES, (index, 0 if is_tsi1 else index, shard.logged, shard.count_series())))

@@ -15,12 +15,9 @@ __metaclass__ = type
 
 import collections
 import itertools
-import os
 
-from ..._errors import FleetError
 from ..api.query import UNQUOTABLE
 from ..formats import column, keys
-from ..formats import meta_file as metastore
 
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
@@ -32,7 +29,10 @@ Probe = collections.namedtuple("Probe", ["series", "measurement", "tags", "time"
 
 SYSTEM_FIELDS = frozenset([u"_fieldKey", u"_name", u"_seriesKey", u"_tagKey", u"_tagValue"])
 """A query for a field with such a name returns a column of the server's own."""
-REMEMBERED_NAMES = 100000
+SAMPLED = frozenset(int(1.4**power) for power in range(60))
+"""The places of the series that a sample has: 1, 2, 3, 5, 7, 10, 14 and so on, which makes 41 of a million."""
+REMEMBERED_SHAPES = 10000
+"""Forgetting a shape only adds probes."""
 
 
 def _add(points, field, point, is_first):
@@ -71,11 +71,9 @@ class Probes(object):
                     yield probe
                 needs_series, name = self._needs_series(series) or not current, keys.measurement_of(series)
                 current, measurement, points, covered = series, name, {}, covered if name == measurement else set()
-            if needs_series or field not in covered:
-                is_needed = needs_series or self._needs_field(measurement, field)
-                if not is_needed or _add(points, field, column.first_point(parts), True):
-                    covered.add(field)
-                    needs_series = False
+            if (needs_series or field not in covered) and _add(points, field, column.first_point(parts), True):
+                covered.add(field)
+                needs_series = False
             for part in parts:
                 if part[0] not in self._sources and _add(points, field, _last_point(part, parts), False):
                     self._sources.add(part[0])
@@ -84,10 +82,6 @@ class Probes(object):
 
     def _needs_series(self, series):
         # type: (bytes) -> bool
-        return True
-
-    def _needs_field(self, measurement, field):
-        # type: (bytes, bytes) -> bool
         return True
 
     def _of_series(self, series, points):
@@ -118,54 +112,21 @@ def _names(series, text):
     return measurement.decode("utf-8"), tuple(sorted((name.decode("utf-8"), value.decode("utf-8")) for name, value in pairs if value))
 
 
-class ScreeningProbes(Probes):
-    """The fewer probes that reveal whether a shard has data that a restart would not serve either.
+class SampleProbes(Probes):
+    """The probes for every field and file, but only for some series of each shape (keys.shape_of).
 
-    That can only be because of a name, or of an index on disk. So a name that an earlier shard served (in the set served) is left out,
-    unless the series is in a tsi1 index or the field is missing from fields.idx. names: what was not left out.
+    These are the first few, and then ever more distant ones.
     """
 
-    def __init__(self, shard, served):
-        # type: (Any, Set[Any]) -> None
-        super(ScreeningProbes, self).__init__(shard)
-        self.names = set()  # type: Set[Any]
-        self._served = served
-        self._database = os.path.dirname(os.path.dirname(shard.data_dir))
-        self._is_tsi1 = os.path.isdir(os.path.join(shard.data_dir, "index"))
-        self._field_index = _read_field_index(os.path.join(shard.data_dir, "fields.idx"))
-
-    def assume_served(self):
-        # type: () -> None
-        """Collect the names without a probe."""
-        for key, _parts in self.shard.columns():
-            series, _separator, field = key.partition(keys.SEPARATOR)
-            self._needs_series(series)
-            self._is_new((keys.measurement_of(series), field))
+    def __init__(self, shard):
+        # type: (Any) -> None
+        super(SampleProbes, self).__init__(shard)
+        self._seen = {}  # type: Dict[Any, int]
 
     def _needs_series(self, series):
         # type: (bytes) -> bool
-        return self._is_tsi1 or self._is_new(series)
-
-    def _needs_field(self, measurement, field):
-        # type: (bytes, bytes) -> bool
-        entry = bytes(bytearray([len(field) & 255])) + field + b"\x10"
-        return self._is_new((measurement, field)) or entry not in self._field_index.get(measurement, b"")
-
-    def _is_new(self, name):
-        # type: (Any) -> bool
-        name = self._database, name  # each has its own index
-        if name in self._served:
-            return False
-        if len(self.names) + len(self._served) < REMEMBERED_NAMES:
-            self.names.add(name)
-        return True
-
-
-def _read_field_index(path):
-    # type: (str) -> Dict[bytes, bytes]
-    """Return the protobuf message of each measurement in fields.idx. It starts with the name; each field is a name and a type."""
-    try:
-        messages = [value for _number, _kind, value in metastore.fields(metastore.content_of(path)[4:])]
-        return {next(metastore.fields(message))[2]: message for message in messages if message}
-    except (FleetError, ValueError, TypeError):
-        return {}
+        if len(self._seen) > REMEMBERED_SHAPES:
+            self._seen.clear()
+        shape = keys.shape_of(series)
+        number = self._seen[shape] = self._seen.get(shape, 0) + 1
+        return number in SAMPLED

@@ -250,15 +250,31 @@ def _any_of(tag, values):
     if len(values) <= NAMED_VALUES:
         return u"({0})".format(u" OR ".join(u"{0}={1}".format(tag, literal(value)) for value in values))
     common = os.path.commonprefix([values[0], values[-1]])  # noqa: RUF071 (not paths)
-    suffixes = {u""}
-    for end in range(len(common) + 1, len(common) + 1 + max(map(len, values))):
-        longer = {value[len(common) : end] for value in values}
-        if len(longer) > PREFIXES:
+    rests = [value[len(common) :] for value in values]
+    length = _prefix_length(rests)
+    prefixes = {rest[:length] for rest in rests if len(rest) > length}
+    # As a prefix, a whole value such as "1" would also select a ninth of all numbers.
+    whole = {rest for rest in rests if len(rest) <= length} - prefixes
+    patterns = [_escape(prefix) for prefix in prefixes] + [_escape(rest) + u"$" for rest in whole]
+    alternatives = u"|".join(sorted(patterns))
+    if not common and not alternatives:  # an empty pattern would select the series without this tag too
+        alternatives = u"."
+    return u"{0}=~ /(?s)^{1}({2})/".format(tag, _escape(common), alternatives)
+
+
+def _prefix_length(values):
+    # type: (List[str]) -> int
+    """Return the least length at which prefixes tell apart as many values as PREFIXES allows."""
+    best_length, best_count = 0, 1
+    for length in range(1, max(map(len, values)) + 1):
+        count = len({value[:length] for value in values})
+        if count > PREFIXES:
             break
-        suffixes = longer if len(longer) > len(suffixes) else suffixes
-        if len(suffixes) == len(values):
+        if count > best_count:
+            best_length, best_count = length, count
+        if count == len(values):
             break
-    return u"{0}=~ /(?s)^{1}({2})/".format(tag, _escape(common), u"|".join(map(_escape, sorted(suffixes))) or (u"" if common else u"."))
+    return best_length
 
 
 def _escape(text):

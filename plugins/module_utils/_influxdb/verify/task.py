@@ -13,7 +13,7 @@ import time
 from ..formats import integrity
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -56,6 +56,14 @@ class Task(object):
     def digest(self, source, whole):
         # type: (Any, bool) -> int
         return int(source.digest(whole, self._state(source), self.step))
+
+    def excerpt(self, source):
+        # type: (Any) -> Optional[Dict[str, Any]]
+        """Return the number of series and the ranges of a file that was examined whole, if it has an excerpt."""
+        excerpt = self._state(source).get("excerpt", {})
+        if not excerpt.get("ranges"):
+            return None
+        return {"series": excerpt["series"], "ranges": excerpt["ranges"]}
 
     def _state(self, source):
         # type: (Any) -> Dict[str, Any]

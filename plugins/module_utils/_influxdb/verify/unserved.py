@@ -24,10 +24,9 @@ from ..._host.paths import os_path
 from ..api.timestamps import parse_time
 from ..formats import integrity, keys
 from ..formats.errors import Damaged
-from ..formats.outline import Outline
 from ..formats.shard import Shard
 from . import job, serving
-from .probes import Probes, ScreeningProbes
+from .probes import Probes
 from .task import Paused
 
 try:
@@ -37,6 +36,11 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SUSPECTS = 20000
 """So many series are read again together, at most."""
+
+
+def every_failure(failures):
+    # type: (List[serving.Failure]) -> List[serving.Failure]
+    return failures
 
 
 class Search(object):
@@ -57,7 +61,7 @@ class Search(object):
         self._queries = serving.ShardQueries(api, database, policy, self._bounds)
         self.found = task.memo.setdefault(name, {"counts": {}, "examples": {}, "names": "", "deleted": 0, "skipped": [], "next": ""})
 
-    def run(self, probes, relevant=lambda failures: failures):
+    def run(self, probes, relevant=every_failure):
         # type: (Probes, Callable[[List[serving.Failure]], List[serving.Failure]]) -> Dict[str, Any]
         """relevant: leaves out the failures that are already known."""
         if not self._names:
@@ -125,39 +129,6 @@ class Search(object):
                 (one, view.logs[one.series + keys.SEPARATOR + to_bytes(one.field)].count(struct.pack(">q", one.time)))
                 for one in self._queries.take_failures()
             ]
-
-
-class ScreeningJob(job.Job):
-    """A job that queries each name once in a database. The result of a shard in which all were served must have "screened"."""
-
-    def __init__(self, params):
-        # type: (Dict[str, Any]) -> None
-        super(ScreeningJob, self).__init__(params)
-        self._served = set()  # type: Set[Any]
-        self._recalled = set()  # type: Set[str]
-
-    def screen(self, task, outline):
-        # type: (Any, Outline) -> Dict[str, Any]
-        """Return the result of a Search, with that item."""
-        if not self.has_series_ids(os_path(task.path)):
-            self._recall(task.path.split(os.sep)[0] + os.sep)
-        probes = ScreeningProbes(outline, self._served)
-        found = Search(self.api, self.dirs, task, self.pause, "screening").run(probes)
-        is_served = not found["counts"] and not found["skipped"]
-        self._served |= probes.names if is_served else set()
-        return dict(found, screened=is_served)
-
-    def _recall(self, database):
-        # type: (str) -> None
-        """A new process reads the names from a shard that has passed, which is cheaper than querying them again."""
-        if database not in self._recalled:
-            self._recalled.add(database)
-            passed = self.results("screened")
-            for path in [task[0] for task in self.state["tasks"] if task[0] in passed and task[0].startswith(database)][-1:]:
-                with Outline(self.dirs, os_path(path), reads_wal=False) as outline:
-                    probes = ScreeningProbes(outline, self._served)
-                    probes.assume_served()
-                    self._served |= probes.names
 
 
 class _Series(object):

@@ -37,6 +37,7 @@ from . import catalog, job, serving
 from .activity import Period
 from .comparison import Comparison
 from .probes import Probes
+from .sampling import Sampling
 from .unserved import Search
 
 try:
@@ -68,6 +69,9 @@ class Verification(job.Job):
         self.baselines = [self.checked, before_rollback]
         if any(taken.manifest.get("converted") for taken in snapshot.finished(self.backup_dir)):
             self.baselines = [_moved(baseline, list(self.listed_shards())) for baseline in self.baselines]
+        notes = dict(self.checked.get("served_shards", {}))
+        notes.update(before_rollback.get("served_shards", {}))
+        self._sampling = Sampling(self.api, self.dirs, notes)
         self._removed = integrity.shards_with_removed_files(self.dirs)
         self._differing = 0
 
@@ -169,7 +173,11 @@ class Verification(job.Job):
             if not queries:
                 return []
             known = "".join(baseline.get("unserved_names", {}).get(task.path, "") for baseline in self.baselines)
-            found = Search(self.api, self.dirs, task, self.pause).run(Probes(outline), serving.newly_unserved(known))
+            relevant = serving.newly_unserved(known)
+            if self.params["cluster"]:  # a data node may answer from another replica
+                found = Search(self.api, self.dirs, task, self.pause).run(Probes(outline), relevant)
+            else:
+                found = self._sampling.search(task, outline, self.pause, relevant)
         result.update((name, found.get(name)) for name in ("skipped", "unqueryable", "unqueried", "deleted", "deleted_example"))
         worse = found["counts"]
         for counts in [one.get("unserved", {}).get(task.path, {}) for one in self.baselines if "unserved_names" not in one]:

@@ -16,12 +16,14 @@ from ..._records import Facts, Finding
 START_SECONDS, SHARD_SECONDS = 0.3, 0.005
 TRIAL_SECONDS, VERIFICATION_SECONDS, MIGRATION_SECONDS = 1, 1.5, 30
 """What these take without data."""
-INDEX_RATE, WAL_RATE = 150e6, 400e3
+INDEX_RATE, WAL_RATE = 130e6, 400e3
 """Bytes of TSM indexes from which a start builds inmem in a second, and values of the WAL that it replays."""
-QUERY_RATE, TSI1_QUERY_RATE, LISTING_RATE = 16000, 8000, 80000
-"""Series per second that are probed, and that are only read from the files."""
-CHECK_SHARE = 0.7
-"""The verification reads each file for one checksum; the check examines its blocks."""
+QUERY_RATE, TSI1_QUERY_RATE = 16000, 8000
+"""Series per second that are queried one by one."""
+CHECK_RATE, LISTING_RATE = 120e6, 200e6
+"""Bytes of TSM indexes per second whose blocks the check examines, and whose series a later pass lists."""
+READ_RATE = 1.5e9
+"""Bytes of files per second of which the verification takes a checksum, unless the disk is slower."""
 FILE_RATE, VALUE_RATE = 35e6, 1.3e6
 """Bytes of shards that a migration copies and compares in a second, as files and by value."""
 STALLS_STOP = {INPUTS["collectd"], INPUTS["udp"]}
@@ -41,6 +43,24 @@ def gigabytes(size: float) -> str:
     return f"{size / 1e9:.1f} GB" if size >= 1e8 else "less than 0.1 GB"
 
 
+def _query_rate(size: Facts) -> float:
+    return QUERY_RATE if size["inmem_index_bytes"] else TSI1_QUERY_RATE
+
+
+def _query_seconds(size: Facts, is_conversion: bool) -> float:
+    """Return the time to show that a restarted server serves the shards."""
+    if is_conversion:  # each shard gets an index of its own, of which the check knows nothing
+        return float(size["series"] / TSI1_QUERY_RATE)
+    queried = size["series"] - size["sampled_series"]
+    return float(queried / _query_rate(size) + size["listed_bytes"] / LISTING_RATE)
+
+
+def _read_seconds(size: Facts, progress: Facts) -> float:
+    """Return the time to read all files again. What the check took beyond its own work, it waited for the disk or the server."""
+    own_work = size["index_bytes"] / CHECK_RATE + progress["series_done"] / _query_rate(size)
+    return float(max(progress["bytes_total"] / READ_RATE, size["seconds"] - own_work))
+
+
 def upgrade(check: Facts, downtime: float = 0) -> list[Finding]:
     """Return the estimate for a node with a snapshot, from its result of influxdb_data_check. downtime: unless it is a restart."""
     size, progress = check.get("size"), check.get("progress")
@@ -49,9 +69,8 @@ def upgrade(check: Facts, downtime: float = 0) -> list[Finding]:
     start = START_SECONDS + SHARD_SECONDS * progress["shards_total"]
     start += size["inmem_index_bytes"] / INDEX_RATE + size["wal_values"] / WAL_RATE
     start = downtime or start
-    rate = QUERY_RATE if size["inmem_index_bytes"] and not downtime else TSI1_QUERY_RATE
-    unprobed = max(0, size["series"] - progress["series_done"])
-    verification = VERIFICATION_SECONDS + CHECK_SHARE * size["seconds"] + unprobed / rate
+    queries = _query_seconds(size, is_conversion=bool(downtime))
+    verification = VERIFICATION_SECONDS + _read_seconds(size, progress) + queries
     trial = TRIAL_SECONDS + start + SHARD_SECONDS * progress["shards_total"]
     census = size["index_bytes"] / doubts.INDEX_RATE + progress["bytes_total"] / doubts.BYTE_RATE
     if check.get("full_census") or not size.get("is_reported", True):
@@ -60,8 +79,7 @@ def upgrade(check: Facts, downtime: float = 0) -> list[Finding]:
     else:
         # Only the trial finds out which shards have changed since the server's start.
         possible_counts = min(census, doubts.BUDGET_SECONDS)
-        # A conversion gives each shard an index of its own.
-        trial += size["series"] / LISTING_RATE + (size["series"] if downtime else progress["series_done"]) / rate
+        trial += queries
     message = (
         f"For {gigabytes(progress['bytes_total'])} of data, expect roughly {rough(start)} of downtime and {rough(verification)} of"
         f" verification while the server runs. A trial, where one runs, adds {rough(trial)} to staging"

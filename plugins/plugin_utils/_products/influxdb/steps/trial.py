@@ -104,7 +104,7 @@ def try_restart(db: InfluxDB) -> None:
         version, package = fleet.plan_node["to"], fleet.new_package
 
     options = {"exclude": baseline["damaged"], "unserved": baseline["unserved"], **db.trial_options}
-    result = run_trial(db, **options, package=package.get("path"))
+    result = run_trial(db, **options, served_shards=baseline.get("served_shards"), package=package.get("path"))
     outcome = trial_outcome(result, version, fleet.accept, db.trial)
     db.host.call("influxdb_trial", state="absent", state_dir=fleet.state_dir)
 

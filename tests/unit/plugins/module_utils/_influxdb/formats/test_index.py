@@ -17,9 +17,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import pieces, tsm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import excerpt, pieces, tsm_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.errors import Damaged
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.index import ENTRY
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.keys import shape_of
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.outline import Outline
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.damage import directory_of, examples
 
@@ -86,6 +87,62 @@ def test_an_outline_has_every_series_and_field_and_notices_two_types(keys, chunk
     assert {field_of(*key) for key in found} == {field_of(*key) for key in keys}
     floats, integers = ({field_of(*key) for key in keys if keys[key][0] == kind} for kind in (0, 1))
     assert outline.mixed == floats & integers
+
+
+def kinds_in(outline):
+    """Return each shape of a series with each of its fields and types."""
+    source, kinds = outline.files[0], set()
+    pieces_read = source.series_within(outline.excerpt["ranges"]) if outline.excerpt else source.series()
+    for _data, found, _position in pieces_read:
+        kinds.update((shape_of(prefix), name) for _at, prefix, layout in found for name in layout.names)
+    return kinds
+
+
+@examples
+@given(KEYS, st.integers(1, 400))
+def test_an_excerpt_counts_the_series_and_has_every_kind(keys, chunk):
+    state = {}
+    with opened(tsm(stored(keys)), chunk) as outline:
+        outline.files[0].check(state)
+        assert state["excerpt"]["series"] == outline.count_series() == len({series for series, _field in keys})
+        expected = kinds_in(outline)
+        outline.excerpt = state["excerpt"]
+        assert kinds_in(outline) == expected
+
+
+def test_an_excerpt_of_similar_series_is_short_and_has_the_unusual_ones(monkeypatch):
+    keys = {("m,host={0:04d}".format(number).encode("ascii"), b"f"): (0, 1) for number in range(3000)}
+    keys[b"m,host=1501\\,x", b"f"] = keys[b"m,host=0700", b"g"] = (0, 1)
+    keys[b"m,host=2345", b"f"] = (1, 1)
+    state = {}
+    with opened(tsm(stored(keys)), 500) as outline:
+        outline.files[0].check(state)
+        outline.excerpt = state["excerpt"]
+        found = [key for key, _parts in outline.columns()]
+        assert {b"m,host=1501\\,x#!~#f", b"m,host=0700#!~#g"} <= set(found)
+        assert len(found) < 300
+        assert (outline.count_series(), outline.mixed) == (3001, {(b"m", b"f")})
+
+        monkeypatch.setattr(excerpt, "MOST_RANGES", 5)
+        state = {}
+        outline.files[0].check(state)
+        assert (state["excerpt"]["series"], state["excerpt"]["ranges"]) == (3001, None)
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "is_same"),
+    [
+        (b"m,host=a1,dc=x", b"m,host=10.0.0.1:80/b,dc=y", True),
+        (b"m,os=Ubuntu\\ 20", b"m,os=Debian\\ 20", True),
+        (b"m,os=a\\ b", b"m,os=a\\,b", False),
+        (b"m,host=a", b"m,host=a\xc3\xbc", False),
+        (b"m,host=a", b"m,time=a", False),
+        (b"m,host=a", b"m,host=", False),
+        (b"m=1,host=a", b"m=2,host=a", False),
+    ],
+)
+def test_only_plain_tag_values_do_not_matter_for_the_shape(one, other, is_same):
+    assert (shape_of(one) == shape_of(other)) == is_same
 
 
 @pytest.mark.parametrize("keys", [[b"b#!~#f", b"a#!~#f"], [b"a#!~#g", b"a#!~#f"], [b"a#!~#f", b"no separator"]])

@@ -6,6 +6,8 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import re
+
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import serving
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.probes import Probe
 
@@ -42,3 +44,19 @@ def test_many_statements_for_an_old_server_fit_into_urls():
     requests = requests_for((u"m{0}".format(number), u"{0}".format(number)) for number in range(1000))
     assert max(map(len, requests)) < 1.1 * serving.CHARACTERS_PER_URL
     assert sum(text.count("SELECT ") for text in requests) == 1000
+
+
+def selected_by(wanted, stored):
+    [request] = requests_for((u"m", host) for host in wanted)
+    pattern = re.search(u"=~ /(.*)/", request).group(1)
+    return {host for host in stored if re.search(pattern, host)}
+
+
+def test_a_value_that_begins_many_others_does_not_select_them():
+    hosts = sorted(u"h{0}".format(number) for number in range(20000))
+    sample = hosts[:5] + hosts[1000::2000] + [u"h2"]
+    assert set(sample) <= selected_by(sample, hosts)
+    assert len(selected_by(sample, hosts)) < 200
+    batch = hosts[8000:13000]
+    assert set(batch) <= selected_by(batch, hosts)
+    assert len(selected_by(batch, hosts)) < 1.3 * len(batch)

@@ -1,0 +1,77 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds the few parts of a TSM index that show every kind of series in it, so that later passes need not read the rest.
+
+Two series are of a kind if they have the same shape (keys.shape_of), fields and types. The excerpt has the piece of the index in which
+each kind first appears, and further pieces at even distances.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import zlib
+
+from . import keys
+
+try:
+    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SPREAD = 16
+"""So many pieces are taken at even distances."""
+MOST_RANGES = 200
+"""An index that needs more has no excerpt, because that would be too large to pass around."""
+REMEMBERED_KINDS = 10000
+"""Forgetting a kind only adds a piece."""
+
+
+class ExcerptBuilder(object):
+    """Takes the pieces of one index in order. state is JSON, from which another builder continues. It has these items:
+
+    series: the number of series so far. ranges: pairs of positions in the index, or None if there is no excerpt.
+    """
+
+    def __init__(self, index_bytes, state):
+        # type: (int, Dict[str, Any]) -> None
+        self._index_bytes = index_bytes
+        self._kinds = set()  # type: Set[Any]
+        self._state = state
+        state.setdefault("series", 0)
+        state.setdefault("ranges", [])
+
+    def add(self, start, end, series):
+        # type: (int, int, List[Any]) -> None
+        """Take the piece between two positions. series: as index.Parser returns them."""
+        self._count([prefix for _at, prefix, _layout in series])
+        if self._state["ranges"] is None:
+            return
+
+        kinds = {(keys.shape_of(prefix), layout.names) for _at, prefix, layout in series}
+        is_at_distance = start * SPREAD // self._index_bytes != end * SPREAD // self._index_bytes
+        if is_at_distance or not kinds <= self._kinds:
+            self._include(start, end)
+        if len(self._kinds) > REMEMBERED_KINDS:
+            self._kinds.clear()
+        self._kinds.update(kinds)
+
+    def _count(self, prefixes):
+        # type: (List[bytes]) -> None
+        """The parser can split a series, also between two pieces."""
+        self._state["series"] += len(set(prefixes))
+        if zlib.crc32(prefixes[0]) == self._state.get("last"):
+            self._state["series"] -= 1
+        self._state["last"] = zlib.crc32(prefixes[-1])
+
+    def _include(self, start, end):
+        # type: (int, int) -> None
+        ranges = self._state["ranges"]
+        if ranges and ranges[-1][1] == start:
+            ranges[-1][1] = end
+        elif len(ranges) < MOST_RANGES:
+            ranges.append([start, end])
+        else:
+            self._state["ranges"] = None

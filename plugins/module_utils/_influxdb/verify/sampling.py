@@ -1,0 +1,148 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decides whether a sample of queries shows that the server serves a shard, or every series must be queried.
+
+A server that has opened a shard's files fails to return one of their series for one of three reasons. A sample counts only with evidence
+against each:
+
+    its name               the sample has every field and file, and every shape of a series (probes.py)
+    the index lacks it     the server reports at least as many series in the shard as the files have
+    the index misleads     it is inmem, which each start builds from the files; or it is tsi1, the check before the change has queried
+                           all of these series, and the files of the index have kept their content since (index_files.py)
+
+Every series is queried without that evidence, after any failure in the sample, in a small shard, and where a field has two types.
+A sample cannot see that the index lacks a series if clients have added another one since the files were read.
+
+The check leaves a note for each large shard that it found fully served. The trial and the verification take from it what they would
+otherwise read or ask again.
+"""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from ..._host.paths import os_path
+from ..snapshot.snapshot import is_same_file
+from .index_files import IndexFiles
+from .probes import Probes, SampleProbes
+from .task import Task  # noqa: F401 (read by type comments)
+from .unserved import Search, every_failure
+
+try:
+    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+SMALL_INDEX, SMALL_WAL = 1 << 20, 20000
+"""Up to these bytes of TSM indexes and values in the WAL, querying every series of a shard takes less than a second."""
+SERIES_FILE_SINCE = [1, 5]
+"""Earlier versions build inmem from the TSM files alone, so it cannot lack a series. They report no number for a shard."""
+COUNTS_UNTIL = [2]
+"""From this version on, the number of series in a shard is up to 30 seconds old, and 0 after a start."""
+
+
+class Sampling(object):
+    """Searches the shards of one server for unserved data. notes: those of the check, by shard."""
+
+    def __init__(self, api, dirs, notes):
+        # type: (Any, Dict[str, str], Dict[str, Dict[str, Any]]) -> None
+        self._api = api
+        self._dirs = dirs
+        self._notes = notes
+        self._index_files = IndexFiles(dirs["data"])
+        self._reported = {}  # type: Dict[str, int]
+
+    def search(self, task, outline, pause, relevant=every_failure):
+        # type: (Task, Any, float, Callable[[Any], Any]) -> Dict[str, Any]
+        """Return the result of a Search: for a sample if that suffices, otherwise for every series."""
+        has_begun_in_full = "search" in task.memo
+        if not has_begun_in_full and self._may_sample(task.path, outline):
+            outline.excerpt = self._excerpt(task, outline)
+            found = Search(self._api, self._dirs, task, pause, "sample").run(SampleProbes(outline))
+            stored = outline.count_series()
+            if is_served(found) and not outline.mixed and self._index_has(task.path, stored):
+                return found
+            outline.excerpt = None
+        return Search(self._api, self._dirs, task, pause).run(Probes(outline), relevant)
+
+    def begin_note(self, task, outline):
+        # type: (Task, Any) -> None
+        """Record a tsi1 index before the check queries it, so that the note vouches for no later content."""
+        if self._is_tsi1(task.path) and self._has_counts() and _is_large(outline) and "index_files" not in task.memo:
+            task.memo["index_files"] = self._index_files.digests(task.path)
+
+    def note(self, task, outline):
+        # type: (Task, Any) -> Dict[str, Any]
+        """Return the note for a shard that the check found fully served. It is empty if later passes query every series anyway."""
+        if not _is_large(outline):
+            return {}
+        note = {"series": outline.count_series()}  # type: Dict[str, Any]
+        if self._is_tsi1(task.path):
+            if "index_files" not in task.memo:
+                return {}
+            note["index_files"] = task.memo["index_files"]
+        excerpt = self._excerpt(task, outline)
+        if excerpt:
+            source = outline.files[0]
+            note["file"] = {"name": source.name, "size": source.status.st_size, "mtime": source.status.st_mtime}
+            note["ranges"] = excerpt["ranges"]
+        return note
+
+    def _may_sample(self, path, outline):
+        # type: (str, Any) -> bool
+        if not _is_large(outline):
+            return False
+        if not self._is_tsi1(path):
+            return self._has_counts() or self._api.version < SERIES_FILE_SINCE
+        digests = self._notes.get(path, {}).get("index_files")
+        if not digests or not self._has_counts():
+            return False
+        return self._index_files.are_unchanged(path, digests)
+
+    def _index_has(self, path, stored):
+        # type: (str, int) -> bool
+        """Return whether there is evidence that a shard's index has all of its stored series."""
+        if self._api.version < SERIES_FILE_SINCE:
+            return True
+        if self._is_tsi1(path) and stored > self._notes[path]["series"]:  # the check has not queried the new ones
+            return False
+        number = os.path.basename(path)
+        if self._reported.get(number, 0) < stored:  # the answer for an earlier shard may be out of date
+            self._reported = self._api.shard_sizes("series")
+        return self._reported.get(number, 0) >= stored
+
+    def _excerpt(self, task, outline):
+        # type: (Task, Any) -> Optional[Dict[str, Any]]
+        """Return the excerpt of a shard that is a single file, if this task or the check has examined that file."""
+        if len(outline.files) != 1 or not outline.is_immutable():
+            return None
+        source = outline.files[0]
+        note = self._notes.get(task.path, {})
+        noted_file = note.get("file", {})
+        if noted_file.get("name") == source.name and is_same_file(source.status, noted_file):
+            return {"series": note["series"], "ranges": note["ranges"]}
+        return task.excerpt(source)
+
+    def _has_counts(self):
+        # type: () -> bool
+        return bool(SERIES_FILE_SINCE <= self._api.version < COUNTS_UNTIL)
+
+    def _is_tsi1(self, path):
+        # type: (str) -> bool
+        return os.path.isdir(os.path.join(self._dirs["data"], os_path(path), "index"))
+
+
+def is_served(found):
+    # type: (Dict[str, Any]) -> bool
+    """Return whether every query of a Search was sent and returned the stored value."""
+    return not (found["counts"] or found["skipped"] or found["deleted"] or found.get("unqueried"))
+
+
+def _is_large(outline):
+    # type: (Any) -> bool
+    index_bytes = sum(source.index_bytes() for source in outline.files)
+    return bool(index_bytes > SMALL_INDEX or outline.logged > SMALL_WAL)

@@ -1,0 +1,189 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A large shard gets a sample of queries only where other evidence covers the rest of its series."""
+
+import json
+import os
+
+import pytest
+from trial import Trial
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node_client import Api
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import index as tsm_index
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import outline, tsm_file
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import served
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import sampling, serving, task
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.check import Check
+
+HOSTS, SAMPLE = 3000, 40
+ODD = "m,host=1500\\ ü"
+SHARD = "db/autogen/1"
+tsi1 = pytest.mark.parametrize("index", ["tsi1"])
+
+
+@pytest.fixture(autouse=True)
+def shard(server, monkeypatch):
+    """One file with plain series, one whose name is unusual, and one with a field of its own. Its index has about 100 pieces."""
+    monkeypatch.setattr(sampling, "SMALL_INDEX", 100000)
+    monkeypatch.setattr(tsm_file, "INDEX_CHUNK", 3000)
+    server.query("CREATE DATABASE db")
+    lines = [f"m,host={host:04} a=1,b=2i 1" for host in range(HOSTS)]
+    server.write("db", [*lines, f"{ODD} a=1 1", "m,host=2222 rare=true 1"])
+    server.flush()
+
+
+@pytest.fixture
+def queried(monkeypatch, tmp_path):
+    """A function that returns the series and fields that were queried since its last call, also by other processes."""
+    query, log = serving.ShardQueries.query, tmp_path / "queried"
+
+    def logged(self, probes):
+        with log.open("a") as stream:
+            stream.writelines(f"{json.dumps([one.series.decode(), field])}\n" for one in probes for field in one.values)
+        query(self, probes)
+
+    def take():
+        pairs = {tuple(json.loads(line)) for line in log.read_text().splitlines()}
+        log.unlink()
+        return pairs
+
+    monkeypatch.setattr(serving.ShardQueries, "query", logged)
+    return take
+
+
+def verified(change):
+    record = change.verify()
+    return (record["differences"], record["skipped"]) == ([], [])
+
+
+def test_a_sample_has_every_field_and_unusual_name(change, queried):
+    assert change.check()["unserved"] == []
+    in_check = queried()
+    change.restart()
+    assert verified(change)
+    for pairs in (in_check, queried()):
+        assert {(ODD, "a"), ("m,host=2222", "rare"), ("m,host=0000", "b")} <= pairs
+        assert 10 < len(pairs) < SAMPLE
+
+
+def test_query_all_and_a_data_node_query_every_series(change, queried):
+    for options in ({"query_all": True}, {"cluster": True}):
+        change.check(**options)
+        assert len(queried()) > HOSTS
+    change.restart()
+    change.verify(cluster=True)
+    assert len(queried()) > HOSTS
+
+
+def test_the_verification_reads_only_an_excerpt_of_a_file_that_the_check_has_read(server, change, monkeypatch):
+    def parsed_bytes():
+        sizes.clear()
+        assert verified(change)
+        return sum(sizes)
+
+    sizes, parse = [], tsm_index.Parser.parse
+    monkeypatch.setattr(tsm_index.Parser, "parse", lambda self, data: sizes.append(len(data)) or parse(self, data))
+    monkeypatch.setattr(outline, "MERGED_BLOCKS", 0)
+    result = change.check()
+    change.restart()
+    assert parsed_bytes() < result["size"]["index_bytes"] / 3
+
+    result["baseline"]["served_shards"][SHARD]["file"]["mtime"] -= 1
+    (change.backup_dir / "checked.json").write_text(json.dumps(result["baseline"]))
+    assert parsed_bytes() >= result["size"]["index_bytes"]
+
+
+@pytest.mark.parametrize("reported", [{}, {"1": HOSTS}], ids=["no answer", "one too few"])
+def test_every_series_is_queried_unless_the_server_reports_them_all(change, queried, monkeypatch, reported):
+    change.check()
+    change.restart()
+    queried()
+    sizes = Api.shard_sizes
+    monkeypatch.setattr(Api, "shard_sizes", lambda api, name: reported if name == "series" else sizes(api, name))
+    assert verified(change)
+    assert len(queried()) > HOSTS
+
+
+def test_the_series_of_all_files_and_of_the_wal_are_counted_once_also_across_pauses(server, change, monkeypatch):
+    server.write("db", [f"m,host={host:04} a=1 2" for host in range(HOSTS - 5, HOSTS + 5)])
+    server.flush()
+    server.write("db", ["m,host=0000 a=1 3", "logged a=1 3"])
+    monkeypatch.setattr(task, "WORK_PER_SETUP", 0)
+    monkeypatch.setattr(serving, "PROBES_PER_REQUEST", 5)
+    result = {"resume": None}
+    while "resume" in result:
+        result = Check(change.params(interval=1e-9, resume=result["resume"])).run()
+    assert result["baseline"]["served_shards"] == {SHARD: {"series": HOSTS + 7}}
+    assert result["progress"]["series_done"] < HOSTS / 2
+
+
+def test_a_failure_in_the_sample_leads_to_every_series(server, change, queried):
+    change.check()
+    change.restart()
+    queried()
+    server.query("DROP SERIES FROM m WHERE host = '0000'", "db")
+    assert "Deleted after the start" in " ".join(change.verify()["notes"])
+    assert len(queried()) > HOSTS
+
+
+@tsi1
+def test_a_tsi1_index_is_queried_in_full_once(server, change, queried):
+    change.check()
+    assert len(queried()) > HOSTS
+    change.restart()
+    assert verified(change)
+    assert len(queried()) < SAMPLE
+
+
+@tsi1
+@pytest.mark.parametrize("cause", ["new series", "earlier release"])
+def test_a_tsi1_index_is_queried_again_where_the_check_does_not_vouch(server, change, queried, cause):
+    baseline = change.check()["baseline"]
+    if cause == "new series":
+        server.write("db", "m,host=3500 a=1 1")
+    else:
+        del baseline["served_shards"]
+        (change.backup_dir / "checked.json").write_text(json.dumps(baseline))
+    change.restart()
+    queried()
+    assert verified(change)
+    assert len(queried()) > HOSTS
+
+
+def rename_a_series(server):
+    for segment in server.data_dir.glob("db/_series/*/0000"):
+        with segment.open("r+b") as stream:
+            position = stream.read().find(b"host\x00\x041777")
+            if position >= 0:
+                os.pwrite(stream.fileno(), b"x", position + 6)
+
+
+@tsi1
+def test_one_series_that_a_changed_series_file_hides_is_found(server, change):
+    change.check()
+    change.restart(lambda: rename_a_series(server))
+    assert 'not served, first in series "m,host=1777"' in change.verify()["differences"][0]
+
+
+@tsi1
+def test_a_shard_with_unserved_data_gets_no_note(server, change):
+    server.stop()
+    rename_a_series(server)
+    server.start()
+    result = change.check()
+    assert "m,host=1777" in result["unserved"][0]
+    assert result["baseline"]["served_shards"] == {}
+
+
+@tsi1
+def test_the_trial_takes_the_notes_of_the_check(server, change, queried, monkeypatch, tmp_path):
+    monkeypatch.setattr(served.doubts, "plan_counts", lambda *_: served.CountPlan())
+    notes, trial = change.check()["baseline"]["served_shards"], Trial(server, tmp_path / "state")
+    queried()
+    for given, is_sampled in ((notes, True), ({}, False)):
+        result = trial.run(verify_files=False, served_shards=given)
+        trial.call(state="absent")
+        assert (result["problem"], result["served"]["differences"]) == ("", [])
+        assert (len(queried()) < SAMPLE) == is_sampled
