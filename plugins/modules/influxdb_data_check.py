@@ -31,8 +31,7 @@ extends_documentation_fragment:
 options:
   query_all:
     description:
-      - Query each series and field in every shard. By default, a name that one shard served is queried in other shards only if their index
-        files could lack it. That misses a field that is stored with conflicting types in one shard.
+      - Query each series in every shard. By default, a large inmem shard gets a sample if the server reports all of its series.
     type: bool
     default: false
   survey:
@@ -119,11 +118,8 @@ progress:
 """
 
 from ..module_utils._errors import run_module
-from ..module_utils._influxdb.conversion.observer import Influxdb2Observer
-from ..module_utils._influxdb.observe.observer import InfluxdbObserver
 from ..module_utils._influxdb.verify import job
 from ..module_utils._influxdb.verify.check import Check
-from ..module_utils._service.baseline import survey
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -133,14 +129,26 @@ except ImportError:  # Python 2.7 on the node has no typing
 ARGUMENTS = dict(job.ARGUMENTS, query_all={"type": "bool", "default": False}, survey={"type": "dict"})
 
 
+def _survey(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Return how clients use the server. Only the first call of a check compiles this code, and only for its own version."""
+    from ..module_utils._service.baseline import survey
+
+    if params["bolt_path"]:
+        from ..module_utils._influxdb.conversion.observer import Influxdb2Observer
+
+        return survey(Influxdb2Observer, params, check_mode)
+    from ..module_utils._influxdb.observe.observer import InfluxdbObserver
+
+    return survey(InfluxdbObserver, params, check_mode)
+
+
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """The request log is read before the check's own queries fill it."""
     found = {}  # type: Dict[str, Any]
     if params["survey"] and (not params["resume"] or params["resume"].startswith(job.EARLIER_RUN)):
-        found = survey(
-            Influxdb2Observer if params["bolt_path"] else InfluxdbObserver, dict(params, **params["survey"]), check_mode
-        )
+        found = _survey(dict(params, **params["survey"]), check_mode)
     return dict(found, **Check(params).run())
 
 

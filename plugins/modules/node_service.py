@@ -193,33 +193,17 @@ not_checked:
   elements: str
 """
 
-from ..module_utils._couchdb.observe.observer import CloudantObserver, CouchdbObserver
 from ..module_utils._errors import run_module
-from ..module_utils._haproxy.observer import HaproxyObserver
 from ..module_utils._http.connection import LOGIN
-from ..module_utils._influxdb.conversion.observer import Influxdb2Observer
-from ..module_utils._influxdb.join.observer import JoinObserver
-from ..module_utils._influxdb.observe.cluster_observer import DataNodeObserver, MetaNodeObserver
-from ..module_utils._influxdb.observe.observer import InfluxdbObserver
 from ..module_utils._service.baseline import STATES
 from ..module_utils._service.observer import Observer
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Type  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-OBSERVERS = {
-    "cloudant": CloudantObserver,
-    "couchdb": CouchdbObserver,
-    "haproxy": HaproxyObserver,
-    "influxdb": InfluxdbObserver,
-    "influxdb2": Influxdb2Observer,
-    "influxdb_join": JoinObserver,
-    "influxdb_data": DataNodeObserver,
-    "influxdb_meta": MetaNodeObserver,
-    "other": Observer,
-}
+PRODUCTS = ["cloudant", "couchdb", "haproxy", "influxdb", "influxdb2", "influxdb_data", "influxdb_join", "influxdb_meta", "other"]
 TARGET = {
     "version": {"type": "str"},
     "package": {"type": "path"},
@@ -232,7 +216,7 @@ ARGUMENTS = {
         "choices": ["surveyed", "predicted", "recorded", "reopened", "compared"],
         "required": True,
     },
-    "product": {"type": "str", "choices": sorted(OBSERVERS), "default": "other"},
+    "product": {"type": "str", "choices": PRODUCTS, "default": "other"},
     "service": {"type": "str", "required": True},
     "program": {"type": "str", "required": True},
     "config": {"type": "path"},
@@ -277,9 +261,39 @@ REQUIRED = [
 ]
 
 
+def observer_of(product):
+    # type: (str) -> Type[Observer]
+    """Import only this product's observer, because a node compiles what it imports in every call."""
+    if product in ("cloudant", "couchdb"):
+        from ..module_utils._couchdb.observe.observer import CloudantObserver, CouchdbObserver
+
+        return CloudantObserver if product == "cloudant" else CouchdbObserver
+    if product in ("influxdb_data", "influxdb_meta"):
+        from ..module_utils._influxdb.observe.cluster_observer import DataNodeObserver, MetaNodeObserver
+
+        return DataNodeObserver if product == "influxdb_data" else MetaNodeObserver
+    if product == "haproxy":
+        from ..module_utils._haproxy.observer import HaproxyObserver
+
+        return HaproxyObserver
+    if product == "influxdb":
+        from ..module_utils._influxdb.observe.observer import InfluxdbObserver
+
+        return InfluxdbObserver
+    if product == "influxdb2":
+        from ..module_utils._influxdb.conversion.observer import Influxdb2Observer
+
+        return Influxdb2Observer
+    if product == "influxdb_join":
+        from ..module_utils._influxdb.join.observer import JoinObserver
+
+        return JoinObserver
+    return Observer
+
+
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return STATES[params["state"]](OBSERVERS[params["product"]], params, check_mode)
+    return STATES[params["state"]](observer_of(params["product"]), params, check_mode)
 
 
 if __name__ == "__main__":

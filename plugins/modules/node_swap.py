@@ -597,20 +597,18 @@ import uuid
 
 from ..module_utils._errors import FleetError, run_module
 from ..module_utils._host.job import detach
-from ..module_utils._influxdb.conversion import conversion
-from ..module_utils._influxdb.conversion import snapshots as converted_snapshots
+from ..module_utils._influxdb.conversion.options import OPTIONS as CONVERSION
 from ..module_utils._influxdb.snapshot.snapshot import FILE_OPTIONS
-from ..module_utils._influxdb.swap import swap_snapshots
-from ..module_utils._influxdb.swap.data_changes import data_changes
 from ..module_utils._influxdb.swap.swap_hooks import swap_hooks
 from ..module_utils._runtime.current import runtime
 from ..module_utils._swap.backup import Backup
+from ..module_utils._swap.data import NO_SNAPSHOTS
 from ..module_utils._swap.journal import Store
 from ..module_utils._swap.node import node_from, request_from
 from ..module_utils._swap.run import Call
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -699,7 +697,7 @@ ARGUMENTS = {
         "required_one_of": [("meta_dir", "bolt_path")],
         "required_together": [tuple(FILE_OPTIONS)],
     },
-    "conversion": {"type": "dict", "options": conversion.OPTIONS},
+    "conversion": {"type": "dict", "options": CONVERSION},
     "token": {"type": "str", "no_log": True},
     "ready": {"type": "dict", "options": READY, "required": True},
     "rollback_ready": {"type": "dict", "options": READY},
@@ -719,12 +717,42 @@ ARGUMENTS = {
 }
 
 
-def _admission(options):
-    # type: (Dict[str, Any]) -> Any
-    """Imported here, so that the nodes of other products do not compile it."""
+# A node compiles what it imports in every call, so the following functions import only what the options ask for.
+# They run before the swap detaches: a detached process can no longer import anything.
+
+
+def _data_changes(parameters, store, node):
+    # type: (Dict[str, Any], Store, Any) -> List[Any]
+    if not (parameters["shards"] or parameters["metastore"]):
+        return []
+    from ..module_utils._influxdb.swap.data_changes import data_changes
+
+    return data_changes(parameters, store.backup_dir, node.run_command, node.now)
+
+
+def _snapshots(parameters, store, node):
+    # type: (Dict[str, Any], Store, Any) -> Tuple[List[Any], Any]
+    """Return the data changes that belong to the snapshots, and the snapshots."""
+    if not parameters["snapshot"]:
+        return [], NO_SNAPSHOTS
+    backup_dir = os.path.dirname(store.backup_dir)
+    address = (node.probe.host, node.probe.port)
+    if parameters["conversion"]:
+        from ..module_utils._influxdb.conversion import snapshots as converted_snapshots
+
+        return converted_snapshots.from_options(parameters, backup_dir, address)
+    from ..module_utils._influxdb.swap import swap_snapshots
+
+    return swap_snapshots.from_options(parameters, backup_dir, address)
+
+
+def _hooks(parameters, store, node):
+    # type: (Dict[str, Any], Store, Any) -> Any
+    if not parameters.get("couchdb"):
+        return swap_hooks(parameters, store.backup_dir, node.run_command)
     from ..module_utils._couchdb.node.admission import Admission
 
-    return Admission(options)
+    return Admission(parameters["couchdb"])
 
 
 def swap(parameters, check_mode):
@@ -743,10 +771,9 @@ def swap(parameters, check_mode):
         parameters = container.adapted(runtime(), parameters)
         parts = container.parts(runtime(), parameters, store.log)
     node = node_from(parameters, store.log, parts)
-    data = data_changes(parameters, store.backup_dir, node.run_command, node.now)
-    from_options = converted_snapshots.from_options if parameters["conversion"] else swap_snapshots.from_options
-    restore, snapshots = from_options(parameters, os.path.dirname(store.backup_dir), (node.probe.host, node.probe.port))
-    hooks = _admission(parameters["couchdb"]) if parameters.get("couchdb") else swap_hooks(parameters, store.backup_dir, node.run_command)
+    data = _data_changes(parameters, store, node)
+    restore, snapshots = _snapshots(parameters, store, node)
+    hooks = _hooks(parameters, store, node)
     call = Call(request_from(parameters), node, store, detach, restore + data, snapshots, hooks)
     result = call.predict() if check_mode else call.perform(parameters["wait"])
     if result["outcome"] == "failed" or (result["outcome"] == "swapped" and result["error"]):

@@ -35,7 +35,7 @@ from ..snapshot import placement, restore, snapshot
 from ..snapshot.mirror import RESERVE, Mirror
 from ..storage import reindex
 from ..v2 import metastore, queues, store
-from . import guard, losses, shards
+from . import guard, losses, shards, upgrade_command
 
 try:
     from typing import Any, Callable, Dict, Optional, Tuple  # noqa: F401 (read by type comments)
@@ -44,17 +44,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 RECORD = "conversion.json"
 FORMAT = 1
-OPTIONS = {
-    "meta_dir": {"type": "path", "required": True},
-    "data_dir": {"type": "path", "required": True},
-    "wal_dir": {"type": "path", "required": True},
-    "index_version": {"type": "str", "default": "inmem"},
-    "program": {"type": "path", "default": "/usr/bin/influxd"},
-    "user": {"type": "str", "default": "influxdb"},
-    "org": {"type": "str"},
-    "username": {"type": "str"},
-    "password": {"type": "str", "no_log": True},
-}  # type: Dict[str, Dict[str, Any]]
 PLACEHOLDER = b"The data of InfluxDB 1.x is not converted yet. This file keeps 2.x from starting empty. Run the upgrade again.\n"
 BEGUN, CONVERTED, RETURNED = "begun", "converted", "returned"
 RETURNING, CARRIED, MOVED = UNDOING = "returning", "carried", "moved"
@@ -232,7 +221,7 @@ class Conversion(DataChange):
         """The prepared result holds unless a client has changed a database, a policy or a user since."""
         skeleton = metastore.skeleton(meta_db)
         if not self._prepared or self._prepared[0] != skeleton:
-            self._prepared = skeleton, metastore.run_upgrade(self._params["program"], skeleton, self._params)
+            self._prepared = skeleton, upgrade_command.run_upgrade(self._params["program"], skeleton, self._params)
         return self._prepared[1]
 
     def _mirror(self, live):

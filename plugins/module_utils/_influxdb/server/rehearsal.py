@@ -28,7 +28,6 @@ from ..._host.command import PATH
 from ..._host.error_output import error_line
 from ..._host.job import finish, monotonic
 from ..._host.procfs import read_text
-from ..._packages import staging
 from ..._runtime.current import runtime
 from ..._runtime.host import Limits
 from . import settings
@@ -135,6 +134,8 @@ def unpacked(package, program):
     if not package:
         yield program
         return
+    from ..._packages import staging  # a call without a package does not compile it
+
     directory = package + ".unpacked"
 
     def unpack():

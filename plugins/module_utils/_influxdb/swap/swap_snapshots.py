@@ -14,7 +14,7 @@ import os
 from ..._errors import FleetError, name_list
 from ..._host.files import remove_entry, sync_tree
 from ..._host.store import read_json
-from ..._swap.data import NO_SNAPSHOTS, Snapshots
+from ..._swap.data import Snapshots
 from ..formats import integrity
 from ..snapshot import snapshot
 from ..snapshot.restore import Restore
@@ -30,8 +30,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 def from_options(parameters, backup_dir, address):
     # type: (Dict[str, Any], str, Tuple[str, int]) -> Tuple[List[Any], Snapshots]
     """Return the data changes and the snapshots that the option snapshot of node_swap asks for."""
-    if not parameters["snapshot"]:
-        return [], NO_SNAPSHOTS
     dirs = snapshot.directories(parameters["snapshot"])
     restore = Restore(dirs, backup_dir, parameters["snapshot"]["restore"] and parameters["state"] == "restored")
     changes = [restore] if restore.source or restore.is_requested else []  # type: List[Any]

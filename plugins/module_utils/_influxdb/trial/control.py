@@ -17,22 +17,21 @@ from ..._host.job import detach
 from ..._host.paths import path_text
 from ..._host.store import make_dir, read_json, replace
 from ..._runtime.current import runtime
-from ..conversion import conversion
+from ..conversion.options import OPTIONS as CONVERSION_OPTIONS
 from ..formats.shard import unless_removed
 from ..server import rehearsal
 from ..snapshot import snapshot
 from ..verify import catalog, job
 from . import resources
 from .statements import validate
-from .supervisor import Supervisor, wait_for_exit
-from .workspace import Workspace
+from .workspace import Workspace, wait_for_exit
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SETUP = {name: spec for name, spec in conversion.OPTIONS.items() if name in ("org", "username", "password")}
+SETUP = {name: spec for name, spec in CONVERSION_OPTIONS.items() if name in ("org", "username", "password")}
 ARGUMENTS = {
     "state": {"type": "str", "choices": ["completed", "absent"], "default": "completed"},
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
@@ -45,6 +44,7 @@ ARGUMENTS = {
     "verify_files": {"type": "bool", "default": True},
     "exclude": {"type": "list", "elements": "str", "default": []},
     "unserved": {"type": "dict", "default": {}},
+    "served_shards": {"type": "dict", "default": {}},
     "full_census": {"type": "bool", "default": False},
     "queries": {"type": "list", "elements": "dict", "default": []},
     "usage": {"type": "dict", "default": {}},
@@ -110,6 +110,8 @@ def _plan(params, workspace):
 def _start(params, workspace):
     # type: (Dict[str, Any], Workspace) -> None
     """The supervisor inherits the lock."""
+    from .supervisor import Supervisor  # the calls that only check, follow or remove a trial do not compile it
+
     plan = _plan(params, workspace)
     make_dir(os.path.dirname(workspace.path))
     make_dir(workspace.path)

@@ -14,11 +14,12 @@ import subprocess
 import time
 
 from ..._host import procfs
-from ..._host.job import fork, wait_until
+from ..._host.job import fork
 from ..._host.paths import status
 from ..._host.store import read_json, write_json
 from . import resources
 from .worker import Worker
+from .workspace import wait_for_exit
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -31,14 +32,6 @@ LEASE_MARGIN = 10
 
 KILL_SWITCH = ["/bin/sh", "-c", "read line; kill -9 0"]
 """Leads the process group of the worker and the server, and kills it when its input closes: also if the supervisor is killed."""
-
-
-def wait_for_exit(pid):
-    # type: (Any) -> None
-    """Wait until a killed server can no longer create files."""
-    process = procfs.process(pid) if pid else None
-    if process:
-        wait_until(lambda: not procfs.alive(process), 60, pause=PAUSE)
 
 
 class Supervisor(object):

@@ -19,7 +19,7 @@ __metaclass__ = type
 import os
 
 from ..._errors import FleetError
-from ..._host import execution
+from ..._host import execution, procfs
 from ..._host.files import remove_entry
 from ..._host.job import Lock, wait_until
 from ..._host.paths import list_dir, os_path, path_text
@@ -27,8 +27,22 @@ from ..._host.store import make_dir
 from ..formats.shard import unless_removed
 from ..snapshot import placement
 
+try:
+    from typing import Optional  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
 NAME = "trial"
+EXIT_PAUSE = 0.02
 STOP_SECONDS = 300
+
+
+def wait_for_exit(pid):
+    # type: (Optional[int]) -> None
+    """Wait until a killed server can no longer create files."""
+    process = procfs.process(pid) if pid else None
+    if process:
+        wait_until(lambda: not procfs.alive(process), 60, pause=EXIT_PAUSE)
 
 
 class Workspace(object):

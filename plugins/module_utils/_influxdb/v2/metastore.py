@@ -16,19 +16,14 @@ __metaclass__ = type
 # pylint: disable=unknown-option-value,use-yield-from  # Python 2.7 has no yield from, and older pylint lacks the rule
 
 import collections
-import os
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError, name_list
-from ..._host import links
-from ..._host.error_output import failure_text
-from ..._host.paths import os_path
 from ..api.metadata import INTERNAL
 from ..formats import meta_file
 from ..formats.meta_file import encode
-from ..server import rehearsal
-from . import settings, store
+from . import store
 
 try:
     from typing import Any, Dict, Iterable, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
@@ -42,7 +37,6 @@ ACTIONS = {"READ": ("read",), "WRITE": ("write",), "ALL PRIVILEGES": ("read", "w
 POLICY, DEFAULT = 'Retention policy "{1}" of database "{0}"', 'The default policy of database "{0}"'
 LOGIN = 'The login of user "{0}"'
 BOUNDS = "The time range of shard {0}"
-OUTPUTS = ("bolt-path", "engine-path", "v2-config-path", "influx-configs-path", "continuous-query-export-path", "log-path")
 
 
 def _values(message, number):
@@ -140,30 +134,9 @@ def skeleton(meta_db):
     return _replace(meta_db, {2: [1], 5: databases, 6: users, 8: [0], 9: [0]})
 
 
-def run_upgrade(program, content, params):
-    # type: (str, bytes, Dict[str, Any]) -> store.Store
-    """Return the store that influxd upgrade makes of a skeleton. params: user, and org, username, password and token of the setup."""
-    with rehearsal.Sandbox(program, params["user"]) as sandbox:
-        for name in ("meta", "data", "wal"):
-            links.make_dirs(os.path.join(sandbox.directory, "v1", name), 0o700)
-        with links.create(os.path.join(sandbox.directory, "v1", "meta", "meta.db")) as target:
-            target.write(content)
-        owner = os.stat(sandbox.directory)
-        links.chown_tree(os.path.join(sandbox.directory, "v1"), owner.st_uid, owner.st_gid)
-        environ = {settings.variable(key): os_path(params[key]) for key in ("org", "username", "password", "token")}
-        environ.update(HOME=sandbox.directory, INFLUXD_CONFIG_PATH=sandbox.directory, INFLUXD_BUCKET=PRIMARY_BUCKET)
-        paths = ["--{0}={1}".format(name, os.path.join(sandbox.directory, name)) for name in OUTPUTS]
-        argv = [sandbox.command, "upgrade", "--force", "--v1-dir", os.path.join(sandbox.directory, "v1")]
-        result = sandbox.run(argv + paths, environ)
-        if result.rc:
-            raise FleetError("influxd upgrade cannot convert the metadata: " + failure_text(result))
-        with links.held(os.path.join(sandbox.directory, "bolt-path")) as safe:
-            return store.Store(safe, whole=True)
-
-
 def complete(converted, meta_db):
     # type: (store.Store, bytes) -> Dict[str, List[str]]
-    """Give the result of run_upgrade the true names and the shard groups. Return the database and policy of each bucket."""
+    """Give the result of influxd upgrade the true names and the shard groups. Return the database and policy of each bucket."""
     names = {alias: key for key, alias in _aliases(meta_file.parse_metastore(meta_db)).items()}
     buckets = {}
     for key, mapping in converted.each(store.MAPPINGS):

@@ -14,7 +14,7 @@ import os
 from ansible.module_utils.common.text.converters import to_bytes
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import conversion
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import conversion, upgrade_command
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import metastore, store
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.v2 import stores
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.interruption import contents
@@ -40,7 +40,7 @@ def simulate(monkeypatch, tmpdir):
         results[skeleton] = found.path
         return found
 
-    monkeypatch.setattr(metastore, "run_upgrade", run_upgrade)
+    monkeypatch.setattr(upgrade_command, "run_upgrade", run_upgrade)
     monkeypatch.setattr(os, "fsync", lambda descriptor: None)
     monkeypatch.setattr(conversion.files, "sync_tree", lambda path: None)
     monkeypatch.setattr(conversion.restore, "sync_tree", lambda path: None)

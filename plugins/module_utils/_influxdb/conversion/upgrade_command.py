@@ -1,0 +1,47 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Runs influxd upgrade on a skeleton of the metadata, in a directory of its own."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import os
+
+from ..._errors import FleetError
+from ..._host import links
+from ..._host.error_output import failure_text
+from ..._host.paths import os_path
+from ..server import rehearsal
+from ..v2 import settings, store
+from ..v2.metastore import PRIMARY_BUCKET
+
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+OUTPUTS = ("bolt-path", "engine-path", "v2-config-path", "influx-configs-path", "continuous-query-export-path", "log-path")
+
+
+def run_upgrade(program, content, params):
+    # type: (str, bytes, Dict[str, Any]) -> store.Store
+    """Return the store that influxd upgrade makes of a skeleton. params: user, and org, username, password and token of the setup."""
+    with rehearsal.Sandbox(program, params["user"]) as sandbox:
+        for name in ("meta", "data", "wal"):
+            links.make_dirs(os.path.join(sandbox.directory, "v1", name), 0o700)
+        with links.create(os.path.join(sandbox.directory, "v1", "meta", "meta.db")) as target:
+            target.write(content)
+        owner = os.stat(sandbox.directory)
+        links.chown_tree(os.path.join(sandbox.directory, "v1"), owner.st_uid, owner.st_gid)
+        environ = {settings.variable(key): os_path(params[key]) for key in ("org", "username", "password", "token")}
+        environ.update(HOME=sandbox.directory, INFLUXD_CONFIG_PATH=sandbox.directory, INFLUXD_BUCKET=PRIMARY_BUCKET)
+        paths = ["--{0}={1}".format(name, os.path.join(sandbox.directory, name)) for name in OUTPUTS]
+        argv = [sandbox.command, "upgrade", "--force", "--v1-dir", os.path.join(sandbox.directory, "v1")]
+        result = sandbox.run(argv + paths, environ)
+        if result.rc:
+            raise FleetError("influxd upgrade cannot convert the metadata: " + failure_text(result))
+        with links.held(os.path.join(sandbox.directory, "bolt-path")) as safe:
+            return store.Store(safe, whole=True)
