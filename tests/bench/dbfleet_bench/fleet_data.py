@@ -43,6 +43,13 @@ class Shape:
     measurements: int = 10
     fields: int = 10
 
+    @property
+    def end(self) -> int:
+        """The time after the last round in files."""
+        if self.hot:
+            return MONDAY + len(self.cold) * WEEK + sum(self.hot) * STEP
+        return MONDAY + (len(self.cold) - 1) * WEEK + self.cold[-1] * STEP
+
     def lines(self, hosts: range, week: int, rounds: range) -> Iterator[str]:
         rng = random.Random(f"{hosts} {week} {rounds}")
         for number, host, measurement in itertools.product(rounds, hosts, range(self.measurements)):

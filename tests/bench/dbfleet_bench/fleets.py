@@ -51,6 +51,8 @@ class Bench:
     packages: Path
     folder: Path
     """Where results and the output of every run go."""
+    index: str = "inmem"
+    """The index of the servers in whole runs."""
 
 
 @dataclass(frozen=True)

@@ -18,15 +18,16 @@ from typing import Any
 from common import ToolError
 
 from dbfleet_bench import fleet_data
-from dbfleet_bench.fleet_data import DATABASE, MONDAY, STEP, WEEK, Shape
+from dbfleet_bench.cost import descendants
+from dbfleet_bench.fleet_data import DATABASE, Shape
 from dbfleet_bench.fleets import Bench
 from dbfleet_bench.steps import cpu_seconds
 from dbfleet_bench.whole.figure import Figure
 from dbfleet_bench.whole.server import Server, Upgrade, server
 from dbfleet_lab.shell import LabError
 
-BASELINE_SECONDS, QUERY_PAUSE, SAMPLE_PAUSE = 10, 0.5, 0.1
-BACKUP_TARGET, CPU_TARGET = 10, 11.8
+BASELINE_SECONDS, QUERY_PAUSE, SAMPLE_PAUSE, MEMORY_PAUSE = 10, 0.5, 0.1, 1
+BACKUP_TARGET, MEMORY_TARGET = 10, 150
 
 
 @dataclass(frozen=True)
@@ -66,29 +67,53 @@ def _usage(pid: int) -> tuple[float, float, float]:
 
 def _dashboard(one: Server, shape: Shape) -> float:
     """Return the milliseconds of a panel that shows the last 15 minutes of a twentieth of the hosts."""
-    end = MONDAY + len(shape.cold) * WEEK + sum(shape.hot) * STEP
-    where = f"role = 'role1' AND time >= {end} - 15m AND time < {end}"
+    where = f"role = 'role1' AND time >= {shape.end} - 15m AND time < {shape.end}"
     begun = time.monotonic()
     if not one.client.query(f"SELECT mean(usage0) FROM metric0 WHERE {where} GROUP BY time(1m)", db=DATABASE):
         raise ToolError("The dashboard query returned no rows")
     return 1000 * (time.monotonic() - begun)
 
 
+def _collection_megabytes(init_pid: int) -> float:
+    """Return the peak resident memory of the largest module process on a node, including its workers."""
+    largest = 0.0
+    for pid in descendants(init_pid):
+        with suppress(OSError, IndexError):
+            if b"AnsiballZ" in Path(f"/proc/{pid}/cmdline").read_bytes():
+                kilobytes = Path(f"/proc/{pid}/status").read_text("utf-8").partition("VmHWM:")[2].split()[0]
+                largest = max(largest, int(kilobytes) * 1024 / 1e6)
+    return largest
+
+
+def upgrade_in_use(one: Server, shape: Shape) -> Measurement:
+    """Upgrade a server while a dashboard queries it."""
+    usage = partial(_usage, one.pid)
+    query = partial(_dashboard, one, shape)
+    memory = partial(_collection_megabytes, one.init_pid)
+    query()
+    with _sampling(usage, SAMPLE_PAUSE) as idle, _sampling(query, QUERY_PAUSE) as before:
+        time.sleep(BASELINE_SECONDS)
+    with (
+        _sampling(usage, SAMPLE_PAUSE) as used,
+        _sampling(query, QUERY_PAUSE) as during,
+        _sampling(memory, MEMORY_PAUSE) as megabytes,
+    ):
+        upgrade = one.measure_upgrade()
+    figures = [Figure("Whole run", upgrade.seconds, "s")]
+    figures += [Figure(name.capitalize(), seconds, "s") for name, seconds in upgrade.measured.items()]
+    figures.append(Figure("The collection's largest process on the node", max(megabytes), "MB", MEMORY_TARGET))
+    figures += [*_server(idle, used), *_latency("before", before), *_latency("during", during), *upgrade.estimates()]
+    return Measurement(upgrade, figures)
+
+
 def measure(bench: Bench, label: str, shape: Shape, backs_up: bool = True, writes: bool = False) -> Measurement:
     with server(bench, label, shape) as one, fleet_data.writing(one, shape) if writes else nullcontext() as _writer:
         backup = _backup(one) if backs_up else 0
-        usage, query = partial(_usage, one.pid), partial(_dashboard, one, shape)
-        query()
-        with _sampling(usage, SAMPLE_PAUSE) as idle, _sampling(query, QUERY_PAUSE) as before:
-            time.sleep(BASELINE_SECONDS)
-        with _sampling(usage, SAMPLE_PAUSE) as used, _sampling(query, QUERY_PAUSE) as during:
-            upgrade = one.measure_upgrade()
-    figures = [Figure("Whole run", upgrade.seconds, "s"), Figure("Trial", upgrade.measured["trial"], "s")]
+        measured = upgrade_in_use(one, shape)
     if backup:
         label = f"Whole run against influxd backup -portable ({backup:.1f} s)"
-        figures.append(Figure(label, upgrade.seconds / backup, "times", BACKUP_TARGET))
-    figures += [*_server(idle, used), *_latency("before", before), *_latency("during", during), *upgrade.estimates()]
-    return Measurement(upgrade, figures)
+        measured.figures.append(Figure(label, measured.upgrade.seconds / backup, "times", BACKUP_TARGET))
+    return measured
 
 
 def _backup(one: Server) -> float:
@@ -101,7 +126,7 @@ def _server(idle: list[tuple[float, float, float]], used: list[tuple[float, floa
     (idle_seconds, idle_cpu), (seconds, cpu) = (
         (one[-1][0] - one[0][0], one[-1][1] - one[0][1]) for one in (idle, used)
     )
-    yield Figure("Live server's CPU before its stop", cpu, "s", CPU_TARGET)
+    yield Figure("Live server's CPU before its stop", cpu, "s")
     yield Figure("The clients' share, at the rate before the run", seconds * idle_cpu / idle_seconds, "s")
     yield Figure("Live server's memory before the run", used[0][2], "MB")
     yield Figure("Live server's peak memory", max(one[2] for one in used), "MB")

@@ -27,6 +27,7 @@ from dbfleet_lab.packaging import vendor_packages
 
 OLD, NEW = "1.8.10", "1.12.4"
 STORAGE = "/var/lib/influxdb"
+START_TIMEOUT = 600
 DURATION, UNITS = r"([\d.]+) (s|min|h)\b", {"s": 1, "min": 60, "h": 3600}
 ESTIMATES = {"downtime": "{} of downtime", "verification": "{} of verification", "trial": "adds {}"}
 
@@ -62,6 +63,12 @@ class Server(Fleet):
         listed = Podman(Cache.of_user()).run("top", self._nodes[0].container, "hpid", "comm").stdout
         return next(int(line.split()[0]) for line in listed.splitlines() if line.split()[1:] == ["influxd"])
 
+    @property
+    def init_pid(self) -> int:
+        """The node's first process, as this machine sees it."""
+        state = Podman(Cache.of_user()).run("inspect", "--format", "{{.State.Pid}}", self._nodes[0].container)
+        return int(state.stdout)
+
     def write(self, database: str, lines: list[str]) -> None:
         self.client.write(database, "", lines)
 
@@ -70,22 +77,29 @@ class Server(Fleet):
         unpacked = DATA / f"influxdb-{OLD}"
         unpacked.mkdir(parents=True, exist_ok=True)
         subprocess.run(["dpkg-deb", "--extract", self.package(OLD), unpacked], check=True)
-        data = fleet_data.data_set(DATA, shape, unpacked / "usr" / "bin", "inmem")
+        data = fleet_data.data_set(DATA, shape, unpacked / "usr" / "bin", self.bench.index)
+        storage = f"/proc/{self.init_pid}/root{STORAGE}"
         self.ssh(f"systemctl stop influxdb && cd {STORAGE} && rm -rf meta data wal")
-        for part in ("meta", "data", "wal"):
-            Podman(Cache.of_user()).run("cp", str(data / part), f"{self._nodes[0].container}:{STORAGE}/{part}")
-        self.ssh(
-            f"chown -R influxdb: {STORAGE} && find {STORAGE} -exec touch {{}} + && sync && systemctl start influxdb"
-        )
-        self.client.wait()
+        subprocess.run(["cp", "-r", data / "meta", data / "data", data / "wal", storage], check=True)
+        if self.bench.index != "inmem":
+            self.ssh(f"""sed -i '/^\\[data\\]/a index-version = "{self.bench.index}"' /etc/influxdb/influxdb.conf""")
+        self.ssh(f"chown -R influxdb: {STORAGE} && find {STORAGE} -exec touch {{}} + && sync")
+        self.ssh("systemctl start influxdb")
+        self.client.wait(START_TIMEOUT)
+
+    def check(self) -> float:
+        """Return the seconds of a run with --check."""
+        begun = time.monotonic()
+        self.run([*self.upgrade(), "--check", "-e", "ansible_pipelining=false"], "check")
+        return time.monotonic() - begun
 
     def play(self, command: list[str]) -> float:
         """Run a playbook that must install the new version, and return its seconds."""
         begun = time.monotonic()
         self.run([*command, "-e", "ansible_pipelining=false"])
         seconds = time.monotonic() - begun
-        if (version := self.client.wait().lstrip("v")) != NEW:
-            raise ToolError(f"{self.label}: {version} serves, expected {NEW}")
+        if (version := self.client.wait().lstrip("v")) != self.new:
+            raise ToolError(f"{self.label}: {version} serves, expected {self.new}")
         return seconds
 
     def measure_upgrade(self) -> Upgrade:
@@ -113,6 +127,6 @@ def _seconds(words: str, text: str) -> float:
 def server(bench: Bench, label: str, shape: fleet_data.Shape) -> Iterator[Server]:
     if missing := sorted({OLD, NEW} - set(vendor_packages.versions("influxdb"))):
         raise ToolError(f"{vendor_packages.VARIABLE} lacks InfluxDB {', '.join(missing)}")
-    with fleet(bench, Server, 1, label, OLD) as one:
+    with fleet(bench, Server, 1, f"{label}-{bench.index}", OLD) as one:
         one.load(shape)
         yield one

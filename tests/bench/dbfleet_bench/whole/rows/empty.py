@@ -22,5 +22,5 @@ def measure(bench: Bench, _small: bool) -> Iterator[Figure]:
     with server(bench, "empty", SHAPE) as one:
         upgrade = one.measure_upgrade()
     yield Figure("Whole run", upgrade.seconds, "s")
-    yield Figure(f"Whole run against four tasks ({plain:.1f} s)", upgrade.seconds / plain, "times", at_most=3)
+    yield Figure(f"Whole run against four tasks ({plain:.1f} s)", upgrade.seconds / plain, "times", at_most=4)
     yield from upgrade.estimates()

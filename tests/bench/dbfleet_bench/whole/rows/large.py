@@ -11,14 +11,15 @@ from dbfleet_bench.size import FLEET
 from dbfleet_bench.whole import production
 from dbfleet_bench.whole.figure import Figure
 
-_measured: list[production.Measurement] = []
+DEPENDS_ON_INDEX = True
+_by_index: dict[str, production.Measurement] = {}
 
 
 def measurement(bench: Bench, small: bool) -> production.Measurement:
     """Measure once, for this row and those that compare with it."""
-    if not _measured:
-        _measured.append(production.measure(bench, "large", production.sized(FLEET, small)))
-    return _measured[0]
+    if bench.index not in _by_index:
+        _by_index[bench.index] = production.measure(bench, "large", production.sized(FLEET, small))
+    return _by_index[bench.index]
 
 
 def measure(bench: Bench, small: bool) -> Iterator[Figure]:

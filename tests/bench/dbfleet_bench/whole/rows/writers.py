@@ -11,6 +11,8 @@ from dbfleet_bench.size import FLEET
 from dbfleet_bench.whole import production
 from dbfleet_bench.whole.figure import Figure
 
+DEPENDS_ON_INDEX = True
+
 
 def measure(bench: Bench, small: bool) -> Iterator[Figure]:
     yield from production.measure(bench, "writers", production.sized(FLEET, small), writes=True).figures

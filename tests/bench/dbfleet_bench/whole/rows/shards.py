@@ -1,0 +1,23 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The server with 200,000 series in 40 cold shards, against the same series in four."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from dbfleet_bench.fleets import Bench
+from dbfleet_bench.whole import production
+from dbfleet_bench.whole.figure import Figure
+from dbfleet_bench.whole.rows import series
+
+DEPENDS_ON_INDEX = True
+SHAPE = replace(series.SHAPE, cold=series.SHAPE.cold * 10)
+
+
+def measure(bench: Bench, small: bool) -> Iterator[Figure]:
+    base = series.measurement(bench, small).upgrade.seconds
+    measured = production.measure(bench, "shards", production.sized(SHAPE, small), backs_up=False)
+    yield from measured.figures
+    yield Figure(f"Whole run against four shards ({base:.1f} s)", measured.upgrade.seconds / base, "times", at_most=4)
