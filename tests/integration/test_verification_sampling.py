@@ -14,7 +14,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.node
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import index as tsm_index
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import outline, tsm_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import served
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import sampling, serving, task
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import sampling, serving, tag_index, task
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.check import Check
 
 HOSTS, SAMPLE = 3000, 40
@@ -165,6 +165,20 @@ def test_one_series_that_a_changed_series_file_hides_is_found(server, change):
     change.check()
     change.restart(lambda: rename_a_series(server))
     assert 'not served, first in series "m,host=1777"' in change.verify()["differences"][0]
+
+
+@tsi1
+def test_the_tags_are_queried_again_only_if_the_series_file_has_changed(server, change, monkeypatch):
+    change.check()
+    server.write("db", "m,host=3500 a=1 1")
+    change.restart()
+    policies = []
+    monkeypatch.setattr(tag_index, "wrong_selections", lambda _api, task: policies.append(task.path) or {})
+    change.verify()
+    assert policies == []
+    change.restart(lambda: rename_a_series(server))
+    change.verify()
+    assert policies == ["db/autogen"]
 
 
 @tsi1

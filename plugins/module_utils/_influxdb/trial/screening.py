@@ -33,7 +33,7 @@ class Screening(Job):
         # type: (Dict[str, Any], Iterable[str]) -> None
         super(Screening, self).__init__(params)
         self._wanted = {os.path.basename(shard): shard for shard in shards}
-        self._sampling = Sampling(self.api, self.dirs, params["served_shards"])
+        self._sampling = Sampling(self.api, self.dirs, self.index_files, params["served_shards"])
         self.pause = 0
 
     def shards(self):

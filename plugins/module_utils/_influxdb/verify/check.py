@@ -45,7 +45,7 @@ class Check(job.Job):
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
         super(Check, self).__init__(params)
-        self._sampling = Sampling(self.api, self.dirs, {})
+        self._sampling = Sampling(self.api, self.dirs, self.index_files, {})
 
     def shards(self):
         # type: () -> List[str]
@@ -128,8 +128,12 @@ class Check(job.Job):
         # type: (Any) -> Dict[str, Any]
         if self.params["level"] == "metadata":
             return {}
+        if "series_file" not in task.memo:  # before the queries, so that their result vouches for no later content
+            task.memo["series_file"] = self.index_files.series_digests(task.path)
         found = self.wrong_tags(task)
-        if found.get("tags"):
+        if not found["tags"] and not found["skipped"]:
+            found["series_file"] = task.memo["series_file"]
+        if found["tags"]:
             example = found["tags"][min(found["tags"])]
             found.update(counts=dict.fromkeys(found["tags"], 1), unserved=["In {0}, {1}".format(task.path, example)])
         return found
@@ -171,6 +175,7 @@ class Check(job.Job):
                 "unserved": self.results("counts"),
                 "unserved_names": self.results("names"),
                 "unlisted": unlisted,
+                "series_files": self.results("series_file"),
                 "served_shards": self.results("note"),
             },
         }

@@ -39,28 +39,40 @@ class IndexFiles(object):
     def digests(self, shard):
         # type: (str) -> Dict[str, Dict[str, List[int]]]
         """Return the digests of a shard's "index" and "series" file, by partition and name."""
-        index, series = self._directories(shard)
-        if series not in self._series_digests:
-            self._series_digests[series] = _digests(series)
-        return {"index": _digests(index), "series": self._series_digests[series]}
+        return {"index": _digests(self._index(shard)), "series": self.series_digests(shard)}
+
+    def series_digests(self, path):
+        # type: (str) -> Dict[str, List[int]]
+        """Return the digests of the series file of a shard or a retention policy."""
+        directory = self._series_file(path)
+        if directory not in self._series_digests:
+            self._series_digests[directory] = _digests(directory)
+        return self._series_digests[directory]
 
     def are_unchanged(self, shard, digests):
         # type: (str, Dict[str, Dict[str, List[int]]]) -> bool
         """Return whether no file has lost or changed a byte. A file of the shard itself may be gone, as after a compaction."""
-        index, series = self._directories(shard)
         for name, (length, checksum) in digests["index"].items():
-            if self._checksum(os.path.join(index, name), length) not in (checksum, None):
+            if self._checksum(os.path.join(self._index(shard), name), length) not in (checksum, None):
                 return False
-        for name, (length, checksum) in digests["series"].items():
-            if self._checksum(os.path.join(series, name), length) != checksum:
-                return False
-        return True
+        return self.is_series_file_unchanged(shard, digests["series"])
 
-    def _directories(self, shard):
-        # type: (str) -> Tuple[str, str]
-        path = os_path(shard)
-        database = path.split(os.sep)[0]
-        return os.path.join(self._data_dir, path, "index"), os.path.join(self._data_dir, database, SERIES)
+    def is_series_file_unchanged(self, path, digests):
+        # type: (str, Dict[str, List[int]]) -> bool
+        directory = self._series_file(path)
+        for name, (length, checksum) in digests.items():
+            if self._checksum(os.path.join(directory, name), length) != checksum:
+                return False
+        return bool(digests)
+
+    def _index(self, shard):
+        # type: (str) -> str
+        return os.path.join(self._data_dir, os_path(shard), "index")
+
+    def _series_file(self, path):
+        # type: (str) -> str
+        database = os_path(path).split(os.sep)[0]
+        return os.path.join(self._data_dir, database, SERIES)
 
     def _checksum(self, path, length):
         # type: (str, int) -> Optional[int]

@@ -30,6 +30,7 @@ from ..formats.shards import DIRECTORY_OPTIONS
 from ..snapshot import snapshot
 from ..v2 import api2, store
 from . import catalog, tag_index
+from .index_files import IndexFiles
 from .task import Paused, Task
 
 try:
@@ -104,6 +105,7 @@ class Job(object):
         self.backup_dir = os_path(params["backup_dir"])
         self.whole = params["level"] == "points"
         self.api = api2.connect(params)
+        self.index_files = IndexFiles(self.dirs["data"])
         self.state = {}  # type: Dict[str, Any]
         self.pause = PAUSE
 

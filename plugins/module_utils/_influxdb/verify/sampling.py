@@ -27,7 +27,7 @@ import os
 
 from ..._host.paths import os_path
 from ..snapshot.snapshot import is_same_file
-from .index_files import IndexFiles
+from .index_files import IndexFiles  # noqa: F401 (read by type comments)
 from .probes import Probes, SampleProbes
 from .task import Task  # noqa: F401 (read by type comments)
 from .unserved import Search, every_failure
@@ -48,12 +48,12 @@ COUNTS_UNTIL = [2]
 class Sampling(object):
     """Searches the shards of one server for unserved data. notes: those of the check, by shard."""
 
-    def __init__(self, api, dirs, notes):
-        # type: (Any, Dict[str, str], Dict[str, Dict[str, Any]]) -> None
+    def __init__(self, api, dirs, index_files, notes):
+        # type: (Any, Dict[str, str], IndexFiles, Dict[str, Dict[str, Any]]) -> None
         self._api = api
         self._dirs = dirs
         self._notes = notes
-        self._index_files = IndexFiles(dirs["data"])
+        self._index_files = index_files
         self._reported = {}  # type: Dict[str, int]
 
     def search(self, task, outline, pause, relevant=every_failure):

@@ -71,7 +71,7 @@ class Verification(job.Job):
             self.baselines = [_moved(baseline, list(self.listed_shards())) for baseline in self.baselines]
         notes = dict(self.checked.get("served_shards", {}))
         notes.update(before_rollback.get("served_shards", {}))
-        self._sampling = Sampling(self.api, self.dirs, notes)
+        self._sampling = Sampling(self.api, self.dirs, self.index_files, notes)
         self._removed = integrity.shards_with_removed_files(self.dirs)
         self._differing = 0
 
@@ -203,6 +203,10 @@ class Verification(job.Job):
 
     def policy(self, task):
         # type: (Any) -> Dict[str, Any]
+        """A tag selects foreign series if the series file has changed under the indexes. If it has only grown, the check's result holds."""
+        checked = self.baselines[-1] or self.checked
+        if self.index_files.is_series_file_unchanged(task.path, checked.get("series_files", {}).get(task.path, {})):
+            return {}
         before = {name for baseline in self.baselines for name in baseline.get("unserved", {}).get(task.path, {})}
         found = self.wrong_tags(task)
         examples = [example for name, example in sorted(found["tags"].items()) if name not in before]

@@ -14,7 +14,7 @@ from ..._node.checks import finding
 from ..._records import Facts, Finding
 
 START_SECONDS, SHARD_SECONDS = 0.3, 0.005
-TRIAL_SECONDS, VERIFICATION_SECONDS, MIGRATION_SECONDS = 1, 1.5, 30
+TRIAL_SECONDS, VERIFICATION_SECONDS, MIGRATION_SECONDS = 1, 2.5, 30
 """What these take without data."""
 INDEX_RATE, WAL_RATE = 130e6, 400e3
 """Bytes of TSM indexes from which a start builds inmem in a second, and values of the WAL that it replays."""
@@ -22,7 +22,7 @@ QUERY_RATE, TSI1_QUERY_RATE = 16000, 8000
 """Series per second that are queried one by one."""
 CHECK_RATE, LISTING_RATE = 120e6, 200e6
 """Bytes of TSM indexes per second whose blocks the check examines, and whose series a later pass lists."""
-READ_RATE = 1.5e9
+READ_RATE = 800e6
 """Bytes of files per second of which the verification takes a checksum, unless the disk is slower."""
 FILE_RATE, VALUE_RATE = 35e6, 1.3e6
 """Bytes of shards that a migration copies and compares in a second, as files and by value."""
@@ -51,8 +51,8 @@ def _query_seconds(size: Facts, is_conversion: bool) -> float:
     """Return the time to show that a restarted server serves the shards."""
     if is_conversion:  # each shard gets an index of its own, of which the check knows nothing
         return float(size["series"] / TSI1_QUERY_RATE)
-    queried = size["series"] - size["sampled_series"]
-    return float(queried / _query_rate(size) + size["listed_bytes"] / LISTING_RATE)
+    queried = size["series"] - size.get("sampled_series", 0)
+    return float(queried / _query_rate(size) + size.get("listed_bytes", 0) / LISTING_RATE)
 
 
 def _read_seconds(size: Facts, progress: Facts) -> float:
