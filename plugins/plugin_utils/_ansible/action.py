@@ -33,6 +33,12 @@ def hiding_file_content(action: ActionBase, module: str) -> Iterator[None]:
         context.no_log = was_hidden
 
 
+def option_variables(plugin: Any) -> list[str]:
+    """Return the names of the variables that can set the options of a connection or shell plugin."""
+    options = plugin.option_definitions.values()
+    return [variable["name"] for option in options for variable in option.get("vars") or ()]
+
+
 class Base(ActionBase):
     """Gives the actions what Ansible has only under private names."""
 
@@ -42,7 +48,7 @@ class Base(ActionBase):
 
     @property
     def display(self) -> Any:
-        return self._display
+        return Display()
 
     def shell(self, command: str) -> Result:
         """Run a command without Python, also in check mode."""

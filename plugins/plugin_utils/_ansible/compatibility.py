@@ -2,7 +2,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks that this ansible-core has the private names which this package uses."""
+"""Checks that this ansible-core has the private names which this package uses.
+
+Most are what Ansible gives every action plugin. Ansible has no public way to do the following, for which the others are needed:
+
+    apply module_defaults to a module that an action calls       Play._action_groups
+    connect to a delegate from within an action                  WorkerProcess._play_context, and the VariableManager's names
+    share one temporary directory among a step's modules         _make_tmp_path, _cleanup_remote_tmp
+    hide a file's content from the SSH plugin's -vvv output      _connection._play_context
+    get the ssh command line with the user's options             Connection._build_command
+    learn the entry point of a task's role                       Role._from_files
+    mask the secrets of a module that runs in this process       ValidationResult._no_log_values
+"""
 
 from __future__ import annotations
 
@@ -22,10 +33,9 @@ _INSTALL = "pip install 'ansible-core=={}.{}.*'".format(*NEWEST_TESTED)
 
 OF_ACTION = (
     "_cleanup_remote_tmp",
-    "_connection._load_name",
     "_connection._play_context",
     "_connection._shell",
-    "_display",
+    "_connection.option_definitions",
     "_execute_module",
     "_fixup_perms2",
     "_loader",
@@ -38,7 +48,6 @@ OF_ACTION = (
     "_transfer_file",
 )
 OF_MODULES = (
-    "ansible.constants:config.get_plugin_vars",
     "ansible.context:CLIARGS",
     "ansible.inventory.manager:InventoryManager.subset",
     "ansible.plugins.connection.ssh:Connection._build_command",

@@ -12,18 +12,16 @@ import os
 import sys
 from collections.abc import Callable, Mapping
 from contextlib import suppress
-from functools import partial
 from importlib.util import find_spec
 from typing import Any, NamedTuple
 
-from ansible import constants as C
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible.plugins import action as action_plugins
 from ansible.plugins.loader import action_loader, connection_loader, module_loader
 
 from ...module_utils._runtime import current
 from .._records import Facts, Result
-from .action import Base, hiding_file_content
+from .action import Base, hiding_file_content, option_variables
 from .compatibility import ANSIBLE_CORE
 from .follower import playbook_alive
 
@@ -60,6 +58,8 @@ class Executor:
         if delegate:
             task.delegate_to, task.become = delegate, False
             target = self._delegates[delegate] = self._delegates.get(delegate) or self._connect(task)
+        if not task.delegate_to:
+            task.environment = [*(task.environment or []), *self._runtime_environment()]
         result = self._run_action(task, target)
         if task.delegate_to:
             result.get("ansible_facts", {}).pop(INTERPRETER, None)
@@ -108,7 +108,6 @@ class Executor:
         if not task.delegate_to:
             # Without pipelining, a directory for each module would cost three more round trips.
             handler._make_tmp_path = self._action._make_tmp_path
-            handler._execute_module = partial(self._on_node, task, handler._execute_module)
         try:
             with hiding_file_content(handler, task.action):
                 return dict(handler.run(task_vars=target.variables))
@@ -117,18 +116,12 @@ class Executor:
         finally:
             handler.cleanup()
 
-    def _on_node(self, task: Any, execute: Callable[..., Result], *arguments: Any, **options: Any) -> Result:
-        """Run a module for any selected container."""
-        environment = task.environment
-        if container := self._variables.get("fleet_runtime"):
-            task.environment = [
-                *(task.environment or []),
-                _as_data({current.VARIABLE: current.encode(container["selection"])}),
-            ]
-        try:
-            return execute(*arguments, **options)
-        finally:
-            task.environment = environment
+    def _runtime_environment(self) -> list[Result]:
+        """Return the environment that selects the server's container for a module on the node, if there is one."""
+        container = self._variables.get("fleet_runtime")
+        if not container:
+            return []
+        return [_as_data({current.VARIABLE: current.encode(container["selection"])})]
 
     def _collect(self, result: Result, dry_run: bool) -> None:
         """Move what belongs to the task out of a module's result."""
@@ -170,8 +163,8 @@ class Executor:
         if connection.transport == "local" and find_spec("influxdb"):
             own.setdefault("ansible_python_interpreter", sys.executable)
         keywords = {key: getattr(context, key) for key in ("remote_user", "port", "timeout", "password")}
-        for kind, plugin in (("connection", connection), ("shell", connection._shell)):
-            names = C.config.get_plugin_vars(kind, plugin._load_name)
+        for plugin in (connection, connection._shell):
+            names = option_variables(plugin)
             plugin.set_options(
                 task_keys={key: value for key, value in keywords.items() if value is not None},
                 var_options={name: templar.template(own[name]) for name in names if name in own},

@@ -30,6 +30,7 @@ from ansible.plugins.loader import connection_loader
 from ...module_utils._errors import FleetError, name_list
 from ...module_utils._http import relay, routing
 from ...module_utils._http.connection import HOST_ALIASES
+from .action import option_variables
 
 SETTINGS = ("influxdb_api", "influxdb_enterprise", "cloudant_db", "cloudant_new")
 """Prefixes of the variables PREFIX_host and PREFIX_port, which override the address of a node's API."""
@@ -91,7 +92,7 @@ class Node:
         """Return Ansible's own ssh command line, so that bastions, keys and the control socket apply."""
         task, context = self._action._task, self._action._play_context
         ssh = connection_loader.get("ssh", PlayContext(), os.devnull)
-        variables = {name: self._get(name) for name in C.config.get_plugin_vars("connection", ssh._load_name)}
+        variables = {name: self._get(name) for name in option_variables(ssh)}
         keywords = {
             "remote_user": task.remote_user,
             "port": task.port,
