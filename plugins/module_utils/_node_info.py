@@ -30,7 +30,10 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SECRET_SETTING = re.compile(
-    r"""((?:password|secret|token|license-key)[\w.-]{0,200}["']?[ \t]*[=:][ \t]*)(?:"(?:[^"\\\n]|\\.)+"|'[^'\n]+')""", re.IGNORECASE
+    # Only at the start of a word, or a long one would be searched again from each of its characters.
+    r"""(?<![\w.-])(?=[\w.-]*(?:password|secret|token|license-key))"""
+    r"""([\w.-]+["']?[ \t]*[=:][ \t]*)(?:"(?:[^"\\\n]|\\.)+"|'[^'\n]+')""",
+    re.IGNORECASE,
 )
 """Matches secrets in TOML and JSON. Unquoted values are numbers or booleans."""
 UNMASKABLE = ("\0", '"""', "'''")

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import base64
 import re
-from contextlib import suppress
 
 import pytest
 import test_cloudant_lb
@@ -50,8 +49,11 @@ def secrets_in(line):
     """Return the secrets in a line, also those in base64, as in a file's content or a header."""
     secrets = set(SECRET.findall(line))
     for encoded in BASE64.findall(line):
-        with suppress(ValueError):
-            secrets.update(SECRET.findall(base64.b64decode(encoded).decode("latin-1")))
+        # The run may begin inside a group of four characters, and may be cut off.
+        for offset in range(4):
+            digits = encoded[offset:].rstrip("=")
+            padded = digits + "A" * (-len(digits) % 4)
+            secrets.update(SECRET.findall(base64.b64decode(padded).decode("latin-1")))
     return secrets
 
 
@@ -61,7 +63,9 @@ def require_no_secrets(nodes, names, *runs):
         assert run.code == 0, run.report["verdict"]
     files = [nodes.folder / "events.txt", *nodes.folder.glob("output-*"), *nodes.folder.glob("reports-*/*")]
     texts = {str(path.relative_to(nodes.folder)): path.read_text("utf-8", "replace") for path in files}
-    texts |= {f"the logs of {name}": nodes.sh(name, LOGS) for name in names}
+    logs = {f"the logs of {name}": nodes.sh(name, LOGS) for name in names}
+    assert all("Invoked with" in text for text in logs.values()), "a node has logged no module call"
+    texts |= logs
     assert "fleet_run" in texts["events.txt"] and "reports-1/report.json" in texts
     exposed = []
     for source, text in texts.items():
@@ -85,6 +89,7 @@ def has_its_password(client):
 
 def test_the_search_finds_a_secret_in_base64():
     assert secrets_in("content: " + base64.b64encode(b"a = planted-setting").decode()) == {"planted-setting"}
+    assert secrets_in("cut/off/x" + base64.b64encode(b"planted-setting = more").decode()[:-3]) == {"planted-setting"}
 
 
 def test_influxdb(fleet):

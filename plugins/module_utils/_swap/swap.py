@@ -14,7 +14,7 @@ import traceback
 from .._errors import FleetError, problem_of
 from .._host.error_output import error_line
 from .._host.paths import list_dir
-from .._host.procfs import mask_logins
+from .._host.urls import mask_urls
 from .._packages.deb.uncompressed import uncompressed
 from .._packages.package_manager import Fields
 from . import check
@@ -137,7 +137,7 @@ class Swap(object):
             self.journal.record["log_tail"] += traceback.format_exc().splitlines()[-10:]
             return "{0}: {1}".format(type(error).__name__, error)
         # A server logs the whole URL of a destination that it cannot use.
-        lines = [mask_logins(line) for line in error.facts.get("log_tail") or ()]
+        lines = [mask_urls(line) for line in error.facts.get("log_tail") or ()]
         self.journal.record["log_tail"] = self.journal.record["log_tail"] or lines
         why = error_line(lines)
         return str(error).rstrip(".") + ("; from its log: " + why if why else "")

@@ -10,7 +10,8 @@ __metaclass__ = type
 
 import re
 
-from ..._errors import MASK, FleetError, problem_of
+from ..._errors import FleetError, problem_of
+from ..._host.urls import masked_url
 from .query import quote
 
 try:
@@ -161,24 +162,7 @@ def _subscription(row):
 def masked_destinations(urls):
     # type: (Iterable[str]) -> List[str]
     """Return a subscription's URLs, sorted and without secrets: the password, a token in the user's place, and the query."""
-    return sorted(_masked_url(url) for url in urls)
-
-
-def _masked_url(url):
-    # type: (str) -> str
-    scheme, separator, rest = url.partition("://")
-    address, _question_mark, query = rest.partition("?")
-    if "@" in query:  # a password with a question mark, or a query with an at sign
-        return scheme + separator + MASK
-    login, _at_sign, masked = address.rpartition("@")
-    user, _colon, password = login.partition(":")
-    if password:
-        masked = user + ":" + MASK + "@" + masked
-    elif login:
-        masked = MASK + "@" + masked
-    if query:
-        masked += "?" + MASK
-    return scheme + separator + masked
+    return sorted(masked_url(url) for url in urls)
 
 
 def _user(client, row):

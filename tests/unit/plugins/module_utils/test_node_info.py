@@ -412,6 +412,7 @@ def test_disk_of_a_directory_that_is_not_there_yet(tmp_path):
         (u'[http]\r\nshared-secret = "a\\"b" # note\n', u'[http]\r\nshared-secret = "***" # note\n'),
         (u"x = {Password='a b', port=8086}", u'x = {Password="***", port=8086}'),
         (u'{"admin_token": "abc", "path": "/var"}', u'{"admin_token": "***", "path": "/var"}'),
+        (u"secret{0} = 'a'".format(u"x" * 300), u'secret{0} = "***"'.format(u"x" * 300)),
         (u'token-enabled = true\nsecret = ""\nbroker = "http://me:pw@host"', u'token-enabled = true\nsecret = ""\nbroker = "http://me:***@host"'),
         (u"gr\u00fcn", u"gr\u00fcn"),
     ],
