@@ -1,6 +1,6 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Jobs on two ansible-runner workers that share no directory, as AWX runs them."""
+"""Runs that a program controls: jobs on ansible-runner workers that share no directory, as in AWX, and the JSON callback."""
 
 import json
 import os
@@ -9,20 +9,26 @@ import sys
 from pathlib import Path
 
 import pytest
+import venvs
 import yaml
-from conftest import installation, packages
+from conftest import CORE, installation, packages
 
 from dbfleet_lab.shell import PATIENCE
 
 STREAM = '"$0" transmit job -p site.yml --ident job "$@" | "$0" worker --private-data-dir worker | "$0" process results'
+SITE = [
+    {"hosts": "all", "gather_facts": False, "tasks": [{"name": "Before", "debug": {"msg": "before"}}]},
+    {"import_playbook": "dbfleet.upgrade.influxdb", "when": "upgrades | bool"},
+    {"hosts": "all", "gather_facts": False, "tasks": [{"name": "After", "debug": {"msg": "after"}}]},
+]
 
 
 class Job:
-    def __init__(self, nodes, name, *options, playbook="influxdb", inventory=None, **extra):
+    def __init__(self, nodes, name, *options, playbook="influxdb", inventory=None, site=None, **extra):
         self.directory = nodes.folder / name
         version, package = nodes.release
         files = {
-            "project/site.yml": [{"import_playbook": f"dbfleet.upgrade.{playbook}"}],
+            "project/site.yml": site or [{"import_playbook": f"dbfleet.upgrade.{playbook}"}],
             "inventory/hosts.yml": inventory or yaml.safe_load(nodes.inventory.read_text()),
             "env/extravars": {
                 "fleet_target_version": version,
@@ -42,10 +48,12 @@ class Job:
                 stderr=output,
             )
 
-    def artifacts(self):
+    def events(self):
         self.process.wait(PATIENCE)
-        events = [json.loads(file.read_text()) for file in (self.directory / "results").glob("**/job_events/*.json")]
-        stats = [event["event_data"] for event in events if event["event"] == "playbook_on_stats"]
+        return [json.loads(file.read_text()) for file in (self.directory / "results").glob("**/job_events/*.json")]
+
+    def artifacts(self):
+        stats = [event["event_data"] for event in self.events() if event["event"] == "playbook_on_stats"]
         assert stats, (self.directory / "output.txt").read_text()
         return stats[0]["artifact_data"]
 
@@ -89,3 +97,34 @@ def test_of_two_jobs_on_one_cluster_only_one_changes_a_node(fleet, split):
     assert winner["ok"], winner["verdict"]
     assert "cluster-busy" in loser["verdict"]
     assert sorted(two.version(node) for node in two.hosts) == ["1.3.9", "1.4.3"]
+
+
+def test_a_conditional_import_under_ansible_runner(fleet):
+    one = fleet()
+    for upgrades, version in ((False, "1.3.9"), (True, "1.4.3")):
+        job = Job(one, f"site-{upgrades}", site=SITE, upgrades=upgrades)
+        events = job.events()
+        succeeded = [event["event_data"]["task"] for event in events if event["event"] == "runner_on_ok"]
+        assert {"Before", "After"} <= set(succeeded)
+        assert not [event for event in events if event["event"] == "runner_on_failed"]
+        assert [result["ok"] for result in job.artifacts().values()] == [True] * upgrades
+        assert one.version("influx1") == version
+
+
+def test_a_conditional_import_with_the_json_callback(fleet):
+    one, there = fleet(), installation(CORE)
+    [community] = venvs.environment("community").glob("lib/*/site-packages/ansible_collections")
+    environment = {**os.environ, **there.settings, "ANSIBLE_STDOUT_CALLBACK": "ansible.posix.json"}
+    environment["ANSIBLE_COLLECTIONS_PATH"] += f":{community}"
+    site = one.folder / "site.yml"
+    site.write_text(json.dumps(SITE))
+    for upgrades, version in ((False, "1.3.9"), (True, "1.4.3")):
+        settings = {**one.target(), "fleet_report_dir": str(one.folder / "reports"), "upgrades": upgrades}
+        command = there.command(str(site), one.inventory, settings)
+        done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False, timeout=PATIENCE)
+        assert done.returncode == 0, done.stderr
+        document = json.loads(done.stdout)
+        assert document["plays"][-1]["tasks"][0]["hosts"]["influx1"]["msg"] == "after"
+        assert document["stats"]["influx1"]["failures"] == 0
+        assert ("passed data verification" in done.stderr) == upgrades
+        assert one.version("influx1") == version
