@@ -13,7 +13,7 @@ options:
   level:
     description:
       - V(points) reads every value.
-      - V(series) reads the indexes of the TSM files and queries each series and field, but skips the other values.
+      - V(series) reads the indexes of the TSM files and queries the series and fields, but skips the other values.
       - V(metadata) queries no data.
       - A verification uses the level of the saved baseline, if there is one.
     type: str

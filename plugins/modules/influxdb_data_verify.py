@@ -16,7 +16,8 @@ version_added: 0.1.0
 description:
   - Compares the snapshots that M(dbfleet.upgrade.node_swap) took with the files that the server had when it began to accept connections.
     A shard either has the same files, by checksum, or what differs is compared value by value.
-  - Queries each series and field of each shard, and the tags of a tsi1 index, within the server's query limits.
+  - Queries the series and fields of each shard within the server's query limits, and the tags of a tsi1 index whose series file changed.
+    A large shard gets a sample if the server reports all of its series, and a tsi1 index has also passed a trial.
   - What clients, compactions and retention change after the start is not a difference.
   - Differences do not fail the task. Runs on the node at low I/O priority and needs only Python there.
 author:

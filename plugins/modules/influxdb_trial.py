@@ -89,7 +89,7 @@ options:
     default: {}
     version_added: 0.3.0
   served_shards:
-    description: What a data check has established about large shards, as in its baseline. The trial then queries a sample of their series.
+    description: What a data check has established about large shards, as in its baseline. The trial does not read that again.
     type: dict
     default: {}
     version_added: 0.4.0
@@ -181,6 +181,12 @@ served:
     - Empty if there is a RV(problem).
   returned: after a trial
   type: dict
+probes_passed:
+  description: The shards that were not counted, and in which the trial server returned every value that it was asked for.
+  returned: unless in check mode
+  type: list
+  elements: str
+  version_added: 0.4.0
 queries:
   description:
     - For each of O(queries), its C(name), and C(rows), C(seconds) and C(error) below C(live) and C(trial).

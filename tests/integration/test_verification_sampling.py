@@ -72,6 +72,7 @@ def test_query_all_and_a_data_node_query_every_series(change, queried):
     for options in ({"query_all": True}, {"cluster": True}):
         change.check(**options)
         assert len(queried()) > HOSTS
+    assert json.loads((change.backup_dir / "checked.json").read_text())["served_shards"] == {}
     change.restart()
     change.verify(cluster=True)
     assert len(queried()) > HOSTS
@@ -128,9 +129,16 @@ def test_a_failure_in_the_sample_leads_to_every_series(server, change, queried):
     assert len(queried()) > HOSTS
 
 
+def check_and_try(change, **changed):
+    """Save the baseline as after a trial that has passed."""
+    baseline = change.check()["baseline"]
+    baseline["served_shards"][SHARD].update({"is_tried": True, **changed})
+    (change.backup_dir / "checked.json").write_text(json.dumps(baseline))
+
+
 @tsi1
-def test_a_tsi1_index_is_queried_in_full_once(server, change, queried):
-    change.check()
+def test_a_tsi1_index_that_has_passed_the_trial_gets_a_sample(change, queried):
+    check_and_try(change)
     assert len(queried()) > HOSTS
     change.restart()
     assert verified(change)
@@ -138,15 +146,18 @@ def test_a_tsi1_index_is_queried_in_full_once(server, change, queried):
 
 
 @tsi1
-@pytest.mark.parametrize("cause", ["new series", "earlier release"])
-def test_a_tsi1_index_is_queried_again_where_the_check_does_not_vouch(server, change, queried, cause):
-    baseline = change.check()["baseline"]
+@pytest.mark.parametrize("cause", ["no trial", "new series", "fewer in the index", "rollback"])
+def test_a_tsi1_index_is_queried_in_full_where_the_trial_does_not_vouch(server, change, queried, cause):
+    if cause == "fewer in the index":
+        check_and_try(change, indexed=HOSTS + 2)
+    else:
+        check_and_try(change, is_tried=cause != "no trial")
     if cause == "new series":
         server.write("db", "m,host=3500 a=1 1")
-    else:
-        del baseline["served_shards"]
-        (change.backup_dir / "checked.json").write_text(json.dumps(baseline))
     change.restart()
+    if cause == "rollback":
+        change.conclude()
+        change.restart(rollback=True)
     queried()
     assert verified(change)
     assert len(queried()) > HOSTS
@@ -162,7 +173,7 @@ def rename_a_series(server):
 
 @tsi1
 def test_one_series_that_a_changed_series_file_hides_is_found(server, change):
-    change.check()
+    check_and_try(change)
     change.restart(lambda: rename_a_series(server))
     assert 'not served, first in series "m,host=1777"' in change.verify()["differences"][0]
 
@@ -191,13 +202,36 @@ def test_a_shard_with_unserved_data_gets_no_note(server, change):
     assert result["baseline"]["served_shards"] == {}
 
 
-@tsi1
-def test_the_trial_takes_the_notes_of_the_check(server, change, queried, monkeypatch, tmp_path):
+@pytest.fixture
+def try_restart(server, change, monkeypatch, tmp_path):
+    """A function that checks the server, and runs a trial that counts nothing without a reason."""
+
+    def run():
+        notes, trial = change.check()["baseline"]["served_shards"], Trial(server, tmp_path / "state")
+        assert SHARD in notes
+        try:
+            return trial.run(verify_files=False, served_shards=notes)
+        finally:
+            trial.call(state="absent")
+
     monkeypatch.setattr(served.doubts, "plan_counts", lambda *_: served.CountPlan())
-    notes, trial = change.check()["baseline"]["served_shards"], Trial(server, tmp_path / "state")
-    queried()
-    for given, is_sampled in ((notes, True), ({}, False)):
-        result = trial.run(verify_files=False, served_shards=given)
-        trial.call(state="absent")
-        assert (result["problem"], result["served"]["differences"]) == ("", [])
-        assert (len(queried()) < SAMPLE) == is_sampled
+    return run
+
+
+def test_the_trial_takes_a_sample_of_inmem(try_restart, queried):
+    result = try_restart()
+    assert (result["problem"], result["probes_passed"]) == ("", [SHARD])
+    assert len(queried()) < SAMPLE
+
+
+@tsi1
+def test_the_trial_finds_one_series_that_only_the_live_server_has_in_its_series_file(server, try_restart, monkeypatch):
+    monkeypatch.setattr(served, "ROUNDS", 1)
+    for segment in server.data_dir.glob("db/_series/*/0000"):
+        content = segment.read_bytes()
+        segment.unlink()
+        segment.write_bytes(content)
+    rename_a_series(server)
+    result = try_restart()
+    assert result["probes_passed"] == []
+    assert 'first in series "m,host=1777"' in result["served"]["differences"][0]

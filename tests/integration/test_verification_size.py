@@ -167,6 +167,9 @@ def test_an_interrupted_run_continues_unless_files_or_server_have_changed(server
         stream.write(content[:14])
 
     state = job.EARLIER_RUN + next(one for one in calls(Check, change) if one["progress"]["shards_done"])["resume"]
+    with monkeypatch.context() as patch:
+        patch.setattr(job, "STATE_FORMAT", job.STATE_FORMAT + 1)
+        assert change.check(resume=state)["progress"]["bytes_before"] == 0
     server.restart()
     assert change.check(resume=state)["progress"]["bytes_before"] == 0
     assert change.check(resume=job.EARLIER_RUN + "damaged")["damage"] == []

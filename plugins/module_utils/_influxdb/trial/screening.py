@@ -15,7 +15,7 @@ from ..formats.errors import Damaged
 from ..formats.outline import Outline
 from ..formats.shard import wal_bytes
 from ..verify.job import Job
-from ..verify.sampling import Sampling
+from ..verify.sampling import Sampling, is_served
 
 try:
     from typing import Any, Dict, Iterable, List  # noqa: F401 (read by type comments)
@@ -55,7 +55,8 @@ class Screening(Job):
                 found = self._sampling.search(task, outline, self.pause)
         except Damaged:
             return {}
-        return {"passed": set(found["counts"]) <= set(known) and not found["skipped"]}
+        has_only_known_failures = set(found["counts"]) <= set(known) and not found["skipped"]
+        return {"passed": has_only_known_failures, "served": is_served(found)}
 
     def policy(self, task):
         # type: (Any) -> Dict[str, Any]
@@ -63,6 +64,8 @@ class Screening(Job):
 
     def end(self):
         # type: () -> Dict[str, Any]
-        """Return as "failed" the shards that must be counted after all."""
+        """Return as "failed" the shards that must be counted after all, and as "served" those without any failure."""
         passed = {os.path.basename(path) for path in self.results("passed")}
-        return {"failed": [shard for number, shard in self._wanted.items() if number not in passed]}
+        failed = [shard for number, shard in self._wanted.items() if number not in passed]
+        served = [self._wanted[os.path.basename(path)] for path in self.results("served")]
+        return {"failed": failed, "served": sorted(served)}

@@ -123,6 +123,7 @@ class Supervisor(object):
             problem=problem,
             comparison={} if problem else reported["comparison"],
             served={} if problem else reported["served"],
+            probes_passed=[] if problem else reported.get("probes_passed", []),
             queries=reported.get("queries", []),
             findings=reported.get("findings", []),
             passed=reported.get("passed", []),

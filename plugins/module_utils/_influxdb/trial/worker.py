@@ -287,8 +287,9 @@ class Worker(object):
         ping = Probe(params["url"] + "/ping", certificate=params["certificate"]).request(params["timeout"])
         self._report(version=ping.version)
         if served.uncounted:
-            failed = self._complete("probes", Screening(params, served.uncounted))["failed"]
-            served.count_too(failed + caches.differing())
+            probed = self._complete("probes", Screening(params, served.uncounted))
+            self._report(probes_passed=probed["served"])
+            served.count_too(probed["failed"] + caches.differing())
         if params["verify_files"]:
             self._by_files = self._complete("verification", Verification(params))["comparison"]
         return trial

@@ -5,7 +5,7 @@
 """The check before a change: are the files intact, and does the running version serve them?
 
 A server reads most files only when it starts, so it can serve data for months that a restart would lose. The check reads the files of
-every shard that the server lists, compares them with what the process has open and has written, and samples them by query.
+every shard that the server lists, compares them with what the process has open and has written, and queries them.
 
 A problem counts only if repeated reads find it, because the server keeps writing. The check cannot see how another version reads the
 files: that is the trial's job.
@@ -87,7 +87,7 @@ class Check(job.Job):
                 found = self._search(task, live)
             result["size"] = _size(live)  # this reads what the search has left out, which may hold a field in two types
             result["conflict"] = self._conflict(task.path, live)
-            if found and is_served(found):
+            if found and is_served(found) and not self.params["cluster"]:
                 result["note"] = self._sampling.note(task, live)
         result["unserved"] = ["The server set {0} aside as corrupt".format(path) for path in shards.set_aside(directory)]
         if found.get("counts"):
@@ -182,13 +182,16 @@ class Check(job.Job):
 
     def _later_work(self):
         # type: () -> Dict[str, int]
-        """Return how many series a later pass samples instead of querying them, and the bytes of indexes that it then still reads."""
+        """Return how many series a later pass samples, without and with a trial, and the bytes of indexes that it still reads."""
+        work = {"sampled_series": 0, "sampled_after_trial": 0, "listed_bytes": 0}
         sizes = self.results("size")
-        notes = self.results("note")
-        return {
-            "sampled_series": sum(note["series"] for note in notes.values()),
-            "listed_bytes": sum(sizes[path]["index_bytes"] for path, note in notes.items() if "ranges" not in note),
-        }
+        for path, note in self.results("note").items():
+            work["sampled_after_trial"] += note["series"]
+            if "index_files" not in note:
+                work["sampled_series"] += note["series"]
+            if "ranges" not in note:
+                work["listed_bytes"] += sizes[path]["index_bytes"]
+        return work
 
     def _unseen(self, paths):
         # type: (List[str]) -> List[str]

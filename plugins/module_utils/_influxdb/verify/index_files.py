@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Recognizes that the files of a shard's tsi1 index still have the content that they had earlier.
+"""Recognizes that a file of a shard's tsi1 index has lost or changed a byte since an earlier time.
 
-The server only appends to these files, or replaces them by others. So the digest of a file is a length, and the checksum of that many
-bytes. The series file of the database counts as a part of the index, which refers to it.
+The server appends to these files, so the digest of a file is a length, and the checksum of that many bytes. The series file of the
+database counts as a part of the index, which refers to it. Files that have appeared since are not examined.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -51,7 +51,10 @@ class IndexFiles(object):
 
     def are_unchanged(self, shard, digests):
         # type: (str, Dict[str, Dict[str, List[int]]]) -> bool
-        """Return whether no file has lost or changed a byte. A file of the shard itself may be gone, as after a compaction."""
+        """Return whether the series file, and those of the shard's files that still exist, have kept their content.
+
+        The shard's files may all be gone, because InfluxDB 1.12 compacts the older ones when it starts.
+        """
         for name, (length, checksum) in digests["index"].items():
             if self._checksum(os.path.join(self._index(shard), name), length) not in (checksum, None):
                 return False

@@ -55,6 +55,8 @@ PAUSE = 0.5
 """Seconds between rounds: enough for the server to finish a write or a compaction's renames."""
 EARLIER_RUN = "checkpoint:"
 """Begins the option resume if an interrupted run left that state."""
+STATE_FORMAT = 2
+"""Raise it when the memos or results change, so that the checkpoint of an earlier release is not continued."""
 CHECKPOINT_LIFETIME = 24 * 3600
 ALLOCATIONS_PER_COLLECTION = 200000
 """A batch of probes is many objects without cycles, which the garbage collector would visit again and again."""
@@ -131,7 +133,7 @@ class Job(object):
         # type: () -> List[Any]
         """Return what must be the same for an interrupted run's results to hold."""
         options = [self.params.get(name) for name in ("level", "timeout", "backup_dir", "data_dir", "wal_dir", "query_all")]
-        return native([self.api.started() or time.time()] + options)
+        return native([STATE_FORMAT, self.api.started() or time.time()] + options)
 
     def run(self):
         # type: () -> Dict[str, Any]

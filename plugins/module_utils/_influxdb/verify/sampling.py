@@ -9,14 +9,22 @@ against each:
 
     its name               the sample has every field and file, and every shape of a series (probes.py)
     the index lacks it     the server reports at least as many series in the shard as the files have
-    the index misleads     it is inmem, which each start builds from the files; or it is tsi1, the check before the change has queried
-                           all of these series, and the files of the index have kept their content since (index_files.py)
+    the index misleads     it is inmem, which each start builds from the files; or it is tsi1, a trial server has returned every one of
+                           these series, and nothing has damaged the index since (index_files.py)
+
+The live server cannot vouch for a tsi1 index, because it also serves from files that were deleted under it.
 
 Every series is queried without that evidence, after any failure in the sample, in a small shard, and where a field has two types.
-A sample cannot see that the index lacks a series if clients have added another one since the files were read.
+A sample cannot see that an index lacks a series if clients have added another one since the files were read. It also trusts the
+server's own compaction of a tsi1 index.
 
-The check leaves a note for each large shard that it found fully served. The trial and the verification take from it what they would
-otherwise read or ask again.
+The check leaves a note for each large shard that it found fully served, from which later passes take what they would read again:
+
+    series        the number of series in the files
+    file, ranges  the only TSM file, and its excerpt
+    index_files   for tsi1, the digests of the index
+    indexed       for tsi1, the number of series that the server reported
+    is_tried      added by the caller if a trial server has served the shard too
 """
 
 from __future__ import absolute_import, division, print_function
@@ -40,7 +48,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 SMALL_INDEX, SMALL_WAL = 1 << 20, 20000
 """Up to these bytes of TSM indexes and values in the WAL, querying every series of a shard takes less than a second."""
 SERIES_FILE_SINCE = [1, 5]
-"""Earlier versions build inmem from the TSM files alone, so it cannot lack a series. They report no number for a shard."""
+"""Earlier versions build inmem from the TSM files alone, so it cannot lack a series. They count series only by database."""
 COUNTS_UNTIL = [2]
 """From this version on, the number of series in a shard is up to 30 seconds old, and 0 after a start."""
 
@@ -85,6 +93,7 @@ class Sampling(object):
             if "index_files" not in task.memo:
                 return {}
             note["index_files"] = task.memo["index_files"]
+            note["indexed"] = self._reported_series(task.path, note["series"])
         excerpt = self._excerpt(task, outline)
         if excerpt:
             source = outline.files[0]
@@ -98,22 +107,32 @@ class Sampling(object):
             return False
         if not self._is_tsi1(path):
             return self._has_counts() or self._api.version < SERIES_FILE_SINCE
-        digests = self._notes.get(path, {}).get("index_files")
-        if not digests or not self._has_counts():
+        note = self._notes.get(path, {})
+        if not (note.get("is_tried") and "index_files" in note and self._has_counts()):
             return False
-        return self._index_files.are_unchanged(path, digests)
+        return self._index_files.are_unchanged(path, note["index_files"])
 
     def _index_has(self, path, stored):
         # type: (str, int) -> bool
         """Return whether there is evidence that a shard's index has all of its stored series."""
         if self._api.version < SERIES_FILE_SINCE:
             return True
-        if self._is_tsi1(path) and stored > self._notes[path]["series"]:  # the check has not queried the new ones
-            return False
+        expected = stored
+        if self._is_tsi1(path):
+            note = self._notes[path]
+            if stored > note["series"]:  # nothing has queried the new ones
+                return False
+            # A rejected write leaves a series without values in the index, which must not make up for a lost one.
+            expected = max(stored, note["indexed"])
+        return self._reported_series(path, expected) >= expected
+
+    def _reported_series(self, path, expected):
+        # type: (str, int) -> int
+        """Return the server's number of series in a shard, or 0. It is asked again only if its last answer is less than expected."""
         number = os.path.basename(path)
-        if self._reported.get(number, 0) < stored:  # the answer for an earlier shard may be out of date
+        if self._reported.get(number, 0) < expected:
             self._reported = self._api.shard_sizes("series")
-        return self._reported.get(number, 0) >= stored
+        return self._reported.get(number, 0)
 
     def _excerpt(self, task, outline):
         # type: (Task, Any) -> Optional[Dict[str, Any]]

@@ -4,7 +4,7 @@
 
 """The verification after a start: the server holds what the snapshots hold, and serves it.
 
-Each shard of each unverified snapshot is compared with the files at the next start, and then sampled by query. The metadata is
+Each shard of each unverified snapshot is compared with the files at the next start, and then queried (sampling.py). The metadata is
 compared likewise. What the check before the change (the baseline) found damaged or unserved does not count against the change.
 
 A record without differences and without skipped parts says that every value at the stop was still stored when clients could connect.
@@ -69,9 +69,8 @@ class Verification(job.Job):
         self.baselines = [self.checked, before_rollback]
         if any(taken.manifest.get("converted") for taken in snapshot.finished(self.backup_dir)):
             self.baselines = [_moved(baseline, list(self.listed_shards())) for baseline in self.baselines]
-        notes = dict(self.checked.get("served_shards", {}))
-        notes.update(before_rollback.get("served_shards", {}))
-        self._sampling = Sampling(self.api, self.dirs, self.index_files, notes)
+        self._last_check = before_rollback if self.is_rollback else self.checked
+        self._sampling = Sampling(self.api, self.dirs, self.index_files, self._last_check.get("served_shards", {}))
         self._removed = integrity.shards_with_removed_files(self.dirs)
         self._differing = 0
 
@@ -204,8 +203,8 @@ class Verification(job.Job):
     def policy(self, task):
         # type: (Any) -> Dict[str, Any]
         """A tag selects foreign series if the series file has changed under the indexes. If it has only grown, the check's result holds."""
-        checked = self.baselines[-1] or self.checked
-        if self.index_files.is_series_file_unchanged(task.path, checked.get("series_files", {}).get(task.path, {})):
+        digests = self._last_check.get("series_files", {}).get(task.path, {})
+        if self.index_files.is_series_file_unchanged(task.path, digests):
             return {}
         before = {name for baseline in self.baselines for name in baseline.get("unserved", {}).get(task.path, {})}
         found = self.wrong_tags(task)

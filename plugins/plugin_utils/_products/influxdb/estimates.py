@@ -47,12 +47,11 @@ def _query_rate(size: Facts) -> float:
     return QUERY_RATE if size["inmem_index_bytes"] else TSI1_QUERY_RATE
 
 
-def _query_seconds(size: Facts, is_conversion: bool) -> float:
-    """Return the time to show that a restarted server serves the shards."""
+def _query_seconds(size: Facts, sampled: int, is_conversion: bool) -> float:
+    """Return the time to show that a restarted server serves the shards. sampled: the series of which a sample suffices."""
     if is_conversion:  # each shard gets an index of its own, of which the check knows nothing
         return float(size["series"] / TSI1_QUERY_RATE)
-    queried = size["series"] - size.get("sampled_series", 0)
-    return float(queried / _query_rate(size) + size.get("listed_bytes", 0) / LISTING_RATE)
+    return float((size["series"] - sampled) / _query_rate(size) + size.get("listed_bytes", 0) / LISTING_RATE)
 
 
 def _read_seconds(size: Facts, progress: Facts) -> float:
@@ -69,8 +68,9 @@ def upgrade(check: Facts, downtime: float = 0) -> list[Finding]:
     start = START_SECONDS + SHARD_SECONDS * progress["shards_total"]
     start += size["inmem_index_bytes"] / INDEX_RATE + size["wal_values"] / WAL_RATE
     start = downtime or start
-    queries = _query_seconds(size, is_conversion=bool(downtime))
-    verification = VERIFICATION_SECONDS + _read_seconds(size, progress) + queries
+    is_conversion = bool(downtime)
+    verification = VERIFICATION_SECONDS + _read_seconds(size, progress)
+    verification += _query_seconds(size, size.get("sampled_after_trial", 0), is_conversion)
     trial = TRIAL_SECONDS + start + SHARD_SECONDS * progress["shards_total"]
     census = size["index_bytes"] / doubts.INDEX_RATE + progress["bytes_total"] / doubts.BYTE_RATE
     if check.get("full_census") or not size.get("is_reported", True):
@@ -79,7 +79,7 @@ def upgrade(check: Facts, downtime: float = 0) -> list[Finding]:
     else:
         # Only the trial finds out which shards have changed since the server's start.
         possible_counts = min(census, doubts.BUDGET_SECONDS)
-        trial += queries
+        trial += _query_seconds(size, size.get("sampled_series", 0), is_conversion)
     message = (
         f"For {gigabytes(progress['bytes_total'])} of data, expect roughly {rough(start)} of downtime and {rough(verification)} of"
         f" verification while the server runs. A trial, where one runs, adds {rough(trial)} to staging"

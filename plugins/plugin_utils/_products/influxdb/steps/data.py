@@ -42,6 +42,8 @@ def check_data(db: InfluxServer) -> None:
     fleet = db.fleet
     # What an earlier attempt found unserved must not fail this one again.
     query_all = bool(db.node["state"]["unproved"]) or "data-missing" in fleet.accept
+    # InfluxDB 2 is asked for every series, so its baseline needs them all.
+    query_all = query_all or fleet.role == "influxdb2"
     check = db.host.call(
         "influxdb_data_check",
         backup_dir=f"{fleet.state_dir}/backup",

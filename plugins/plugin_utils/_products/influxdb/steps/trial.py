@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Any
 
 from ...._ansible import console
@@ -118,7 +119,13 @@ def try_restart(db: InfluxDB) -> None:
     fleet.staged_detail = "; ".join(filter(None, [fleet.staged_detail, outcome["detail"]]))
     # A shard whose loss is accepted must not fail the verification again.
     damaged = baseline["damaged"] + outcome["lost_shards"]
-    db.data_check = {**db.data_check, "baseline": {**baseline, "damaged": damaged}}
+    served_shards = _mark_tried(baseline.get("served_shards", {}), result.get("probes_passed", ()))
+    db.data_check = {**db.data_check, "baseline": {**baseline, "damaged": damaged, "served_shards": served_shards}}
+
+
+def _mark_tried(notes: Facts, passed: Collection[str]) -> Facts:
+    """Return the check's notes on large shards, each with whether the trial server has served the shard too."""
+    return {shard: {**note, "is_tried": shard in passed} for shard, note in notes.items()}
 
 
 def _is_repair(db: InfluxDB, served: Facts) -> bool:

@@ -20,14 +20,14 @@ def test_durations_are_coarse(seconds, text):
 
 def test_an_upgrade_is_estimated_from_the_check():
     size = {"index_bytes": 3 * GB, "inmem_index_bytes": 3 * GB, "wal_values": 400000, "series": 1000000, "seconds": 180}
-    size |= {"sampled_series": 1000000, "listed_bytes": 0}
+    size |= {"sampled_series": 1000000, "sampled_after_trial": 1000000, "listed_bytes": 0}
     check = {"size": size, "progress": {"shards_total": 50, "bytes_total": 100 * GB, "series_done": 40000}}
     [found] = estimates.upgrade(check)
     assert "For 100.0 GB of data, expect roughly 25 s of downtime and 3 min of verification" in found["message"]
     [tsi1] = estimates.upgrade({**check, "size": {**size, "inmem_index_bytes": 0}})
     assert "roughly 2 s of downtime" in tsi1["message"]
     assert found["message"].endswith("adds 25 s to staging, and up to 15 s more for recently changed shards")
-    [unsampled] = estimates.upgrade({**check, "size": {**size, "sampled_series": 0}})
+    [unsampled] = estimates.upgrade({**check, "size": {**size, "sampled_series": 0, "sampled_after_trial": 0}})
     assert "4 min of verification" in unsampled["message"]
     assert "adds 1 min" in unsampled["message"]
     usage = {"uses": [{"endpoint": estimates.INPUTS["collectd"]}]}

@@ -8,6 +8,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb.steps import (
+    data,
     detection,
     preflight,
     rehearse,
@@ -113,6 +114,27 @@ def test_the_trial_runs_the_version_that_is_to_serve_and_is_removed(direction, p
     assert (tried["package"], "storage" in tried, removed["state"]) == (package, direction == "rollback", "absent")
     assert [one["id"] for one in db.fleet.findings] == ["trial-loss"]
     assert db.data_check["baseline"]["damaged"] == ["db/rp/1", "db/rp/2"]
+
+
+def test_the_baseline_says_which_large_shards_the_trial_server_has_served():
+    notes = {"db/rp/1": {"series": 5}, "db/rp/2": {"series": 6}}
+    served = {"differences": [], "sentence": "", "skipped": [], "lost_shards": []}
+    result = {"comparison": {}, "problem": "", "version": PLAN["to"], "seconds": 1, "served": served}
+    db, modules = node({"influxdb_trial": {**result, "probes_passed": ["db/rp/2"]}}, fleet_new_package=PACKAGE)
+    db.data_check = {**CHECK, "baseline": {**CHECK["baseline"], "served_shards": notes}}
+    trial.try_restart(db)
+    assert modules.arguments("influxdb_trial")[0]["served_shards"] == notes
+    assert db.data_check["baseline"]["served_shards"] == {
+        "db/rp/1": {"series": 5, "is_tried": False},
+        "db/rp/2": {"series": 6, "is_tried": True},
+    }
+
+
+@pytest.mark.parametrize(("role", "query_all"), [("influxdb", False), ("influxdb2", True)])
+def test_the_check_before_a_conversion_queries_every_series(role, query_all):
+    db, modules = node({}, fleet_role=role)
+    data.check_data(db)
+    assert modules.arguments("influxdb_data_check")[0]["query_all"] == query_all
 
 
 @pytest.mark.parametrize(
