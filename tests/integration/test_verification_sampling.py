@@ -6,6 +6,7 @@
 
 import json
 import os
+import zlib
 
 import pytest
 from trial import Trial
@@ -17,7 +18,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial im
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import sampling, serving, tag_index, task
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify.check import Check
 
-HOSTS, SAMPLE = 3000, 40
+HOSTS, SAMPLE, WEEK = 3000, 40, 7 * 86400 * 10**9
 ODD = "m,host=1500\\ ü"
 SHARD = "db/autogen/1"
 tsi1 = pytest.mark.parametrize("index", ["tsi1"])
@@ -176,6 +177,47 @@ def test_one_series_that_a_changed_series_file_hides_is_found(server, change):
     check_and_try(change)
     change.restart(lambda: rename_a_series(server))
     assert 'not served, first in series "m,host=1777"' in change.verify()["differences"][0]
+
+
+def append_tombstone(server):
+    for segment in server.data_dir.glob("db/_series/*/0000"):
+        content = segment.read_bytes()
+        # The entry has the id, the key's length, the measurement with its length, the number of tags, and a length.
+        position = content.find(b"host\x00\x041777")
+        if position >= 0:
+            series_id = content[position - 15 : position - 7]
+            with segment.open("r+b") as stream:
+                os.pwrite(stream.fileno(), b"\x02" + series_id, len(content.rstrip(b"\0")))
+
+
+def append_tag_value_tombstone(server):
+    entry = b"\x08\x00\x01m\x04host\x041777"
+    for partition in server.data_dir.glob("db/*/1/index/*"):
+        with max(partition.glob("*.tsl")).open("ab") as log:
+            log.write(entry + zlib.crc32(entry).to_bytes(4, "big"))
+
+
+@tsi1
+@pytest.mark.parametrize("append", [append_tombstone, append_tag_value_tombstone])
+def test_an_appended_tombstone_leads_to_every_series(server, change, queried, append):
+    check_and_try(change)
+    change.restart(lambda: append(server))
+    queried()
+    differences = change.verify()["differences"]
+    assert len(queried()) > HOSTS
+    if append is append_tombstone:
+        assert 'not served, first in series "m,host=1777"' in differences[0]
+
+
+@tsi1
+def test_new_series_in_another_shard_do_not_prevent_a_sample(server, change, queried):
+    server.write("db", [f"untagged{number} a=1 {WEEK}" for number in range(20)])
+    check_and_try(change)
+    server.write("db", [f"m,host={'n' * 200}{number} a=1 {WEEK}" for number in range(40)])
+    change.restart()
+    queried()
+    assert verified(change)
+    assert len(queried()) < SAMPLE + 60
 
 
 @tsi1

@@ -2,10 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Recognizes that a file of a shard's tsi1 index has lost or changed a byte since an earlier time.
+"""Recognizes that a shard's tsi1 index may no longer find the series that it found at an earlier time.
 
-The server appends to these files, so the digest of a file is a length, and the checksum of that many bytes. The series file of the
-database counts as a part of the index, which refers to it. Files that have appeared since are not examined.
+The digest of a file is a length, and the checksum of that many bytes. The shard's own files must be as they were, unless the server
+has compacted them. The database's series file, to which the index refers, may have grown, but only by new series: one appended
+tombstone hides a series in every shard, and leaves the server's count as it is.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -13,18 +14,22 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import io
+import json
 import os
 import zlib
 
 from ..._host.paths import list_dir, os_path
-from ..formats.series_file import SERIES
+from ..formats import series_file
 from ..formats.shard import unless_removed
 from ..formats.tsm_file import CHUNK
 
 try:
-    from typing import Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Dict, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+LOG = ".tsl"
+UNFINISHED = (".compacting", ".initializing", ".tmp")
 
 
 class IndexFiles(object):
@@ -34,7 +39,7 @@ class IndexFiles(object):
         # type: (str) -> None
         self._data_dir = data_dir
         self._series_digests = {}  # type: Dict[str, Dict[str, List[int]]]
-        self._checksums = {}  # type: Dict[Tuple[str, int], Optional[int]]
+        self._verdicts = {}  # type: Dict[Tuple[str, str], bool]
 
     def digests(self, shard):
         # type: (str) -> Dict[str, Dict[str, List[int]]]
@@ -51,22 +56,25 @@ class IndexFiles(object):
 
     def are_unchanged(self, shard, digests):
         # type: (str, Dict[str, Dict[str, List[int]]]) -> bool
-        """Return whether the series file, and those of the shard's files that still exist, have kept their content.
-
-        The shard's files may all be gone, because InfluxDB 1.12 compacts the older ones when it starts.
-        """
-        for name, (length, checksum) in digests["index"].items():
-            if self._checksum(os.path.join(self._index(shard), name), length) not in (checksum, None):
+        """Return whether nothing but new series and compactions has changed the index and the series file."""
+        for name, digest in _digests(self._index(shard)).items():
+            if name in digests["index"]:
+                if digest != digests["index"][name]:
+                    return False
+            elif name.endswith(LOG) and digest[0]:  # a compaction writes a .tsi file, and begins an empty log
                 return False
         return self.is_series_file_unchanged(shard, digests["series"])
 
     def is_series_file_unchanged(self, path, digests):
         # type: (str, Dict[str, List[int]]) -> bool
+        """Return whether the series file of a shard or a retention policy has only gained series."""
         directory = self._series_file(path)
-        for name, (length, checksum) in digests.items():
-            if self._checksum(os.path.join(directory, name), length) != checksum:
-                return False
-        return bool(digests)
+        question = (directory, json.dumps(digests, sort_keys=True))
+        if question not in self._verdicts:
+            self._verdicts[question] = False
+            with unless_removed():
+                self._verdicts[question] = bool(digests) and _has_only_gained_series(directory, digests)
+        return self._verdicts[question]
 
     def _index(self, shard):
         # type: (str) -> str
@@ -75,31 +83,42 @@ class IndexFiles(object):
     def _series_file(self, path):
         # type: (str) -> str
         database = os_path(path).split(os.sep)[0]
-        return os.path.join(self._data_dir, database, SERIES)
+        return os.path.join(self._data_dir, database, series_file.SERIES)
 
-    def _checksum(self, path, length):
-        # type: (str, int) -> Optional[int]
-        """Return the checksum of the beginning of a file, or None if it does not exist."""
-        if (path, length) not in self._checksums:
-            self._checksums[path, length] = None
-            with unless_removed():
-                self._checksums[path, length] = _checksum(path, length)
-        return self._checksums[path, length]
+
+def _has_only_gained_series(directory, digests):
+    # type: (str, Dict[str, List[int]]) -> bool
+    for name, (length, checksum) in digests.items():
+        if _checksum(os.path.join(directory, name), length) != checksum:
+            return False
+    for name in _file_names(directory):
+        if series_file.SEGMENT.match(os.path.basename(name)):
+            known_length = digests.get(name, [0])[0]
+            if not series_file.has_only_insertions(os.path.join(directory, name), known_length):
+                return False
+    return True
+
+
+def _file_names(directory):
+    # type: (str) -> List[str]
+    """Return PARTITION/NAME for each finished file of an index or a series file."""
+    names = []
+    partitions = [name for name in list_dir(directory) if name.isdigit()]
+    for partition in partitions:
+        for name in list_dir(os.path.join(directory, partition)):
+            if name != "MANIFEST" and not name.endswith(UNFINISHED):
+                names.append(os.path.join(partition, name))
+    return names
 
 
 def _digests(directory):
     # type: (str) -> Dict[str, List[int]]
     digests = {}
-    for partition in list_dir(directory):
-        if not partition.isdigit():
-            continue
-        for name in list_dir(os.path.join(directory, partition)):
-            if name == "MANIFEST" or name.endswith((".compacting", ".initializing", ".tmp")):
-                continue
-            path = os.path.join(directory, partition, name)
-            with unless_removed():
-                length = _used_length(path)
-                digests[os.path.join(partition, name)] = [length, _checksum(path, length)]
+    for name in _file_names(directory):
+        path = os.path.join(directory, name)
+        with unless_removed():
+            length = _used_length(path)
+            digests[name] = [length, _checksum(path, length)]
     return digests
 
 
