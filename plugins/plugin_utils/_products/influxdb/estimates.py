@@ -18,8 +18,10 @@ TRIAL_SECONDS, VERIFICATION_SECONDS, MIGRATION_SECONDS = 1, 2.5, 30
 """What these take without data."""
 INDEX_RATE, WAL_RATE = 130e6, 400e3
 """Bytes of TSM indexes from which a start builds inmem in a second, and values of the WAL that it replays."""
-QUERY_RATE, TSI1_QUERY_RATE = 16000, 8000
-"""Series per second that are queried one by one."""
+OPENING_RATE = 300e6
+"""Bytes of TSM indexes that a start with tsi1 opens in a second."""
+QUERY_RATE, CONVERTED_QUERY_RATE = 16000, 8000
+"""Series per second that are queried one by one, and the same after a conversion to 2.x."""
 CHECK_RATE, LISTING_RATE = 120e6, 200e6
 """Bytes of TSM indexes per second whose blocks the check examines, and whose series a later pass lists."""
 READ_RATE = 800e6
@@ -43,20 +45,16 @@ def gigabytes(size: float) -> str:
     return f"{size / 1e9:.1f} GB" if size >= 1e8 else "less than 0.1 GB"
 
 
-def _query_rate(size: Facts) -> float:
-    return QUERY_RATE if size["inmem_index_bytes"] else TSI1_QUERY_RATE
-
-
 def _query_seconds(size: Facts, sampled: int, is_conversion: bool) -> float:
     """Return the time to show that a restarted server serves the shards. sampled: the series of which a sample suffices."""
     if is_conversion:  # each shard gets an index of its own, of which the check knows nothing
-        return float(size["series"] / TSI1_QUERY_RATE)
-    return float((size["series"] - sampled) / _query_rate(size) + size.get("listed_bytes", 0) / LISTING_RATE)
+        return float(size["series"] / CONVERTED_QUERY_RATE)
+    return float((size["series"] - sampled) / QUERY_RATE + size.get("listed_bytes", 0) / LISTING_RATE)
 
 
 def _read_seconds(size: Facts, progress: Facts) -> float:
     """Return the time to read all files again. What the check took beyond its own work, it waited for the disk or the server."""
-    own_work = size["index_bytes"] / CHECK_RATE + progress["series_done"] / _query_rate(size)
+    own_work = size["index_bytes"] / CHECK_RATE + progress["series_done"] / QUERY_RATE
     return float(max(progress["bytes_total"] / READ_RATE, size["seconds"] - own_work))
 
 
@@ -67,6 +65,7 @@ def upgrade(check: Facts, downtime: float = 0) -> list[Finding]:
         return []
     start = START_SECONDS + SHARD_SECONDS * progress["shards_total"]
     start += size["inmem_index_bytes"] / INDEX_RATE + size["wal_values"] / WAL_RATE
+    start += (size["index_bytes"] - size["inmem_index_bytes"]) / OPENING_RATE
     start = downtime or start
     is_conversion = bool(downtime)
     verification = VERIFICATION_SECONDS + _read_seconds(size, progress)

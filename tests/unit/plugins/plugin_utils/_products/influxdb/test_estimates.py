@@ -25,7 +25,7 @@ def test_an_upgrade_is_estimated_from_the_check():
     [found] = estimates.upgrade(check)
     assert "For 100.0 GB of data, expect roughly 25 s of downtime and 3 min of verification" in found["message"]
     [tsi1] = estimates.upgrade({**check, "size": {**size, "inmem_index_bytes": 0}})
-    assert "roughly 2 s of downtime" in tsi1["message"]
+    assert "roughly 10 s of downtime" in tsi1["message"]
     assert found["message"].endswith("adds 25 s to staging, and up to 15 s more for recently changed shards")
     [unsampled] = estimates.upgrade({**check, "size": {**size, "sampled_series": 0, "sampled_after_trial": 0}})
     assert "4 min of verification" in unsampled["message"]
