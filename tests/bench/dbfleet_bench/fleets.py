@@ -130,11 +130,11 @@ class Fleet:
         variables = json.dumps({name: str(value) for name, value in extra.items()})
         return [str(program), str(file), "-i", str(self.inventory), "-e", variables]
 
-    def run(self, command: list[str], name: str = "run") -> Finished:
+    def run(self, command: list[str], name: str = "run", limit: float = PATIENCE) -> Finished:
         """Run a command on the controller and require it to succeed."""
         output = self.bench.folder / "output" / f"{self.label}-{name}.txt"
         output.parent.mkdir(parents=True, exist_ok=True)
-        return finish(self.bench.installation.start(command, output), output)
+        return finish(self.bench.installation.start(command, output), output, limit)
 
 
 @dataclass(frozen=True)
@@ -157,9 +157,9 @@ class Finished:
     """Resident memory of the largest single process."""
 
 
-def finish(process: subprocess.Popen[bytes], output: Path) -> Finished:
-    """Wait for a process. Raise ToolError if it fails."""
-    alarm = threading.Timer(PATIENCE, os.killpg, (process.pid, signal.SIGKILL))
+def finish(process: subprocess.Popen[bytes], output: Path, limit: float = PATIENCE) -> Finished:
+    """Wait for a process, at most limit seconds. Raise ToolError if it fails."""
+    alarm = threading.Timer(limit, os.killpg, (process.pid, signal.SIGKILL))
     alarm.daemon = True
     alarm.start()
     try:
