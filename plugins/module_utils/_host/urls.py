@@ -12,7 +12,8 @@ import re
 
 from .._errors import MASK
 
-URL = re.compile(r"://[^\s\"']+")
+URL = re.compile(r"://\S+")
+"""A password may have quotes, so only a blank ends a URL."""
 
 
 def masked_url(url):
