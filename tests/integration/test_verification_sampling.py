@@ -235,6 +235,12 @@ def test_the_tags_are_queried_again_only_if_the_series_file_has_changed(server, 
 
 
 @tsi1
+def test_a_tsi1_shard_gets_no_note_unless_the_server_reports_its_series(change, monkeypatch):
+    monkeypatch.setattr(Api, "shard_sizes", lambda _api, _name: {})
+    assert change.check()["baseline"]["served_shards"] == {}
+
+
+@tsi1
 def test_a_shard_with_unserved_data_gets_no_note(server, change):
     server.stop()
     rename_a_series(server)

@@ -85,8 +85,8 @@ class Check(job.Job):
             found = {}  # type: Dict[str, Any]
             if self.params["level"] != "metadata":
                 found = self._search(task, live)
-            result["size"] = _size(live)  # this reads what the search has left out, which may hold a field in two types
-            result["conflict"] = self._conflict(task.path, live)
+            live.count_series()  # reads what the search has left out, which may hold a field in two types
+            result.update(conflict=self._conflict(task.path, live), size=_size(live))
             if found and is_served(found) and not self.params["cluster"]:
                 result["note"] = self._sampling.note(task, live)
         result["unserved"] = ["The server set {0} aside as corrupt".format(path) for path in shards.set_aside(directory)]
