@@ -113,7 +113,7 @@ def test_a_preflight_hook_adds_findings_in_both_directions(fleet, tmp_path):
     run = one.run(*option.split())
     assert run.code == 0, run.text
     assert [found["id"] for found in run.nodes["influx1"]["findings"] if found["accepted"]] == ["change-freeze"]
-    one.sh("influx1", 'test -z "$(ls /home/deploy/.ansible/tmp)"')
+    one.sh("influx1", 'test ! -e /var/lib/dbfleet/bytecode && test -z "$(ls /home/deploy/.ansible/tmp)"')
 
     (tmp_path / "broken.yml").write_text("- fail: {msg: 'No {{ fleet_direction }}'}\n", encoding="utf-8")
     back = {"playbook": "rollback", "fleet_hosts": "all", "fleet_hook_preflight": str(tmp_path / "broken.yml")}

@@ -27,7 +27,7 @@ from dbfleet_bench.whole.server import Server, Upgrade, server
 from dbfleet_lab.shell import LabError
 
 BASELINE_SECONDS, QUERY_PAUSE, SAMPLE_PAUSE, MEMORY_PAUSE = 10, 0.5, 0.1, 1
-BACKUP_TARGET, MEMORY_TARGET = 10, 150
+BACKUP_TARGET, CPU_TARGET, MEMORY_TARGET = 10, 11.8, 150
 
 
 @dataclass(frozen=True)
@@ -99,6 +99,8 @@ def upgrade_in_use(one: Server, shape: Shape) -> Measurement:
         _sampling(memory, MEMORY_PAUSE) as megabytes,
     ):
         upgrade = one.measure_upgrade()
+    if not any(megabytes):
+        raise ToolError("No process of the collection was seen on the node")
     figures = [Figure("Whole run", upgrade.seconds, "s")]
     figures += [Figure(name.capitalize(), seconds, "s") for name, seconds in upgrade.measured.items()]
     figures.append(Figure("The collection's largest process on the node", max(megabytes), "MB", MEMORY_TARGET))
@@ -126,7 +128,7 @@ def _server(idle: list[tuple[float, float, float]], used: list[tuple[float, floa
     (idle_seconds, idle_cpu), (seconds, cpu) = (
         (one[-1][0] - one[0][0], one[-1][1] - one[0][1]) for one in (idle, used)
     )
-    yield Figure("Live server's CPU before its stop", cpu, "s")
+    yield Figure("Live server's CPU before its stop", cpu, "s", CPU_TARGET)
     yield Figure("The clients' share, at the rate before the run", seconds * idle_cpu / idle_seconds, "s")
     yield Figure("Live server's memory before the run", used[0][2], "MB")
     yield Figure("Live server's peak memory", max(one[2] for one in used), "MB")
