@@ -283,3 +283,12 @@ def test_the_trial_finds_one_series_that_only_the_live_server_has_in_its_series_
     result = try_restart()
     assert result["probes_passed"] == []
     assert 'first in series "m,host=1777"' in result["served"]["differences"][0]
+
+
+@tsi1
+def test_the_tags_of_a_policy_are_queried_before_its_shards(change, monkeypatch):
+    paths = []
+    monkeypatch.setattr(Check, "shard", lambda _check, task: paths.append(task.path) or {})
+    monkeypatch.setattr(Check, "policy", lambda _check, task: paths.append(task.path) or {})
+    Check(change.params(workers=1, interval=0)).run()
+    assert paths == ["db/autogen", SHARD]

@@ -169,8 +169,10 @@ class Job(object):
             for path, found in files.items()
         ]  # type: List[List[Any]]
         tasks.sort(key=lambda task: (-task[1], task[0]))
-        tasks += [[path, None, 0] for path in sorted({os.path.dirname(path) for path in files if self.has_series_ids(os_path(path))})]
-        self.state = {"tasks": tasks, "memos": {}, "results": {}, "since": time.time(), "seconds": 0, "bytes_before": 0}
+        # A retention policy's queries visit all of its shards, so they are the longest task.
+        policies = {os.path.dirname(path) for path in files if self.has_series_ids(os_path(path))}
+        policy_tasks = [[path, None, 0] for path in sorted(policies)]  # type: List[List[Any]]
+        self.state = {"tasks": policy_tasks + tasks, "memos": {}, "results": {}, "since": time.time(), "seconds": 0, "bytes_before": 0}
         return self.state
 
     def _adopt(self, packed):
