@@ -15,6 +15,7 @@ import test_cloudant_lb
 from conftest import CORE, installation, packages
 from influxdb2_fleet import NODE, V1, start
 from test_cloudant_db import cluster  # noqa: F401  # pylint: disable=unused-import
+from test_cloudant_local import local  # noqa: F401  # pylint: disable=unused-import
 from test_influxdb_enterprise import DATA, METAS, OPTIONS, ROLLBACK, Cluster
 from test_influxdb_legacy import Legacy, fill
 from test_influxdb_to_enterprise import ADMIN, server  # noqa: F401  # pylint: disable=unused-import
@@ -173,6 +174,13 @@ def test_couchdb(cluster):  # noqa: F811 (the fixture)
     plant_in_couchdb(nodes.couch("db1"))
     nodes.set("db2", "chttpd_auth", "secret", "planted-chttpd-auth")
     require_no_secrets(nodes, ["db1", "db2"], nodes.run(*VERBOSE))
+
+
+def test_cloudant_local(local):  # noqa: F811 (the fixture)
+    nodes = local("--nodes", "2", "--balancers", "1")
+    plant_in_couchdb(nodes.couch("db1"))
+    upgrades = nodes.run(*VERBOSE), nodes.run(*VERBOSE, playbook="cloudant_lb")
+    require_no_secrets(nodes, ["db1", "db2", "lb1"], *upgrades)
 
 
 def test_a_migration_into_a_couchdb_cluster(move):  # noqa: F811 (the fixture)
