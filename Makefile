@@ -35,7 +35,7 @@ test-all: ## "make test" plus the rest of the matrix; run it before a release
 test-extra: ## only what "make test-all" adds to "make test"
 	@$(PYTHON) tests/tools/phases.py lab $(EXTRA_PHASES)
 
-lint: ## ruff, mypy, yamllint, shellcheck, actionlint, ansible-lint
+lint: ## ruff, black, mypy, yamllint, shellcheck, actionlint, ansible-lint
 	@$(PYTHON) tests/tools/lint.py
 
 docs: ## generate docs/reference and CHANGELOG.md
@@ -119,7 +119,7 @@ bench: lab ## measure downtime and controller cost
 demo: ## watch an upgrade of three lab nodes
 	@tests/tools/demo
 
-format: ## format the Python code with ruff
+format: ## format the Python code
 	@$(PYTHON) tests/tools/lint.py --format
 
 clean: ## remove the lab and the tool environments

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run every linter, each over a copy of the tree, so that none leaves a cache in the checkout.
 
---format has ruff format the Python code of the checkout instead.
+--format formats the Python code of the checkout instead: node code with Black, and the rest with ruff.
 """
 
 from __future__ import annotations
@@ -55,6 +55,7 @@ def lint() -> bool:
     tools = venvs.environment("lint") / "bin"
     if sys.argv[1:] == ["--format"]:
         common.run(tools / "ruff", "format", "--no-cache", ".", cwd=common.REPOSITORY)
+        common.run(tools / "black", "--quiet", ".", cwd=common.REPOSITORY)
         return True
     tree = common.copy_tree("lint")
     ansible = common.ansible_settings(tools, common.collections_path(tree))
@@ -64,6 +65,7 @@ def lint() -> bool:
                 common.run, tools / "ruff", "check", "--no-cache", "--output-format", "concise", ".", cwd=tree
             ),
             "ruff format": partial(common.run, tools / "ruff", "format", "--no-cache", "--check", ".", cwd=tree),
+            "black": partial(common.run, tools / "black", "--check", ".", cwd=tree),
             "mypy": partial(check_types, tools / "mypy", tree),
             "yamllint": partial(common.run, tools / "yamllint", "--strict", ".", cwd=tree),
             "shellcheck": partial(check_shell, tools / "shellcheck", tree),
