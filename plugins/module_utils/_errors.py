@@ -16,7 +16,9 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 MASK = "********"
-MESSAGE_KEY = re.compile(r"(^|_)(msg|message|error|exception|warning|problem|reason|refusal|log|stdout|stderr|output)s?(_|$)")
+MESSAGE_KEY = re.compile(
+    r"(^|_)(msg|message|error|exception|warning|problem|reason|refusal|log|stdout|stderr|output)s?(_|$)"
+)
 """Keys of a result below which sentences may quote a server or a program."""
 DATA_KEYS = ("metadata", "fingerprint", "security", "uses")
 """Keys below which everything is data: a database called "logs" holds no messages."""
@@ -45,7 +47,9 @@ class FleetError(Exception):
 def split_remedy(error):
     # type: (Any) -> List[str]
     """Split an error, or its message in a task result, into the description and the remedy. Either may be empty."""
-    return [part.rstrip(".") for part in ("%s" % (error,)).partition(". What to do: ")[::2]]  # % keeps unicode on Python 2
+    return [
+        part.rstrip(".") for part in ("%s" % (error,)).partition(". What to do: ")[::2]
+    ]  # % keeps unicode on Python 2
 
 
 def problem_of(error):

@@ -63,7 +63,9 @@ def describe(options, run, now, root=""):
     return {
         "node": dict(
             products[0],
-            unprotected_conffiles=unprotected_conffiles([one["package"] for one in products], options["state_dir"], run, root),
+            unprotected_conffiles=unprotected_conffiles(
+                [one["package"] for one in products], options["state_dir"], run, root
+            ),
             machine=machine(init, run, now),
             state=state(options["state_dir"]),
             disk={"state_dir": disk(options["state_dir"])},
@@ -95,7 +97,8 @@ def _product(names, options, init, run, root):
         "processes": processes,
         "containers": containers.names(names["program"], run, root + "/proc"),
         "environment": procfs.environment(main, prefix, root + "/proc") if main and prefix else {},
-        "has_proxy": bool(main) and any(name.lower() in PROXIES for name in procfs.environment(main, "", root + "/proc") or ()),
+        "has_proxy": bool(main)
+        and any(name.lower() in PROXIES for name in procfs.environment(main, "", root + "/proc") or ()),
     }
 
 
@@ -109,10 +112,18 @@ def _in_container(names, options, run):
     processes = [dict(one, service=True, unit=None) for one in server.processes(names["program"])[:1]]
     found = dict(server.service(""), enabled=selected["enabled"], unit_files=selected["files"])
     variables = server.next_variables("", [])
-    named = re.findall(r"/\S+\.conf\b", " ".join([variables.get("INFLUXDB_CONFIG_PATH", "")] + server.invocation()["args"]))
+    named = re.findall(
+        r"/\S+\.conf\b", " ".join([variables.get("INFLUXDB_CONFIG_PATH", "")] + server.invocation()["args"])
+    )
     configs = [server.layout.host_path(path) for path in named or ["/etc/influxdb/influxdb.conf"]]
-    edited = [restart.EDITED.format(path) for path in configs for one in processes if restart.is_newer(path, one["started"])]
-    owners = survey.describe(dict(packaged, installed=False), found, [], run) if options.get("survey", True) else {"found": []}
+    edited = [
+        restart.EDITED.format(path) for path in configs for one in processes if restart.is_newer(path, one["started"])
+    ]
+    owners = (
+        survey.describe(dict(packaged, installed=False), found, [], run)
+        if options.get("survey", True)
+        else {"found": []}
+    )
     owners["found"] += [{"kind": "images", "name": name, "source": source} for name, source in selected["updaters"]]
     return {
         "package": packaged,

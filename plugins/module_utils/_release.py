@@ -15,8 +15,16 @@ _NUMBER = "(?:0|[1-9][0-9]{0,5})"
 _CANDIDATE = "(?:alpha|beta|rc|pre|dev|nightly)[.-]?[0-9]*|n[0-9]{8,12}"
 FORM = re.compile(
     "v?(?:" + _NUMBER + ":)?"  # the package epoch
-    r"(?P<release>[01](?:\." + _NUMBER + "){3}|" + _NUMBER + r"(?:\." + _NUMBER + "){2})"  # Cloudant Local has four parts
-    r"(?:(?:\." + _NUMBER + "){1,2}(?=-[0-9]|~))?"  # Apache's rebuilds of CouchDB 3.2.1: 3.2.1.1-1.el8, 3.2.1.1~bookworm
+    r"(?P<release>[01](?:\."
+    + _NUMBER
+    + "){3}|"
+    + _NUMBER
+    + r"(?:\."
+    + _NUMBER
+    + "){2})"  # Cloudant Local has four parts
+    r"(?:(?:\."
+    + _NUMBER
+    + "){1,2}(?=-[0-9]|~))?"  # Apache's rebuilds of CouchDB 3.2.1: 3.2.1.1-1.el8, 3.2.1.1~bookworm
     "(?:[-~._]?(?P<candidate>" + _CANDIDATE + "))?"
     "(?:[-_]c(?P<enterprise>" + _NUMBER + r"(?:\." + _NUMBER + "){2}))?"
     r"(?:\+[a-z][0-9a-z.]*)?"  # repacked sources: 1.1.1+dfsg1

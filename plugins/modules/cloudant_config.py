@@ -107,7 +107,10 @@ def execute(params, check_mode):
             changed = own.settle(params["version"], not check_mode)
         return {"changed": bool(changed), "files": changed, "preserve": own.preserved()}
     except EnvironmentError as error:
-        raise FleetError("Cannot edit the configuration: {0}".format(error), remedy="check etc_dir, its free space and its attributes")
+        raise FleetError(
+            "Cannot edit the configuration: {0}".format(error),
+            remedy="check etc_dir, its free space and its attributes",
+        )
 
 
 if __name__ == "__main__":

@@ -92,8 +92,14 @@ def execute(params, check_mode):
     names = [own_name(client, node["host"]) or node["name"] for client, node in zip(clients, params["nodes"])]
     missing = sorted(set(clients[0].membership()["cluster_nodes"]) - set(names))
     if missing:
-        raise FleetError("No address is given for {0}".format(name_list(missing)), remedy="list every member in nodes", reason="members")
-    return SecuritySync(dict(zip(names, clients)), names[0], check_mode, params["disputed"]).run(params["wait"], time.time, time.sleep)
+        raise FleetError(
+            "No address is given for {0}".format(name_list(missing)),
+            remedy="list every member in nodes",
+            reason="members",
+        )
+    return SecuritySync(dict(zip(names, clients)), names[0], check_mode, params["disputed"]).run(
+        params["wait"], time.time, time.sleep
+    )
 
 
 if __name__ == "__main__":

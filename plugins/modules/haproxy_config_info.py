@@ -75,7 +75,9 @@ ARGUMENTS = {
 
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    error = validate(params["program"], service_start(params["service"], params["program"], params["pid"]), params["config"])
+    error = validate(
+        params["program"], service_start(params["service"], params["program"], params["pid"]), params["config"]
+    )
     return {"changed": False, "valid": not error, "error": error}
 
 

@@ -171,7 +171,14 @@ class WatchFiles(object):
         directory = os.path.dirname(self.path)
         if not os.path.isdir(directory):
             os.makedirs(directory, 0o700)
-        record = {"url": url, "requests": 0, "failures": 0, "slowest": 0.0, "outages": [], "finished": False}  # type: Record
+        record = {
+            "url": url,
+            "requests": 0,
+            "failures": 0,
+            "slowest": 0.0,
+            "outages": [],
+            "finished": False,
+        }  # type: Record
         self.save(record)
         return record
 

@@ -113,8 +113,13 @@ def describe(params, _check_mode):
     wait_for_swap(params["state_dir"], params["wait"], time.sleep)  # it may replace the package
     image = runtime().selection.get("package")
     is_v2 = image == PACKAGE if image else installed.package(PACKAGE, run_command)["installed"]
-    names = {"package": PACKAGE if is_v2 else params["previous_package"], "program": os.path.basename(params["program"])}
-    node = _node_info.inspect_node(dict(params, wait=0, environment_prefix="", others=[], files=[], **names), os.geteuid())["node"]
+    names = {
+        "package": PACKAGE if is_v2 else params["previous_package"],
+        "program": os.path.basename(params["program"]),
+    }
+    node = _node_info.inspect_node(
+        dict(params, wait=0, environment_prefix="", others=[], files=[], **names), os.geteuid()
+    )["node"]
     return {
         "changed": False,
         "node": node,

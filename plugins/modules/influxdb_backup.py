@@ -172,4 +172,8 @@ REQUIRED = [("kind", kind, ["dest"]) for kind in KINDS if kind != "none"]
 
 
 if __name__ == "__main__":
-    run_module(lambda params, check: backup(params, runtime().tool(params["dest"]), time.time, check), ARGUMENTS, required_if=REQUIRED)
+    run_module(
+        lambda params, check: backup(params, runtime().tool(params["dest"]), time.time, check),
+        ARGUMENTS,
+        required_if=REQUIRED,
+    )

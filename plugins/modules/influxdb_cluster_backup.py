@@ -131,7 +131,9 @@ def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     result = backup(params, local_meta_node(params), run_command, time.time, check_mode)
     if result["unconfirmed"]:
-        result["warnings"] = ["The backup has no points of these shards; check that they are empty: " + name_list(result["unconfirmed"])]
+        result["warnings"] = [
+            "The backup has no points of these shards; check that they are empty: " + name_list(result["unconfirmed"])
+        ]
     return result
 
 

@@ -295,7 +295,9 @@ SPEC = spec(**dict(data_nodes.ARGUMENTS, **OPTIONS))
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     compares = params["compare_since"] is not None
-    found = dict(read_cluster(dict(params, shards=params["shards"] or compares), MetaNode), changed=False)  # type: Dict[str, Any]
+    found = dict(
+        read_cluster(dict(params, shards=params["shards"] or compares), MetaNode), changed=False
+    )  # type: Dict[str, Any]
     nodes = data_nodes.DataNodes(params, found["members"])
     if params["license"]:
         found["license_expiry"] = nodes.license_expiry()

@@ -144,7 +144,9 @@ ARGUMENTS = arguments(
 
 if __name__ == "__main__":
     run_module(
-        lambda params, check_mode: restore(params, local_meta_node(params), run_command, time.time, time.sleep, check_mode),
+        lambda params, check_mode: restore(
+            params, local_meta_node(params), run_command, time.time, time.sleep, check_mode
+        ),
         ARGUMENTS,
         required_by={"replication": ["database"]},
     )

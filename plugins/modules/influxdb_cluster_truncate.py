@@ -80,7 +80,10 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SPEC = spec(delay={"type": "int", "default": 60}, accept={"type": "list", "elements": "str", "default": [], "choices": [ACCEPT_FUTURE]})
+SPEC = spec(
+    delay={"type": "int", "default": 60},
+    accept={"type": "list", "elements": "str", "default": [], "choices": [ACCEPT_FUTURE]},
+)
 
 
 def execute(params, check_mode):

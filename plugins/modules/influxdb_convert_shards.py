@@ -120,7 +120,15 @@ ARGUMENTS = dict(
 def convert_shards(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     work = Conversion(params, run_command)
-    result = {"changed": False, "kept": path_text(work.kept), "shards": [], "points": 0, "filtered": 0, "bytes": 0, "notes": []}
+    result = {
+        "changed": False,
+        "kept": path_text(work.kept),
+        "shards": [],
+        "points": 0,
+        "filtered": 0,
+        "bytes": 0,
+        "notes": [],
+    }
     if params["state"] == "rehearsed":
         return dict(result, **({} if check_mode else rehearse(params, run_command, time.sleep)))
     meta = os.path.realpath(os_path(params["meta_dir"]))

@@ -214,9 +214,15 @@ PLAN = dict(
     rollback_ready={"type": "dict", "required": True, "options": READY},
     context={"type": "dict", "default": {}},
 )
-ROLLBACK = dict({key: PLAN[key] for key in ("ready", "rollback_ready", "context")}, config={"type": "str", "no_log": True})
+ROLLBACK = dict(
+    {key: PLAN[key] for key in ("ready", "rollback_ready", "context")}, config={"type": "str", "no_log": True}
+)
 OPTIONS = {
-    "state": {"type": "str", "required": True, "choices": ["data_node", "prepared", "stopped", "standalone", "verified"]},
+    "state": {
+        "type": "str",
+        "required": True,
+        "choices": ["data_node", "prepared", "stopped", "standalone", "verified"],
+    },
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "plan": {"type": "dict", "options": PLAN},
     "rollback": {"type": "dict", "options": ROLLBACK},
@@ -228,4 +234,9 @@ OPTIONS = {
 if __name__ == "__main__":
     signal.signal(signal.SIGHUP, signal.SIG_IGN)  # a lost connection must not interrupt the package manager
     os.umask(0o022)
-    run_module(converge, OPTIONS, required_if=[("state", "prepared", ["rollback"])], required_together=[("username", "password")])
+    run_module(
+        converge,
+        OPTIONS,
+        required_if=[("state", "prepared", ["rollback"])],
+        required_together=[("username", "password")],
+    )

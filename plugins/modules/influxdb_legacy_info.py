@@ -199,7 +199,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 PARTS = ["metadata", "shards", "storage"]
 OPTIONS = dict(
-    ARGUMENTS, gather={"type": "list", "elements": "str", "choices": PARTS + ["migration"], "default": PARTS}, **STORAGE_ARGUMENTS
+    ARGUMENTS,
+    gather={"type": "list", "elements": "str", "choices": PARTS + ["migration"], "default": PARTS},
+    **STORAGE_ARGUMENTS
 )
 
 

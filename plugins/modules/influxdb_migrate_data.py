@@ -190,7 +190,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def migrate(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    limit = params["stall_timeout"] if params["limit"] is None else params["limit"]  # the action plugin always sets limit
+    limit = (
+        params["stall_timeout"] if params["limit"] is None else params["limit"]
+    )  # the action plugin always sets limit
     return Migration(connect(params), params, time.time, time.sleep).ensure(limit, check_mode)
 
 

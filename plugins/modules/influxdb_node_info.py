@@ -102,7 +102,12 @@ def inspect_node(options, uid):
     """Return the result of the module."""
     seen = node.inspect_node(dict(options, environment_prefix="INFLUXDB_", others=[]), uid)
     seen["node"]["reverted"] = reverted_settings(options["state_dir"])
-    return {"changed": False, "node": seen["node"], "files": seen["files"], "folders": scan_directories(options, seen["node"]["service"])}
+    return {
+        "changed": False,
+        "node": seen["node"],
+        "files": seen["files"],
+        "folders": scan_directories(options, seen["node"]["service"]),
+    }
 
 
 def scan_directories(options, service):

@@ -175,7 +175,7 @@ OPTIONS = dict(
     shard_duration={"type": "str", "aliases": ["shardDuration"]},
     replication_factor={"type": "int", "aliases": ["replicationFactor"]},
     split={"type": "int"},
-    force={"type": "bool", "default": False}
+    force={"type": "bool", "default": False},
 )
 
 
@@ -184,7 +184,9 @@ def change(params, check_mode):
     client = connect(params)
     values = {name: params[name] for name in VALUES if params[name] is not None}
     if check_mode and params["state"] == "present" and parse_version(client.version())[:2] == (0, 7):
-        require_valid(client, [dict(dict(DEFAULTS, regex=""), database=database, **values) for database in params["database"]])
+        require_valid(
+            client, [dict(dict(DEFAULTS, regex=""), database=database, **values) for database in params["database"]]
+        )
         return {"changed": True, "before": [], "spaces": [], "warnings": [STILL_0_7]}
     space = ShardSpace(client, params["database"], params["name"])
     if params["state"] == "absent":

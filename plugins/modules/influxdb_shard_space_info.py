@@ -133,4 +133,6 @@ OPTIONS = dict(ARGUMENTS, database={"type": "str"}, data_age={"type": "str"})
 
 
 if __name__ == "__main__":
-    run_module(lambda params, _check_mode: read_spaces(connect(params), params["database"], params["data_age"]), OPTIONS)
+    run_module(
+        lambda params, _check_mode: read_spaces(connect(params), params["database"], params["data_age"]), OPTIONS
+    )

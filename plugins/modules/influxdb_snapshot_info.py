@@ -113,7 +113,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-ARGUMENTS = dict(DIRECTORY_OPTIONS, backup_dir={"type": "path", "required": True}, check_restore={"type": "bool", "default": False})
+ARGUMENTS = dict(
+    DIRECTORY_OPTIONS, backup_dir={"type": "path", "required": True}, check_restore={"type": "bool", "default": False}
+)
 ARGUMENTS.update(snapshot.FILE_OPTIONS)
 
 
@@ -128,7 +130,11 @@ def read_users(meta_dirs):
         except FleetError:
             continue
         databases = [{"name": one["name"]} for one in stored["databases"]]
-        found[side] = {"users": stored["users"], "databases": databases, "password_digests": meta_file.password_digests(path)}
+        found[side] = {
+            "users": stored["users"],
+            "databases": databases,
+            "password_digests": meta_file.password_digests(path),
+        }
     return found
 
 
@@ -147,7 +153,11 @@ def describe(params):
         "in_use": any(os.path.exists(os.path.join(backup_dir, name)) for name in (snapshot.CHECKED, "snapshots")),
         "restore_problem": problem,
         "is_due": is_due,
-        "users": read_users({"snapshot": restore.source.dirs["meta"], "current": dirs["meta"]}) if is_due and "meta" in dirs else {},
+        "users": (
+            read_users({"snapshot": restore.source.dirs["meta"], "current": dirs["meta"]})
+            if is_due and "meta" in dirs
+            else {}
+        ),
         "next": placement.plan(dirs, backup_dir),
     }
 

@@ -102,4 +102,6 @@ def keep(paths, dest, attempt, check_mode):
 
 
 if __name__ == "__main__":
-    run_module(lambda params, check_mode: keep(params["paths"], params["dest"], params["attempt"], check_mode), ARGUMENTS)
+    run_module(
+        lambda params, check_mode: keep(params["paths"], params["dest"], params["attempt"], check_mode), ARGUMENTS
+    )

@@ -244,4 +244,7 @@ ARGUMENTS = {
 
 
 if __name__ == "__main__":
-    run_module(lambda params, _check_mode: dict(installable.describe(params, params["replaced"], run_command), changed=False), ARGUMENTS)
+    run_module(
+        lambda params, _check_mode: dict(installable.describe(params, params["replaced"], run_command), changed=False),
+        ARGUMENTS,
+    )

@@ -144,7 +144,9 @@ def write(options, now, check_mode):
         lock.require_held(options["state_dir"], options["run_id"])
     former = options["former"]
     lines = [journal.entry(options["run_id"], former["phase"], "ok", former["detail"], {}, now)] if former else []
-    lines.append(journal.entry(options["run_id"], options["phase"], options["state"], options["detail"], options["data"], now))
+    lines.append(
+        journal.entry(options["run_id"], options["phase"], options["state"], options["detail"], options["data"], now)
+    )
     lock.private_dir(options["state_dir"])
     for line in lines:
         journal.append(os.path.join(options["state_dir"], journal.NAME), line)

@@ -132,7 +132,9 @@ def lock(options, now, check_mode):
     if options["state"] == "free":
         result = locks.release(options["state_dir"], claim, check_mode)
     else:
-        result = locks.acquire(options["state_dir"], claim, now, options["takeover_from"], options["break_lock"], check_mode)
+        result = locks.acquire(
+            options["state_dir"], claim, now, options["takeover_from"], options["break_lock"], check_mode
+        )
     return result
 
 

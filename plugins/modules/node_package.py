@@ -227,7 +227,9 @@ def stage(options, check_mode):
 
         return images.stage(runtime(), options, check_mode)
     binary = options.get("binary")
-    packages, wanted = staging.wanted_here(options["name"], options["version"], options["arch"], options["sha256"], binary=binary)
+    packages, wanted = staging.wanted_here(
+        options["name"], options["version"], options["arch"], options["sha256"], binary=binary
+    )
     if options.get("backup_id") and not binary and not options["sha256"]:
         wanted = staging.for_rollback(wanted, options["dest"], options["backup_id"], packages)
     sources = {

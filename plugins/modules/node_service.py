@@ -203,7 +203,17 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-PRODUCTS = ["cloudant", "couchdb", "haproxy", "influxdb", "influxdb2", "influxdb_data", "influxdb_join", "influxdb_meta", "other"]
+PRODUCTS = [
+    "cloudant",
+    "couchdb",
+    "haproxy",
+    "influxdb",
+    "influxdb2",
+    "influxdb_data",
+    "influxdb_join",
+    "influxdb_meta",
+    "other",
+]
 TARGET = {
     "version": {"type": "str"},
     "package": {"type": "path"},

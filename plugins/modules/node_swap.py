@@ -630,7 +630,9 @@ LEFT = {
     "folder": {"type": "path", "required": True},
     "pattern": {"type": "str", "required": True},
 }
-DATA_DIRECTORIES = {name: {"type": "path", "required": True} for name in ("data_dir", "wal_dir")}  # type: Dict[str, Dict[str, Any]]
+DATA_DIRECTORIES = {
+    name: {"type": "path", "required": True} for name in ("data_dir", "wal_dir")
+}  # type: Dict[str, Dict[str, Any]]
 STORAGE = dict(
     DATA_DIRECTORIES,
     from_version={"type": "str", "required": True},
@@ -652,12 +654,7 @@ SHARDS = dict(
     DATA_DIRECTORIES,
     program={"type": "path"},
 )
-SNAPSHOT = dict(
-    DATA_DIRECTORIES,
-    meta_dir={"type": "path"},
-    restore={"type": "bool", "default": False},
-    **FILE_OPTIONS
-)
+SNAPSHOT = dict(DATA_DIRECTORIES, meta_dir={"type": "path"}, restore={"type": "bool", "default": False}, **FILE_OPTIONS)
 COUCHDB = {
     "baseline": {"type": "dict", "required": True},
     "service": {"type": "dict", "required": True},

@@ -18,7 +18,12 @@ FOLDERS = [os.path.join(os.path.dirname(ensurepip.__file__), "_bundled"), "/usr/
 
 def main():  # type: () -> None
     """Run that pip with the arguments given for get-pip."""
-    wheels = [wheel for folder in FOLDERS for name in ("pip", "setuptools") for wheel in glob.glob(os.path.join(folder, name + "-*.whl"))]
+    wheels = [
+        wheel
+        for folder in FOLDERS
+        for name in ("pip", "setuptools")
+        for wheel in glob.glob(os.path.join(folder, name + "-*.whl"))
+    ]
     sys.path[:0] = wheels
     sys.argv[1:] = ["install"] + [option for option in sys.argv[1:] if option not in ("--no-setuptools", "--no-wheel")]
     runpy.run_module("pip", run_name="__main__", alter_sys=True)

@@ -51,7 +51,9 @@ def _unfinished(state):
 
 def _unverified(state_dir, state, accept):
     # type: (str, Dict[str, Any], List[str]) -> Iterator[str]
-    unverified = [change["id"] for change in state["unproved"]] + ([state["swap"]["id"]] if state.get("service_unverified") else [])
+    unverified = [change["id"] for change in state["unproved"]] + (
+        [state["swap"]["id"]] if state.get("service_unverified") else []
+    )
     for name in state["backups"]:
         backup = os.path.join(state_dir, "backup", name)
         verification = os.path.join(backup, "proved.json")
@@ -64,7 +66,9 @@ def _unverified(state_dir, state, accept):
             yield "the change {0} is not verified".format(name)
         elif os.path.exists(verification) and objection(read_json(verification), accept):
             # Earlier versions of the collection wrote proved.json after a partial comparison too.
-            yield "the change {0} is not fully verified: {1}".format(name, split_remedy(objection(read_json(verification), accept))[0])
+            yield "the change {0} is not fully verified: {1}".format(
+                name, split_remedy(objection(read_json(verification), accept))[0]
+            )
 
 
 def _is_legacy_rollback(backup):
@@ -76,5 +80,9 @@ def _is_legacy_rollback(backup):
 
 def _last_comparison_passed(state_dir):
     # type: (str) -> bool
-    lines = [line for line in journal.read_journal(os.path.join(state_dir, journal.NAME)) if line.get("phase") in ("verify", "rollback")]
+    lines = [
+        line
+        for line in journal.read_journal(os.path.join(state_dir, journal.NAME))
+        if line.get("phase") in ("verify", "rollback")
+    ]
     return bool(lines) and lines[-1].get("status") == "ok"

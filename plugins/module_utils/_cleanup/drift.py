@@ -42,7 +42,9 @@ def find(state_dir, run):
         if found.name in ("downgraded", "diverged"):  # an archive install has no package, and so looks removed
             yield FINDINGS[found.name], found.message, found.remedy
         for taken in [one for one in snapshot.finished(backups[-1])[-1:] if _is_only_copy(one.manifest)]:
-            problem = "{0} has no shards any more, so {1} may be their only copy".format(taken.manifest["dirs"]["data"], taken.path)
+            problem = "{0} has no shards any more, so {1} may be their only copy".format(
+                taken.manifest["dirs"]["data"], taken.path
+            )
             yield "data-gone", problem, "mount or restore the directory, unless you moved or dropped the data"
 
 

@@ -33,7 +33,12 @@ FILES = (
     "/tmp/dbfleet-rehearsal-*",
     execution.COPIES,
 )
-LOCKS = (("swap", "swap.lock"), ("trial", "trial/lock"), ("transfer", "transfer/lock"), ("snapshot", "backup/*/snapshots/*/activity/lock"))
+LOCKS = (
+    ("swap", "swap.lock"),
+    ("trial", "trial/lock"),
+    ("transfer", "transfer/lock"),
+    ("snapshot", "backup/*/snapshots/*/activity/lock"),
+)
 
 
 def find(state_dir, run, root=""):
@@ -59,5 +64,7 @@ def _rebuilt_packages(run):
     # type: (Callable[[List[str]], Any]) -> List[str]
     debs = run(["dpkg-query", "-W", "-f", "${Package} ${Status} ${" + REBUILT + "}\n"]).out
     rpms = run(["rpm", "-qa", "--nodigest", "--nosignature", "--qf", "%{NAME} %{BUILDHOST}\n"]).out
-    lines = [line for line in (debs + rpms).splitlines() if line.endswith((" installed dbfleet.upgrade", " " + BUILD_HOST))]
+    lines = [
+        line for line in (debs + rpms).splitlines() if line.endswith((" installed dbfleet.upgrade", " " + BUILD_HOST))
+    ]
     return sorted(line.split()[0] for line in lines)

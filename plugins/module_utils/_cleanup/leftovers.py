@@ -76,7 +76,9 @@ def service_directories(backup):
     found = []  # type: List[str]
     for swap in _named(backup, r"swap(\.\d+)?$"):
         before = read_json(os.path.join(swap, "before.json"))
-        found += [entry["path"] for entry in before.get("keep", []) + before.get("folders", []) if entry.get("below", True)]
+        found += [
+            entry["path"] for entry in before.get("keep", []) + before.get("folders", []) if entry.get("below", True)
+        ]
     for snapshot in children(os.path.join(backup, "snapshots")):
         found += read_json(os.path.join(snapshot, "manifest.json")).get("dirs", {}).values()
         parent = os.path.dirname(os.path.realpath(os.path.join(snapshot, "data")))
@@ -91,13 +93,25 @@ def converted_items(state_dir):
     # type: (str) -> List[Item]
     """Return the data and metadata of InfluxDB 1.x that 2.x has replaced. A mount point stays, and so do other files beside meta.db."""
     items = []
-    for record in [read_json(os.path.join(backup, conversion.RECORD)) for backup in backups(state_dir) if "~" not in backup]:
+    for record in [
+        read_json(os.path.join(backup, conversion.RECORD)) for backup in backups(state_dir) if "~" not in backup
+    ]:
         if record.get("phase") == conversion.CONVERTED:
             kept = "1.x has written to it since the upgrade to 2.x" if old_copy_was_written(record) else ""
-            kept = kept or ("" if has_new_copy(record) else "the files of 2.x are no longer where the conversion put them")
+            kept = kept or (
+                "" if has_new_copy(record) else "the files of 2.x are no longer where the conversion put them"
+            )
             for part, path in sorted((part, os.path.realpath(os_path(path))) for part, path in record["old"].items()):
-                own = [one for one in children(path) if os.path.basename(one) == "meta.db" or (part != "meta" and _is_database(one))]
-                items += [Item("backup", one, kept=kept) for one in own] if path in procfs.mounts() else [Item("backup", path, own, kept)]
+                own = [
+                    one
+                    for one in children(path)
+                    if os.path.basename(one) == "meta.db" or (part != "meta" and _is_database(one))
+                ]
+                items += (
+                    [Item("backup", one, kept=kept) for one in own]
+                    if path in procfs.mounts()
+                    else [Item("backup", path, own, kept)]
+                )
     return items
 
 
@@ -130,7 +144,9 @@ def _in_backup(backup):
         # Migration state: it permits the removal of the 0.7 shards and the next upgrade.
         others.append(os.path.join(backup, "proved.json"))
     parts = [path for directory in [backup] + swaps for path in children(directory) if path not in others]
-    return [Item("backup", backup, parts), Item("snapshot", snapshots, children(snapshots))] + [Item(NEWER_DATA, path) for path in newer]
+    return [Item("backup", backup, parts), Item("snapshot", snapshots, children(snapshots))] + [
+        Item(NEWER_DATA, path) for path in newer
+    ]
 
 
 def _beside(directory):
@@ -143,7 +159,9 @@ def _beside(directory):
             yield Item("backup", path)
         elif suffix == KEPT:
             shards = Conversion({"data_dir": directory, "wal_dir": directory, "program": None}, lambda *_: None)
-            yield Item("converted-shards", path, kept="the shard conversion is not verified" if shards.is_unverified() else "")
+            yield Item(
+                "converted-shards", path, kept="the shard conversion is not verified" if shards.is_unverified() else ""
+            )
         elif MOVED_BY_ROLLBACK.match(suffix):
             yield Item(NEWER_DATA, path)
         elif suffix == ".dbfleet-aside":

@@ -40,7 +40,9 @@ def clean(params, check_mode):
     """Return the result of node_cleanup. Raises FleetError, with that result, if the node still needs its backups."""
     for path in [params["state_dir"]] + params["data_dirs"]:
         if not os.path.isabs(path) or os.path.realpath(os_path(path)) == os.sep:
-            raise FleetError("'{0}' is not a valid directory".format(path), "an absolute path other than /", reason="path")
+            raise FleetError(
+                "'{0}' is not a valid directory".format(path), "an absolute path other than /", reason="path"
+            )
     state_dir = os.path.realpath(os_path(params["state_dir"]))
     if not os.path.isdir(state_dir):
         return _result([], [], [])
@@ -65,7 +67,9 @@ def _locked(state_dir, mode):
     descriptor = os.open(state_dir, os.O_RDONLY)
     try:
         if not try_flock(descriptor, mode):
-            raise FleetError("Another run is using {0}".format(path_text(state_dir)), remedy="wait for it to end", reason="blocked")
+            raise FleetError(
+                "Another run is using {0}".format(path_text(state_dir)), remedy="wait for it to end", reason="blocked"
+            )
         yield
     finally:
         os.close(descriptor)
@@ -78,8 +82,14 @@ def _clean(state_dir, params, check_mode):
         trial.cancel()  # a killed run left it, because no run holds the node
     directories = _service_directories(state_dir, params["data_dirs"])
     items = leftovers.find(state_dir, directories)
-    converted = {path for item in leftovers.converted_items(state_dir) for path in (item.path, os.path.dirname(item.path))}
-    live = [path for path in directories if os.path.realpath(path) not in converted and not leftovers.MOVED_BY_ROLLBACK.search(path)]
+    converted = {
+        path for item in leftovers.converted_items(state_dir) for path in (item.path, os.path.dirname(item.path))
+    }
+    live = [
+        path
+        for path in directories
+        if os.path.realpath(path) not in converted and not leftovers.MOVED_BY_ROLLBACK.search(path)
+    ]
     _decide(items, state_dir, in_use.used_paths(live), params["remove_newer_data"])
     removable = [item for item in items if not item.kept]
     # A rollback needs the backup, the snapshot and the staged package; losing any of them ends it.
@@ -91,7 +101,9 @@ def _clean(state_dir, params, check_mode):
     remedy = "finish and verify the change with its playbook or dbfleet.upgrade.recover, then run cleanup again"
     drifted = [] if reasons else [one for one in drift.find(state_dir, run_command) if one[0] not in params["accept"]]
     if drifted:
-        reasons, remedy = [drifted[0][1]], "{2}. To remove the backups anyway, add {0} to fleet_accept".format(*drifted[0])
+        reasons, remedy = [drifted[0][1]], "{2}. To remove the backups anyway, add {0} to fleet_accept".format(
+            *drifted[0]
+        )
     if reasons:
         result.update(changed=False, reason="blocked", blockers=reasons)
         raise FleetError("Nothing was removed: " + "; ".join(reasons), None, remedy, **result)
@@ -161,7 +173,11 @@ def _record(state_dir, changes, directories, backups):
     change_record.save(state_dir)
     path = os.path.join(state_dir, RECORD)
     known = read_json(path).get("changes", [])
-    write_json(path, {"changes": sorted(set(known + changes)), "directories": [path_text(one) for one in directories]}, durable=True)
+    write_json(
+        path,
+        {"changes": sorted(set(known + changes)), "directories": [path_text(one) for one in directories]},
+        durable=True,
+    )
     for backup in backups:
         write_json(os.path.join(backup, CLEANED), {}, durable=True)
 
@@ -174,7 +190,9 @@ def _remove(items, backups):
             if item.kind != "staged":
                 _remove_empty_parents(part, item.path)
     for backup in backups:
-        if not any(map(_has_content, (path for path in leftovers.children(backup) if os.path.basename(path) != CLEANED))):
+        if not any(
+            map(_has_content, (path for path in leftovers.children(backup) if os.path.basename(path) != CLEANED))
+        ):
             remove_entry(backup)
         else:
             # The next attempt renames a backup that has this directory, and deletes any other (copies.retire_attempt).

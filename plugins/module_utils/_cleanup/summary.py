@@ -35,7 +35,9 @@ def summarize(state_dir, accept):
         "changed": False,
         "unfinished": blockers.find(state_dir, accept),
         "lock_target": (lock.read(state_dir) or {}).get("target") or "",
-        "staged": [{"name": record.get("name"), "version": record["version"]} for record in staged if "version" in record],
+        "staged": [
+            {"name": record.get("name"), "version": record["version"]} for record in staged if "version" in record
+        ],
         "space": space,
         "footprint": footprint.find(state_dir, run_command),
     }

@@ -49,7 +49,9 @@ class Sign(object):
             return False
         if self._statement and not any(re.match(self._statement, statement) for statement in call.statements):
             return False
-        return all(re.match("(?:{0})$".format(pattern), call.parameter(name)) for name, pattern in self._parameters.items())
+        return all(
+            re.match("(?:{0})$".format(pattern), call.parameter(name)) for name, pattern in self._parameters.items()
+        )
 
 
 class AnyOf(object):

@@ -116,7 +116,9 @@ class _Outcome(object):
     def findings(self):
         # type: () -> List[Dict[str, str]]
         question = "whether the requests of {0} are served after the change"
-        return [not_checked(question.format(client_listing(uses)), cause) for cause, uses in sorted(self._doubts.items())]
+        return [
+            not_checked(question.format(client_listing(uses)), cause) for cause, uses in sorted(self._doubts.items())
+        ]
 
 
 def _gap_findings(before, after):
@@ -137,7 +139,9 @@ def _doubt(successes, refusals, earlier):
     last_success = max(success["last"] or 0 for success in successes)
     for refusal in refusals:
         # A server that is starting may fail for a moment.
-        has_passed = refusal["refusal"].startswith("HTTP 5") and refusal["last"] is not None and refusal["last"] <= last_success
+        has_passed = (
+            refusal["refusal"].startswith("HTTP 5") and refusal["last"] is not None and refusal["last"] <= last_success
+        )
         if not has_passed:
             return MIXED.format(refusal["refusal"])
     for success in successes:

@@ -129,7 +129,9 @@ def _short_period(usage, change):
     since = usage.get("since")
     if not change.breaks or since is None or since < _needed_since(usage) or usage["time"] - since >= DAY:
         return []
-    question = "whether {0} breaks clients that last connected more than {1} ago".format(change.target, span(usage["time"] - since))
+    question = "whether {0} breaks clients that last connected more than {1} ago".format(
+        change.target, span(usage["time"] - since)
+    )
     return [_note(question, "fleet_clients_period leaves them out")]
 
 

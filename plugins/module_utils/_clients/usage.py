@@ -75,7 +75,13 @@ def new_use(count=0, writes=False, **names):
 
 def new_usage(uses=(), sources=(), gaps=(), horizons=()):
     # type: (Iterable[Dict[str, Any]], Iterable[str], Iterable[str], Iterable[Dict[str, Any]]) -> Dict[str, Any]
-    return {"time": time.time(), "uses": list(uses), "sources": list(sources), "gaps": list(gaps), "horizons": list(horizons)}
+    return {
+        "time": time.time(),
+        "uses": list(uses),
+        "sources": list(sources),
+        "gaps": list(gaps),
+        "horizons": list(horizons),
+    }
 
 
 def new_horizon(when, cause, endpoints=(), read_time=None):

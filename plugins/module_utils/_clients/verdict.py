@@ -28,7 +28,9 @@ Break = collections.namedtuple("Break", ["id", "severity", "effect", "settings"]
 Affected = collections.namedtuple("Affected", ["use", "broken"])
 
 MAX_SETTINGS = 10
-CLEARING = ". To continue, add {0} to fleet_accept; or, if the clients have moved, set fleet_clients_period=60 a minute later"
+CLEARING = (
+    ". To continue, add {0} to fleet_accept; or, if the clients have moved, set fleet_clients_period=60 a minute later"
+)
 
 
 def findings(usage, judge, change):

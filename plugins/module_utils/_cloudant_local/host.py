@@ -179,7 +179,9 @@ def check_installer(path):
     # type: (str) -> None
     """Fail unless the file can be executed."""
     if not os.path.isfile(path):
-        raise FleetError("There is no file {0}".format(path), "the vendor's installer", "copy it to the node", reason="installer")
+        raise FleetError(
+            "There is no file {0}".format(path), "the vendor's installer", "copy it to the node", reason="installer"
+        )
     with io.open(path, "rb") as stream:
         start = stream.read(4)
     if not (start.startswith(b"#!") or start == b"\x7fELF"):

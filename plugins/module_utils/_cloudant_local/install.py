@@ -124,7 +124,9 @@ class Installation(object):
             return bool(self._journal["former"] != self._options["version"])
         if not copies.read(self._directory):
             raise FleetError(
-                "The package {0} is not installed, and {1} holds no backup to resume from".format(self._node.package, self._directory),
+                "The package {0} is not installed, and {1} holds no backup to resume from".format(
+                    self._node.package, self._directory
+                ),
                 "a node with Cloudant Local",
                 "correct kind, or id if an installation under another one was interrupted",
                 reason="package",
@@ -194,7 +196,9 @@ class Installation(object):
     def _verify(self):
         # type: () -> None
         if not copies.read(self._directory):
-            raise FleetError("There is no backup in {0}".format(self._directory), "the configuration of the node", "put them back")
+            raise FleetError(
+                "There is no backup in {0}".format(self._directory), "the configuration of the node", "put them back"
+            )
         copies.verify(self._directory)
 
     def _keep(self):
@@ -252,7 +256,9 @@ class Installation(object):
             if not removed:
                 self._node.command(PURGE[package["manager"]] + [name] if again else argv)
         if self._host.package(name)["installed"]:
-            raise FleetError("{0} is still installed".format(name), "that it is gone", "uninstall it by hand", reason="command")
+            raise FleetError(
+                "{0} is still installed".format(name), "that it is gone", "uninstall it by hand", reason="command"
+            )
         if os.path.exists(self._host.path(UNINSTALLER)):
             if not again:
                 self._node.command([UNINSTALLER])
@@ -295,7 +301,9 @@ class Installation(object):
         cast_input = os.path.join(self._options["state_dir"], "installer.yaml")
         try:
             self._host.write(cast_input, json.dumps(self._node.cast_input(True)))
-            self._node.command([self._options["cast_path"], "system", "install"] + list(self._node.install) + ["-c", cast_input])
+            self._node.command(
+                [self._options["cast_path"], "system", "install"] + list(self._node.install) + ["-c", cast_input]
+            )
         finally:
             self._host.remove(cast_input)
 
@@ -338,10 +346,14 @@ class Installation(object):
         """Return the error with resume instructions and masked secrets."""
         steps = self._journal.get("steps", {})
         begun = "uninstall" in steps
-        going_on = " Running it again resumes; the configuration is kept in {0}".format(self._directory) if begun else ""
+        going_on = (
+            " Running it again resumes; the configuration is kept in {0}".format(self._directory) if begun else ""
+        )
         facts = {"stopped": begun and steps.get("install") != ENDED}  # type: Dict[str, Any]
         facts["reason"] = "copies" if isinstance(error, FleetError) else "system"
-        facts.update(getattr(error, "facts", {}), changed=begun or bool(self._done), steps=self._done, kept=self._directory)
+        facts.update(
+            getattr(error, "facts", {}), changed=begun or bool(self._done), steps=self._done, kept=self._directory
+        )
         return FleetError(config.masked(str(error), self._hidden) + going_on, **facts)
 
 
@@ -350,7 +362,9 @@ def _are_current(directory, paths):
     """Return whether the backup matches the current files."""
     kept = copies.read(directory).get("files", [])
     present = [found for path in paths for found in copies.regular_files(path)]
-    return bool(kept) and [(entry["path"], entry["sha256"]) for entry in kept] == [(path, digest_of(path)) for path in present]
+    return bool(kept) and [(entry["path"], entry["sha256"]) for entry in kept] == [
+        (path, digest_of(path)) for path in present
+    ]
 
 
 def _links(directory):

@@ -140,7 +140,9 @@ class DatabaseNode(_Node):
         name, cookie = config.argument(text, "-name"), config.argument(text, "-setcookie")
         if name != wanted:
             raise FleetError(
-                "The Erlang node is {0}, and 'hostname -f' makes it {1}".format(name or "without -name in vm.args", wanted),
+                "The Erlang node is {0}, and 'hostname -f' makes it {1}".format(
+                    name or "without -name in vm.args", wanted
+                ),
                 "the same name, or the node would rejoin as a new, empty member",
                 "correct the host's name, in /etc/hosts or DNS; a node with another name has to be upgraded by hand",
                 reason="name",
@@ -168,7 +170,9 @@ class DatabaseNode(_Node):
         # type: () -> bool
         local = ETC + "/local.ini"
         defaults = self._chain(True), self._chain(False, ["default"])
-        carried = {self._place(local, False): config.carried_over(self._text(local, False), self._text(local, True), defaults)}
+        carried = {
+            self._place(local, False): config.carried_over(self._text(local, False), self._text(local, True), defaults)
+        }
         for path in glob.glob(self._place(ETC + "/local.d/*.ini", False)):
             carried[path] = config.in_maintenance(read(path))
         changed = sorted(path for path in carried if carried[path] != read(path))
@@ -180,7 +184,11 @@ class DatabaseNode(_Node):
         # type: () -> List[str]
         path = ETC + "/vm.args"
         new, kept = self._text(path, False), self._text(path, True)
-        other = [option for option in ("-name", "-setcookie") if config.argument(new, option) != config.argument(kept, option)]
+        other = [
+            option
+            for option in ("-name", "-setcookie")
+            if config.argument(new, option) != config.argument(kept, option)
+        ]
         if other:
             raise FleetError(
                 "CAST has given the node another {0}; it is in maintenance".format(" and ".join(other)),

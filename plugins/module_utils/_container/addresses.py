@@ -50,7 +50,11 @@ def survey(engine, container, others, files=()):
         networks.append(network)
         names = [name_of(container), endpoint["IPAddress"]] + list(endpoint.get("Aliases") or ())
         for neighbor in neighbors:
-            if _declares_restart(neighbor, container) or _requires_unit(neighbor, container) or _proxies_to(neighbor, names):
+            if (
+                _declares_restart(neighbor, container)
+                or _requires_unit(neighbor, container)
+                or _proxies_to(neighbor, names)
+            ):
                 stranded.add(name_of(neighbor))
     return {"networks": networks, "neighbors": sorted(stranded)}
 
@@ -98,7 +102,11 @@ def _number(address):
 
 def _has_lower_free_address(network, address):
     # type: (Dict[str, Any], str) -> bool
-    used = {_number(member["IPv4Address"]) for member in (network.get("Containers") or {}).values() if member.get("IPv4Address")}
+    used = {
+        _number(member["IPv4Address"])
+        for member in (network.get("Containers") or {}).values()
+        if member.get("IPv4Address")
+    }
     own = _number(address)
     for pool in (network.get("IPAM") or {}).get("Config") or ():
         if ":" in pool["Subnet"]:
@@ -138,13 +146,17 @@ def _declares_restart(neighbor, container):
 def _proxies_to(neighbor, names):
     # type: (Dict[str, Any], List[str]) -> bool
     """Return whether a neighbor has the configuration of a proxy that looks one of some names up only at its start."""
-    target = re.compile(r"(?m)^\s*[^#\n]*\b(proxy_pass|server)\s[^#\n]*(?<![\w.-])({0}):\d".format("|".join(map(re.escape, names))))
+    target = re.compile(
+        r"(?m)^\s*[^#\n]*\b(proxy_pass|server)\s[^#\n]*(?<![\w.-])({0}):\d".format("|".join(map(re.escape, names)))
+    )
     root = "/proc/{0}/root".format(pid_of(neighbor))
     for top in PROXY_DIRECTORIES:
         for directory, _subdirectories, file_names in os.walk(view.inside(root, top)):
             for file_name in file_names:
                 path = view.inside(root, os.path.join(directory[len(root) :], file_name))
-                text = procfs.read_text(path) if os.path.isfile(path) and os.path.getsize(path) <= view.MAX_BYTES else ""
+                text = (
+                    procfs.read_text(path) if os.path.isfile(path) and os.path.getsize(path) <= view.MAX_BYTES else ""
+                )
                 if target.search(text) and not LOOKS_UP_AGAIN.search(text):
                     return True
     return False

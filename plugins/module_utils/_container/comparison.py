@@ -31,9 +31,19 @@ IMAGE = "the image"
 NETWORK_OWNER = description.NETWORK + "of another container"
 GONE = "one that no longer exists"
 VITAL = (
-    description.NAME, description.USER, description.COMMAND, description.ENTRY_POINT, description.HOST_NAME, description.VARIABLE,
-    description.MOUNT, description.PORT, description.NETWORK, description.ALIASES, description.OPTION,
-    description.FIELD + "PublishAllPorts", description.FIELD + "Tmpfs",
+    description.NAME,
+    description.USER,
+    description.COMMAND,
+    description.ENTRY_POINT,
+    description.HOST_NAME,
+    description.VARIABLE,
+    description.MOUNT,
+    description.PORT,
+    description.NETWORK,
+    description.ALIASES,
+    description.OPTION,
+    description.FIELD + "PublishAllPorts",
+    description.FIELD + "Tmpfs",
 )
 """How the names of vital settings begin."""
 
@@ -84,7 +94,9 @@ def compare(definition):
     except FleetError as error:
         if definition.container.server():
             raise
-        return Differences(gap=problem_of(error))  # its image or its pod may be gone, and a rollback must still be possible
+        return Differences(
+            gap=problem_of(error)
+        )  # its image or its pod may be gone, and a rollback must still be possible
     differences = Differences()
     if forecast.container:
         now, then = description.settings(running), description.settings(forecast.container)
@@ -134,5 +146,11 @@ def require_as_planned(definition):
     expected = definition.container.selection.get("expected", ())
     names = differences.vital + [name for name in differences.acceptable if name not in expected]
     if names:
-        problem = "The definition would now create another container, with differences in " + name_list(differences.texts(names, {}))
-        raise FleetError(problem, remedy="make it match the container, or apply it with the running image", reason="container-pending")
+        problem = "The definition would now create another container, with differences in " + name_list(
+            differences.texts(names, {})
+        )
+        raise FleetError(
+            problem,
+            remedy="make it match the container, or apply it with the running image",
+            reason="container-pending",
+        )

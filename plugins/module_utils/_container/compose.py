@@ -77,8 +77,13 @@ class Compose(Definition):
         # type: () -> str
         service = self._service()
         if "build" in service:
-            remedy = "replace build by image: {0}, build the new version under its own tag, and give that as fleet_package"
-            raise unsafe("Compose builds the image of the service " + self._project.service, remedy.format(image_of(self.described)))
+            remedy = (
+                "replace build by image: {0}, build the new version under its own tag, and give that as fleet_package"
+            )
+            raise unsafe(
+                "Compose builds the image of the service " + self._project.service,
+                remedy.format(image_of(self.described)),
+            )
         if not is_valid(service["image"]):
             problem = "The service {0} has the image {1}".format(self._project.service, service["image"])
             raise unsafe(problem, self._where_to_name(image_of(self.described)))
@@ -96,7 +101,9 @@ class Compose(Definition):
         variables = self.image_variables()
         if not variables:
             return own_line
-        return "{0}; or set {1} for this service alone, in .env and not in a start script".format(own_line, name_list(variables))
+        return "{0}; or set {1} for this service alone, in .env and not in a start script".format(
+            own_line, name_list(variables)
+        )
 
     def _tag_variables(self):
         # type: () -> Set[str]
@@ -125,7 +132,9 @@ class Compose(Definition):
                     require_writable(path)
                     return {path: text}
                 if model["services"].get(own_name, {}).get("image") == reference:
-                    also_changed.update(name for name, service in model["services"].items() if service != wanted["services"].get(name))
+                    also_changed.update(
+                        name for name, service in model["services"].items() if service != wanted["services"].get(name)
+                    )
         problem = "No single edit of {0} gives the service {1} the image {2}".format(self.files[0], own_name, reference)
         if also_changed:
             problem += " without changing more, in " + name_list(sorted(also_changed))
@@ -148,17 +157,26 @@ class Compose(Definition):
             # A wrapper that chooses the engine itself would really stop the server.
             self._project.run(["ps", "--quiet", self._project.service], {"DOCKER_HOST": address})
             if not recording.was_used:
-                raise unsafe("Root's Compose ignores DOCKER_HOST, so it cannot be tested", "put Compose itself first in root's PATH")
+                raise unsafe(
+                    "Root's Compose ignores DOCKER_HOST, so it cannot be tested",
+                    "put Compose itself first in root's PATH",
+                )
             result = self._project.run(arguments, {"DOCKER_HOST": address})
         if len(recording.requests) > 1:
-            raise unsafe("The service {0} has several containers".format(self._project.service), "give each server a service of its own")
+            raise unsafe(
+                "The service {0} has several containers".format(self._project.service),
+                "give each server a service of its own",
+            )
         if recording.requests and (recording.is_complete or not result.rc):
             described = probe_container.of_request(self.container, recording.requests[0], running["Image"])
             return Forecast(described, recording.side_effects)
         if recording.side_effects:
             return Forecast({}, recording.side_effects)
         cause = self._project.error_of(result) if result.rc else "it would create none"
-        raise unsafe("Compose could not create a new container: " + cause, "correct that until docker compose up -d works; " + SUPPLY)
+        raise unsafe(
+            "Compose could not create a new container: " + cause,
+            "correct that until docker compose up -d works; " + SUPPLY,
+        )
 
     def _recorded_arguments(self):
         # type: () -> List[str]
@@ -173,7 +191,9 @@ class Compose(Definition):
             for use in self._service().get(kind) or ():
                 variable = model[kind][use["source"]].get("environment")
                 if variable and variable not in known:
-                    problem = "The service {0} takes {1} from the variable {2}".format(self._project.service, use["source"], variable)
+                    problem = "The service {0} takes {1} from the variable {2}".format(
+                        self._project.service, use["source"], variable
+                    )
                     raise unsafe(problem, "give {0} in fleet_container_variables".format(variable))
 
     def _require_detached(self):
@@ -184,8 +204,12 @@ class Compose(Definition):
                 continue
             if {"-d", "--detach", "--wait", "--no-start", "--help"}.intersection(words):
                 continue
-            if procfs.try_inspect(pid, "cwd", os.readlink) == self._project.directory or self.files[0] in " ".join(words):
-                problem = "Compose is attached to the project (process {0}), and can end or restart it when the server stops".format(pid)
+            if procfs.try_inspect(pid, "cwd", os.readlink) == self._project.directory or self.files[0] in " ".join(
+                words
+            ):
+                problem = "Compose is attached to the project (process {0}), and can end or restart it when the server stops".format(
+                    pid
+                )
                 raise unsafe(problem, "start it with up -d; in a unit, with Type=oneshot and RemainAfterExit=yes")
 
     def variables_behind(self, names):
@@ -225,7 +249,10 @@ class Compose(Definition):
         if self._has_pull_option:
             options += ("--pull", "never")
         elif self._service().get("pull_policy") == "always":
-            raise unsafe("This Compose would pull the image during the change", "update it to 2.8 or later, or remove pull_policy")
+            raise unsafe(
+                "This Compose would pull the image during the change",
+                "update it to 2.8 or later, or remove pull_policy",
+            )
         return ["up", "--no-deps", "--no-build"] + list(options) + [self._project.service]
 
     def _is_outdated(self):

@@ -78,7 +78,9 @@ class Project(object):
         self.environ = self._environment(described)
         self.is_version_1 = False
         self._base = self._program() + ["--project-name", self.name, "--project-directory", self.directory]
-        self._base += ["--file=" + path for path in compose_paths] + ["--env-file=" + path for path in environment_paths]
+        self._base += ["--file=" + path for path in compose_paths] + [
+            "--env-file=" + path for path in environment_paths
+        ]
         has_underscores = re.match(re.escape("{0}_{1}_".format(self.name, self.service)) + r"\d+\Z", container.name)
         self._keeps_old_name = has_underscores is not None and not self.is_version_1
         self._profiles = []  # type: List[str]
@@ -105,9 +107,15 @@ class Project(object):
         remedy = "keep the project's files on this host, and start it once from there with docker compose up -d"
         missing = [path for path in compose_paths + environment_paths if not os.path.isfile(path)]
         if missing or not compose_paths:
-            raise unsafe("The Compose project {0} lacks {1} on this host".format(self.name, name_list(missing) or "its files"), remedy)
+            raise unsafe(
+                "The Compose project {0} lacks {1} on this host".format(self.name, name_list(missing) or "its files"),
+                remedy,
+            )
         if "io.podman.compose.project" in self._labels:
-            raise unsafe("podman-compose made the container, and cannot replace it without its other services", remedy + ", or use Quadlet")
+            raise unsafe(
+                "podman-compose made the container, and cannot replace it without its other services",
+                remedy + ", or use Quadlet",
+            )
 
     def _environment(self, described):
         # type: (Dict[str, Any]) -> Dict[str, str]
@@ -141,7 +149,9 @@ class Project(object):
         for program in programs:
             if re.match(r"v?([2-9]|\d\d)\.|dev", self._version(program)):
                 return program
-        raise unsafe("Compose made the container, but root has no Compose 2 or later", "install the Compose plugin of Docker")
+        raise unsafe(
+            "Compose made the container, but root has no Compose 2 or later", "install the Compose plugin of Docker"
+        )
 
     def _version(self, program):
         # type: (List[str]) -> str
@@ -155,7 +165,9 @@ class Project(object):
         # type: (Sequence[str]) -> List[str]
         """Return a command line, which needs environ."""
         options = list(self._profiles)
-        if self._keeps_old_name and arguments[0] == "up":  # with this option, config of 2.26 forgets the default network
+        if (
+            self._keeps_old_name and arguments[0] == "up"
+        ):  # with this option, config of 2.26 forgets the default network
             options.append("--compatibility")
         return self._base + options + list(arguments)
 
@@ -192,7 +204,9 @@ class Project(object):
         with tempfile.NamedTemporaryFile(dir=view.DIRECTORY) as copy:
             copy.write(to_bytes(text))
             copy.flush()
-            return self._parsed(run_command(self.command(self._config()), self.environ, account=Overlay(copy.name, path)))
+            return self._parsed(
+                run_command(self.command(self._config()), self.environ, account=Overlay(copy.name, path))
+            )
 
     def model_with_variable(self, name, value):
         # type: (str, str) -> Dict[str, Any]

@@ -38,7 +38,9 @@ def require_writable(path):
     # type: (str) -> None
     real = os.path.realpath(path)
     if not (os.access(real, os.W_OK) and os.access(os.path.dirname(real), os.W_OK)) or real.startswith("/run/"):
-        raise unsafe("{0} names the image, but is read-only or temporary".format(path), "define the container in a writable file")
+        raise unsafe(
+            "{0} names the image, but is read-only or temporary".format(path), "define the container in a writable file"
+        )
 
 
 class Definition(object):

@@ -39,7 +39,9 @@ def find(name, programs, state_dir):
     bound = read_json(os.path.join(state_dir, BINDING))
     if bound and bound["program"] not in programs:
         raise shared_state(state_dir, bound)
-    listed = [(engine, one) for engine in _engines(name, bound) for one in engine.containers() if MARK not in labels(one)]
+    listed = [
+        (engine, one) for engine in _engines(name, bound) for one in engine.containers() if MARK not in labels(one)
+    ]
     servers = {pid: program for program in programs for pid in named(program) if _is_contained_server(pid, program)}
     running = {namespace(pid): program for pid, program in servers.items()}
     running.pop(None, None)  # it has just exited
@@ -48,19 +50,33 @@ def find(name, programs, state_dir):
     serving = [one for one in found if namespace(pid_of(one[1])) in running]
     chosen = _bound_one(found, name, bound, state_dir) if bound else serving or found
     if not chosen or not (name or bound or serving):
-        _refuse_foreign([pid for pid in servers if namespace(pid) not in [namespace(pid_of(one)) for _engine, one in listed]])
+        _refuse_foreign(
+            [pid for pid in servers if namespace(pid) not in [namespace(pid_of(one)) for _engine, one in listed]]
+        )
     if not chosen:
-        problem = "No container{0} runs {1}".format(" named " + name if name else "", " or ".join(PRODUCTS[one].name for one in programs))
+        problem = "No container{0} runs {1}".format(
+            " named " + name if name else "", " or ".join(PRODUCTS[one].name for one in programs)
+        )
         remedy = "start it, or correct fleet_container. A server on the host needs a package as fleet_package"
         raise FleetError(problem, remedy=remedy, reason="container-none")
     if len(chosen) > 1:
         problem = "Several containers have a server: " + ", ".join(sorted(name_of(one[1]) for one in chosen))
-        raise FleetError(problem, remedy="set fleet_container, and give each its own fleet_state_dir", reason="container-ambiguous")
+        raise FleetError(
+            problem, remedy="set fleet_container, and give each its own fleet_state_dir", reason="container-ambiguous"
+        )
     engine, container, program = chosen[0]
     _refuse_managed(container)
-    if any(one["source"] != "image" and one["name"].startswith(PRODUCTS[program].name) for one in staged(os.path.join(state_dir, "stage"))):
+    if any(
+        one["source"] != "image" and one["name"].startswith(PRODUCTS[program].name)
+        for one in staged(os.path.join(state_dir, "stage"))
+    ):
         raise shared_state(state_dir, {})
-    return engine, container, program, [one for owner, one in listed if owner.name == engine.name and one is not container]
+    return (
+        engine,
+        container,
+        program,
+        [one for owner, one in listed if owner.name == engine.name and one is not container],
+    )
 
 
 def _engines(name, bound):
@@ -78,7 +94,9 @@ def _is_contained_server(pid, program):
     """Other products run on Erlang too."""
     root = "/proc/{0}/root".format(pid)
     try:
-        return not os.path.samefile(root, "/") and (program == "influxd" or os.path.isdir(root + PRODUCTS[program].configuration[0]))
+        return not os.path.samefile(root, "/") and (
+            program == "influxd" or os.path.isdir(root + PRODUCTS[program].configuration[0])
+        )
     except OSError:
         return False
 
@@ -93,7 +111,9 @@ def _bound_one(found, name, bound, state_dir):
     """A renamed container is known by its mounts."""
     sources = {one["source"] for one in bound["mounts"] if one["is_writable"] and not one["problem"]}
     same = [one for one in found if name_of(one[1]) == bound["name"]] or [
-        one for one in found if pid_of(one[1]) and sources <= {os.path.realpath(mount["Source"]) for mount in one[1]["Mounts"]}
+        one
+        for one in found
+        if pid_of(one[1]) and sources <= {os.path.realpath(mount["Source"]) for mount in one[1]["Mounts"]}
     ]
     saved = read_json(os.path.join(state_dir, SAVED))
     if not same and saved and name in (None, bound["name"]):
@@ -105,7 +125,9 @@ def _bound_one(found, name, bound, state_dir):
 
 def shared_state(state_dir, bound):
     # type: (str, Dict[str, Any]) -> FleetError
-    problem = "{0} holds the state of {1}".format(state_dir, "the container " + bound["name"] if bound else "a server from a package")
+    problem = "{0} holds the state of {1}".format(
+        state_dir, "the container " + bound["name"] if bound else "a server from a package"
+    )
     return FleetError(problem, remedy="give each server its own fleet_state_dir", reason="container-ambiguous")
 
 
@@ -121,7 +143,9 @@ def _refuse_foreign(pids):
         if "kubepods" in "".join(procfs.units(pid)):
             raise _unsupported("under Kubernetes", ORCHESTRATORS[1][2])
         if namespace(pid, "user") not in (None, namespace("self", "user")):
-            raise _unsupported("in a rootless container, or with remapped user ids (process {0})".format(pid), "its own engine")
+            raise _unsupported(
+                "in a rootless container, or with remapped user ids (process {0})".format(pid), "its own engine"
+            )
 
 
 def _refuse_managed(container):

@@ -38,7 +38,9 @@ def send(engine, method, path, body=None):
             connection.sock = socket.socket(socket.AF_UNIX)
             connection.sock.settimeout(TIMEOUT)
             connection.sock.connect(engine.socket().replace("unix://", "", 1))
-            connection.request(method, path, None if body is None else json.dumps(body), {"Content-Type": "application/json"})
+            connection.request(
+                method, path, None if body is None else json.dumps(body), {"Content-Type": "application/json"}
+            )
             response = connection.getresponse()
             return Response(response.status, response.getheaders(), response.read())
         except (EnvironmentError, HTTPException) as error:

@@ -55,9 +55,15 @@ def create(engine, request):
     first = {}
     if mode in others:
         first[mode] = others.pop(mode)
-    docker_api.post(engine, "/containers/create?name=" + request.name, dict(request.body, NetworkingConfig={"EndpointsConfig": first}))
+    docker_api.post(
+        engine,
+        "/containers/create?name=" + request.name,
+        dict(request.body, NetworkingConfig={"EndpointsConfig": first}),
+    )
     for network, endpoint in sorted(others.items()):
-        docker_api.post(engine, "/networks/{0}/connect".format(network), {"Container": request.name, "EndpointConfig": endpoint})
+        docker_api.post(
+            engine, "/networks/{0}/connect".format(network), {"Container": request.name, "EndpointConfig": endpoint}
+        )
     if mode == "bridge" and not first:
         engine.call(["network", "disconnect", mode, request.name])
 
@@ -100,7 +106,12 @@ def _with_volumes(model):
     for mount in model["Mounts"]:
         if ANONYMOUS.match(mount.get("Name", "")) and mount["Name"] not in bound:
             target = mount["Destination"]
-            anonymous[target] = {"Type": "volume", "Source": mount["Name"], "Target": target, "ReadOnly": not mount["RW"]}
+            anonymous[target] = {
+                "Type": "volume",
+                "Source": mount["Name"],
+                "Target": target,
+                "ReadOnly": not mount["RW"],
+            }
     others = [mount for mount in host_config.get("Mounts") or () if mount["Target"] not in anonymous]
     host_config["Mounts"] = others + list(anonymous.values())
     return host_config

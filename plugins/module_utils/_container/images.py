@@ -88,7 +88,14 @@ def stage(container, options, check_mode):
     file_facts = {"sha256": files.digest_of(path), "size": os.path.getsize(path)}
     write_json(path + ".json", dict(names, arch="", source="image", path=path, **file_facts))
     digests = record["digests"] + [revisions.content_digest(container.engine.inspect("image", record["id"]))]
-    return dict(result, changed=record != earlier, account=record["account"], image=record["reference"], digests=digests, **file_facts)
+    return dict(
+        result,
+        changed=record != earlier,
+        account=record["account"],
+        image=record["reference"],
+        digests=digests,
+        **file_facts
+    )
 
 
 def _test(container, record, earlier, path):
@@ -139,7 +146,11 @@ def _new(container, given, version, revision):
     image = _obtain(engine, source, revision)
     actual = version_of(engine, image, container.selection["program"], trusted=False)
     if actual != version:
-        raise FleetError("The image {0} has version {1}".format(source, actual), version, "correct fleet_package or fleet_target_version")
+        raise FleetError(
+            "The image {0} has version {1}".format(source, actual),
+            version,
+            "correct fleet_package or fleet_target_version",
+        )
     _require_configuration(container, image, source)
     reference = parse(given).spelled_like(written)
     if written.digest and not reference.digest and image.get("RepoDigests"):
@@ -155,7 +166,9 @@ def _require_configuration(container, image, source):
     listed = in_image(container.engine, image, script(["ls"] + needed, {})).out.splitlines() if needed else []
     missing = [path for path in needed if path not in listed]
     if missing:
-        raise FleetError("The image {0} lacks {1}".format(source, name_list(missing)), remedy="build them into it, or mount them")
+        raise FleetError(
+            "The image {0} lacks {1}".format(source, name_list(missing)), remedy="build them into it, or mount them"
+        )
 
 
 def _account(container, image, current):
@@ -166,7 +179,10 @@ def _account(container, image, current):
         return list(container.invocation()["account"])
     result = in_image(container.engine, image, "id -u; id -g", user)
     if result.rc:
-        raise FleetError("The new image lacks the container's user: " + container.engine.error_of(result), remedy="give it as a number")
+        raise FleetError(
+            "The new image lacks the container's user: " + container.engine.error_of(result),
+            remedy="give it as a number",
+        )
     return [int(word) for word in result.out.split()]
 
 
@@ -183,7 +199,12 @@ def _current(container, archive, earlier):
         os.rename(archive + files.NEW, archive)
     reference = earlier["reference"] if is_known else image_of(described)
     reference = definition.reference() if definition.image().get("Id") == image["Id"] else reference
-    return dict(_identity(image), reference=reference, account=container.invocation()["account"], own=plain.own_names(described, image))
+    return dict(
+        _identity(image),
+        reference=reference,
+        account=container.invocation()["account"],
+        own=plain.own_names(described, image),
+    )
 
 
 def save_container(container):
@@ -194,10 +215,17 @@ def save_container(container):
     state_dir, (described, image) = container.selection["state_dir"], container.described()
     with view.locked(os.path.dirname(os.path.join(state_dir, SAVED))):
         bound = read_json(os.path.join(state_dir, BINDING))
-        if bound.get("name") not in (container.selection["bound"], container.name):  # by another inventory host of this run
+        if bound.get("name") not in (
+            container.selection["bound"],
+            container.name,
+        ):  # by another inventory host of this run
             raise shared_state(state_dir, bound)
         files.mirror_entry(container.layout.root, os.path.join(state_dir, SAVED_VIEW))
-        write_json(os.path.join(state_dir, SAVED), {"container": described, "image": image, "invocation": container.invocation()}, True)
+        write_json(
+            os.path.join(state_dir, SAVED),
+            {"container": described, "image": image, "invocation": container.invocation()},
+            True,
+        )
         write_json(os.path.join(state_dir, BINDING), dict(container.selection, format=1), durable=True)
         start_variables.save(container.selection)
 
@@ -213,4 +241,6 @@ def provide(engine, path):
     else:
         pull(engine, str(parse(record["reference"])._replace(tag="", digest=record["digests"][0])))
     if not engine.inspect("image", record["id"]):
-        raise FleetError("The staged image {0} was removed from the node".format(record["reference"]), remedy="pull or load it again")
+        raise FleetError(
+            "The staged image {0} was removed from the node".format(record["reference"]), remedy="pull or load it again"
+        )

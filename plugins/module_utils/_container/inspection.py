@@ -109,8 +109,12 @@ def _select(engine, described, program, state_dir):
         }
     )
     if not (container.server() or container.saved()):
-        remedy = "start it. If it fails since its image was changed, see {0} logs, and return to the image that last served"
-        raise FleetError("No server runs in the container " + name, remedy=remedy.format(engine.name), reason="service-not-running")
+        remedy = (
+            "start it. If it fails since its image was changed, see {0} logs, and return to the image that last served"
+        )
+        raise FleetError(
+            "No server runs in the container " + name, remedy=remedy.format(engine.name), reason="service-not-running"
+        )
     if not os.path.isdir(container.layout.root) and container.saved():
         make_dir(view.DIRECTORY)
         files.mirror_entry(os.path.join(state_dir, SAVED_VIEW), container.layout.root)

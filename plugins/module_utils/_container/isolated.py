@@ -61,7 +61,9 @@ def started(container, image, account, directory):
     try:
         volumes = copy_mounts(container.layout, directory, container.invocation()["account"], account)
         volumes += _supplied_files(container)
-        with tempfile.TemporaryFile() as output, contextlib.closing(Isolated(container, image, volumes, output)) as isolated:
+        with tempfile.TemporaryFile() as output, contextlib.closing(
+            Isolated(container, image, volumes, output)
+        ) as isolated:
             yield isolated
     finally:
         files.remove_entry(directory)
@@ -119,7 +121,9 @@ class Isolated(object):
         """Run a command as the engine runs a health check: with the container's user and variables, not the server's."""
         command = self._engine.command(["exec", "--interactive", self._name, "sh"])
         text = ANNOUNCE + script(["env"] + argv, self._environ)
-        return command_result(self._engine, run_command(["timeout", "-k", "1", str(seconds)] + command, data=to_text(text)))
+        return command_result(
+            self._engine, run_command(["timeout", "-k", "1", str(seconds)] + command, data=to_text(text))
+        )
 
 
 class ExecFailed(Exception):
@@ -131,7 +135,9 @@ def command_result(engine, result):
     """Return the result of a script that began with ANNOUNCE. The exit code alone does not tell the engine's failure from its own."""
     if not result.out.startswith(ENTERED):
         # Docker prints the runtime's error on the standard output.
-        raise ExecFailed("{0} exec failed: {1}".format(engine.name, engine.error_of(result._replace(err=result.out + result.err))))
+        raise ExecFailed(
+            "{0} exec failed: {1}".format(engine.name, engine.error_of(result._replace(err=result.out + result.err)))
+        )
     return result._replace(out=result.out[len(ENTERED) :])
 
 

@@ -49,7 +49,9 @@ FIRST_RANDOM_PORT = 32768
 LOOPBACK = re.compile(r"([0-9A-F]{6}7F|0{16}FFFF0000[0-9A-F]{6}7F|0{24}01000000)\Z")
 """127.0.0.0/8 and ::1, as /proc/net shows them."""
 
-Locations = collections.namedtuple("Locations", ["pid", "start", "account", "data", "configuration", "node_name", "ports"])
+Locations = collections.namedtuple(
+    "Locations", ["pid", "start", "account", "data", "configuration", "node_name", "ports"]
+)
 """data: a path by label. configuration: the files and directories that it reads. ports: those that clients need."""
 
 Difference = collections.namedtuple("Difference", ["what", "running", "new", "variable"])
@@ -130,13 +132,17 @@ def _ask_influxdb(package, pid, start, run):
 
     paths = {place.label: setting(place.section, place.key) for place in PLACES[package]}
     if package == "influxdb2":
-        paths["SQLite database"] = paths["SQLite database"] or os.path.join(os.path.dirname(paths["metadata"]), "influxd.sqlite")
+        paths["SQLite database"] = paths["SQLite database"] or os.path.join(
+            os.path.dirname(paths["metadata"]), "influxd.sqlite"
+        )
         address = setting("", "http-bind-address")
     else:
         address = setting("http", "bind-address")
     port = address.rpartition(":")[2]
     if printed.rc or not all(paths.values()) or not port.isdigit():  # its message can quote a secret
-        raise FleetError("influxd {0} does not print its paths and its port (exit code {1})".format(command, printed.rc))
+        raise FleetError(
+            "influxd {0} does not print its paths and its port (exit code {1})".format(command, printed.rc)
+        )
 
     data = {label: _resolved(pid, start, path) for label, path in paths.items()}
     configuration = []
@@ -156,7 +162,9 @@ def printed_value(text, section, key):
 
 def _ask_couchdb(pid, start):
     # type: (int, Start) -> Locations
-    system_databases = [path for path in procfs.open_files(pid) if os.path.basename(path) in ("_dbs.couch", "_nodes.couch")]
+    system_databases = [
+        path for path in procfs.open_files(pid) if os.path.basename(path) in ("_dbs.couch", "_nodes.couch")
+    ]
     if not system_databases:
         raise FleetError("it has not opened _dbs.couch or _nodes.couch")
     data = {"databases": os.path.dirname(system_databases[0])}
@@ -188,7 +196,11 @@ def differences(package, layout, running, new):
     new_files = [layout.host_path(path) for path in new.configuration]
     for path in running.configuration:
         if layout.mount_of(path, "target") and layout.host_path(path) not in new_files:
-            result.append(Difference("configuration", path, " ".join(new.configuration) or "none", CONFIG_VARIABLES.get(package, "")))
+            result.append(
+                Difference(
+                    "configuration", path, " ".join(new.configuration) or "none", CONFIG_VARIABLES.get(package, "")
+                )
+            )
 
     if running.node_name != new.node_name:
         result.append(Difference("node name", running.node_name or "none", new.node_name or "none", ""))

@@ -33,7 +33,10 @@ def edited_files(container, described, image):
     found = []
     for path in sorted(touched.intersection(view.copies(container.layout.root))):
         if not path.startswith("/run/secrets/"):
-            texts = procfs.read_text(container.layout.root + path), in_image(container.engine, image, script(["cat", path], {}), "0").out
+            texts = (
+                procfs.read_text(container.layout.root + path),
+                in_image(container.engine, image, script(["cat", path], {}), "0").out,
+            )
             now, then = ([line for line in text.splitlines() if line not in generated] for text in texts)
             found += [path] if now != then else []
     return found
@@ -45,6 +48,14 @@ def erlang_identity(container, described):
     args = container.invocation()["args"]
     name = "".join(re.findall(r" -s?name (\S+)", " ".join(args))[:1])
     host = name.partition("@")[2] or described["Config"]["Hostname"]
-    has_cookie = "-setcookie" in args or "COUCHDB_ERLANG_COOKIE" in variables(described) or container.layout.mount_of(COOKIE, "target")
-    is_generated = name and not has_cookie and "A " + COOKIE in container.engine.call(["container", "diff", container.name]).splitlines()
+    has_cookie = (
+        "-setcookie" in args
+        or "COUCHDB_ERLANG_COOKIE" in variables(described)
+        or container.layout.mount_of(COOKIE, "target")
+    )
+    is_generated = (
+        name
+        and not has_cookie
+        and "A " + COOKIE in container.engine.call(["container", "diff", container.name]).splitlines()
+    )
     return {"name": bool(name) and bool(SHORT_ID.match(host.partition(".")[0])), "cookie": bool(is_generated)}

@@ -29,7 +29,11 @@ def describe(engine, container):
     # type: (Any, Dict[str, Any]) -> List[Dict[str, Any]]
     """Return the volumes and directories of a container. outside: the path beside which snapshots may go."""
     file_systems = procfs.mounts()
-    mounts = [_described(engine, container, mount, file_systems) for mount in container["Mounts"] if mount["Type"] in ("bind", "volume")]
+    mounts = [
+        _described(engine, container, mount, file_systems)
+        for mount in container["Mounts"]
+        if mount["Type"] in ("bind", "volume")
+    ]
     return sorted(mounts, key=lambda mount: mount["target"])
 
 
@@ -68,13 +72,23 @@ def _was_replaced(source, target, pid):
 def _subpath(container, mount):
     # type: (Dict[str, Any], Dict[str, Any]) -> str
     given = [one for one in container["HostConfig"].get("Mounts") or () if one["Target"] == mount["Destination"]]
-    return str(mount.get("SubPath") or "".join((one.get("VolumeOptions") or {}).get("Subpath", "") for one in given)).lstrip("/")
+    return str(
+        mount.get("SubPath") or "".join((one.get("VolumeOptions") or {}).get("Subpath", "") for one in given)
+    ).lstrip("/")
 
 
 def _problem(mount, volume_type, file_system):
     # type: (Dict[str, Any], str, str) -> str
     if ANONYMOUS.match(mount.get("Name", "")):
-        return "the anonymous volume {0}, which a stop can delete and a new container does not get".format(mount["Name"][:12])
+        return "the anonymous volume {0}, which a stop can delete and a new container does not get".format(
+            mount["Name"][:12]
+        )
     if volume_type or mount.get("Driver") not in (None, "", "local"):
-        return "the {0} volume {1}, which is mounted only while the container runs".format(volume_type or mount["Driver"], mount["Name"])
-    return "a mount of the type {0}, which is not a local disk".format(file_system) if file_system in VOLATILE + REMOTE else ""
+        return "the {0} volume {1}, which is mounted only while the container runs".format(
+            volume_type or mount["Driver"], mount["Name"]
+        )
+    return (
+        "a mount of the type {0}, which is not a local disk".format(file_system)
+        if file_system in VOLATILE + REMOTE
+        else ""
+    )

@@ -89,9 +89,15 @@ def unwritable(layout, old, new):
     def can_write(account, path):
         # type: (List[int], str) -> bool
         uid, gid = _owner(path)
-        return not account[0] or bool(os.stat(path).st_mode & (0o200 if uid == account[0] else 0o020 if gid == account[1] else 0o002))
+        return not account[0] or bool(
+            os.stat(path).st_mode & (0o200 if uid == account[0] else 0o020 if gid == account[1] else 0o002)
+        )
 
-    paths = [one["source"] for one in layout.mounts if one["is_writable"] and not one["problem"] and os.path.isdir(one["source"])]
+    paths = [
+        one["source"]
+        for one in layout.mounts
+        if one["is_writable"] and not one["problem"] and os.path.isdir(one["source"])
+    ]
     return [path for path in paths if can_write(old, path) and not can_write(new, path)]
 
 

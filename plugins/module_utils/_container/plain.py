@@ -37,7 +37,11 @@ def own_config(container, image, kept=()):
         own.update(Cmd=config.get("Cmd"), Entrypoint=own["Entrypoint"] or [""])
     if container["Id"].startswith(own.get("Hostname") or "-"):
         del own["Hostname"]
-    own["Env"] = ["=".join(one) for one in sorted(variables(container).items()) if one not in variables(image).items() or one[0] in kept]
+    own["Env"] = [
+        "=".join(one)
+        for one in sorted(variables(container).items())
+        if one not in variables(image).items() or one[0] in kept
+    ]
     own["Labels"] = {key: value for key, value in labels(container).items() if labels(image).get(key) != value}
     for key in ("ExposedPorts", "Volumes"):
         own[key] = {name: {} for name in config.get(key) or () if name not in (defaults.get(key) or ())}
@@ -61,7 +65,10 @@ def differences(old, old_image, new, new_image):
     # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> List[str]
     """Name the settings that a successor has lost, changed or gained, other than by its image or the engine's defaults."""
     names = description.differing(
-        description.settings(old), description.settings(new), description.image_settings(old_image), description.image_settings(new_image)
+        description.settings(old),
+        description.settings(new),
+        description.image_settings(old_image),
+        description.image_settings(new_image),
     )
     return [name for name in names if not description.is_harmless(name)]
 
@@ -127,7 +134,9 @@ class Plain(Definition):
         # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> None
         names = differences(old, old_image, new, new_image)
         if names:
-            raise unsafe("A new container would differ from {0} in: {1}".format(self.container.name, name_list(names)), REMEDY)
+            raise unsafe(
+                "A new container would differ from {0} in: {1}".format(self.container.name, name_list(names)), REMEDY
+            )
 
     def set_image(self, reference):
         # type: (str) -> None

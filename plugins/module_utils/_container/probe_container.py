@@ -147,7 +147,9 @@ def _described(container, create, wanted_name, mounts, labels):
     described["Config"]["Labels"].pop(MARK)
     described["Config"]["Labels"].update(labels)
     replaced = [GUARD] + [mount["Destination"] for mount in mounts]
-    described["Mounts"] = mounts + [mount for mount in described["Mounts"] if os.path.normpath(mount["Destination"]) not in replaced]
+    described["Mounts"] = mounts + [
+        mount for mount in described["Mounts"] if os.path.normpath(mount["Destination"]) not in replaced
+    ]
     return described
 
 
@@ -183,7 +185,9 @@ def _mount_of_request(mount):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     propagation = (mount.get("BindOptions") or {}).get("Propagation", "")
     subpath = (mount.get("VolumeOptions") or {}).get("Subpath", "")
-    return _mount(mount["Type"], mount.get("Source") or "", mount["Target"], bool(mount.get("ReadOnly")), propagation, subpath)
+    return _mount(
+        mount["Type"], mount.get("Source") or "", mount["Target"], bool(mount.get("ReadOnly")), propagation, subpath
+    )
 
 
 def _mount_of_option(option, directory):
@@ -209,4 +213,6 @@ def _mount_of_option(option, directory):
         source = os.path.join(directory, source)
     is_read_only = value_of("readonly", "ro").lower() in ("true", "1") or value_of("rw").lower() == "false"
     target = value_of("target", "destination", "dst", "dest")
-    return _mount(kind, source, target, is_read_only, value_of("bind-propagation"), value_of("volume-subpath", "subpath"))
+    return _mount(
+        kind, source, target, is_read_only, value_of("bind-propagation"), value_of("volume-subpath", "subpath")
+    )

@@ -24,8 +24,12 @@ except ImportError:  # Python 2.7 on the node has no typing
 Product = collections.namedtuple("Product", ["name", "port", "configuration", "variable", "command"])
 """configuration: its directories. variable and command give an image's version."""
 PRODUCTS = {
-    "influxd": Product("influxdb", 8086, ["/etc/influxdb", "/etc/influxdb2", "/etc/defaults"], "INFLUXDB_VERSION", "influxd version"),
-    "beam.smp": Product("couchdb", 5984, ["/opt/couchdb/etc"], "COUCHDB_VERSION", "grep -h vsn /opt/couchdb/lib/couch-*/ebin/couch.app"),
+    "influxd": Product(
+        "influxdb", 8086, ["/etc/influxdb", "/etc/influxdb2", "/etc/defaults"], "INFLUXDB_VERSION", "influxd version"
+    ),
+    "beam.smp": Product(
+        "couchdb", 5984, ["/opt/couchdb/etc"], "COUCHDB_VERSION", "grep -h vsn /opt/couchdb/lib/couch-*/ebin/couch.app"
+    ),
 }
 """By the server's program."""
 _VERSION = re.compile(r"\d+\.\d+\.\d+(?:-c\d[\d.]*|[-~]?rc\d+)?")
@@ -40,7 +44,9 @@ def package_name(program, version):
 def in_image(engine, image, script, user=""):
     # type: (Any, Dict[str, Any], str, str) -> Any
     """Run a shell script in an image, without mounts or network."""
-    return engine.attempt(TEMPORARY + ["--network=none"] + ["--user=" + user] * bool(user) + [image["Id"]], data=script + "\n")
+    return engine.attempt(
+        TEMPORARY + ["--network=none"] + ["--user=" + user] * bool(user) + [image["Id"]], data=script + "\n"
+    )
 
 
 def version_of(engine, image, program, trusted=True):
@@ -53,8 +59,14 @@ def version_of(engine, image, program, trusted=True):
         found = _VERSION.search(result.out)
         if not found:
             name = (image.get("RepoTags") or [image["Id"]])[0]
-            problem = "The image {0} does not run {1} on this host: {2}".format(name, product.name, engine.error_of(result))
-            raise FleetError(problem, remedy="use an image that is built like the official one", reason="container-unsupported")
+            problem = "The image {0} does not run {1} on this host: {2}".format(
+                name, product.name, engine.error_of(result)
+            )
+            raise FleetError(
+                problem, remedy="use an image that is built like the official one", reason="container-unsupported"
+            )
     if "-c" in found.group():
-        raise FleetError("The image is one of InfluxDB Enterprise", remedy="upgrade it by hand", reason="container-unsupported")
+        raise FleetError(
+            "The image is one of InfluxDB Enterprise", remedy="upgrade it by hand", reason="container-unsupported"
+        )
     return number(found.group())

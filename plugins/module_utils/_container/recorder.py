@@ -111,7 +111,9 @@ class Recording(object):
             return docker_api.send(self._engine, method, "/images/{0}/json".format(self._running["Image"]))
         if (kind, rest) == ("containers", "json") and self._hides_running and response.status == 200:
             own_names = {self._running["Name"], self._running["Name"] + SUCCESSOR}
-            return _json(200, [other for other in docker_api.parsed(response.body) if own_names.isdisjoint(other["Names"])])
+            return _json(
+                200, [other for other in docker_api.parsed(response.body) if own_names.isdisjoint(other["Names"])]
+            )
         return response
 
     def _create(self, name, body, version):
@@ -155,7 +157,9 @@ class Recording(object):
             self._add_side_effect("the image, which would be pulled")
         elif name != self._running["Id"]:
             effect = "removed" if method == "DELETE" else "stopped or changed"
-            self._add_side_effect("the {0} {1}, which would be {2}".format(kind.rstrip("s"), self._name_of(kind, name), effect))
+            self._add_side_effect(
+                "the {0} {1}, which would be {2}".format(kind.rstrip("s"), self._name_of(kind, name), effect)
+            )
 
     def _add_side_effect(self, text):
         # type: (str) -> None

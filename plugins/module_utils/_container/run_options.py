@@ -25,7 +25,9 @@ Command = collections.namedtuple("Command", ["options", "image", "arguments"])
 
 OF_ONE_CALL = ("attach", "cidfile", "creds", "detach", "detach-keys", "name", "pull", "replace", "rmi", "sig-proxy")
 """Options that are not repeated for another container."""
-_AFFECTS_ENGINE = re.compile(r"(HOME|PATH|TMPDIR|LC_ALL|CONTAINER_\w+|DOCKER_(API|CERT|CONTEXT|DEFAULT|TLS)\w*|XDG_\w+|LD_\w+|GO[A-Z]+)$")
+_AFFECTS_ENGINE = re.compile(
+    r"(HOME|PATH|TMPDIR|LC_ALL|CONTAINER_\w+|DOCKER_(API|CERT|CONTEXT|DEFAULT|TLS)\w*|XDG_\w+|LD_\w+|GO[A-Z]+)$"
+)
 _IN_HELP = re.compile(r"(?m)^ +(?:-(\w), )?--([\w-]+)( \S)?")
 
 

@@ -30,8 +30,14 @@ def network(container, others, port):
     mode = container["HostConfig"]["NetworkMode"]
     owner = next((one for one in others if mode in ("container:" + one["Id"], "container:" + name_of(one))), container)
     bindings = owner["NetworkSettings"].get("Ports") or owner["HostConfig"].get("PortBindings") or {}
-    ports = {key[: -len("/tcp")]: int(found[0]["HostPort"] or 0) for key, found in bindings.items() if found and key.endswith("/tcp")}
-    addresses = sorted(one["IPAddress"] for one in (owner["NetworkSettings"].get("Networks") or {}).values() if one.get("IPAddress"))
+    ports = {
+        key[: -len("/tcp")]: int(found[0]["HostPort"] or 0)
+        for key, found in bindings.items()
+        if found and key.endswith("/tcp")
+    }
+    addresses = sorted(
+        one["IPAddress"] for one in (owner["NetworkSettings"].get("Networks") or {}).values() if one.get("IPAddress")
+    )
     return {"ports": ports, "address": "" if str(port) in ports else "".join(addresses[:1])}
 
 
@@ -67,9 +73,15 @@ def updaters(container, others):
     """Return the name and the source of each automatic updater."""
     own = labels(container)
     found = [("podman auto-update", "label " + AUTO_UPDATE)] if own.get(AUTO_UPDATE, "disabled") != "disabled" else []
-    for other, name in ((one, name) for one in others for word, name in UPDATERS if pid_of(one) and word in image_of(one)):
-        switches = [key for key, value in variables(other).items() if value.lower() in ("true", "1")] + (other.get("Args") or [])
-        is_opt_in, only_reports = (any(re.search(word, one.lower()) for one in switches) for word in ("label.enable", "monitor.only"))
+    for other, name in (
+        (one, name) for one in others for word, name in UPDATERS if pid_of(one) and word in image_of(one)
+    ):
+        switches = [key for key, value in variables(other).items() if value.lower() in ("true", "1")] + (
+            other.get("Args") or []
+        )
+        is_opt_in, only_reports = (
+            any(re.search(word, one.lower()) for one in switches) for word in ("label.enable", "monitor.only")
+        )
         is_enabled = own.get(WATCHTOWER + "enable", str(not is_opt_in).lower()) == "true"
         if is_enabled and not only_reports and own.get(WATCHTOWER + "monitor-only") != "true":
             found.append((name, "container " + name_of(other)))

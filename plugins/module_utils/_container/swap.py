@@ -27,7 +27,9 @@ def adapted(container, parameters):
     # type: (Any, Dict[str, Any]) -> Dict[str, Any]
     """Return the options of node_swap without what guards against package scripts. A package on the host stays untouched."""
     if not parameters["rollback_package"]:  # its record has the former owner of the data
-        raise FleetError("A container is not changed without its old image", remedy="resolve rollback-none instead of accepting it")
+        raise FleetError(
+            "A container is not changed without its old image", remedy="resolve rollback-none instead of accepting it"
+        )
     layout = container.layout
     folders = [path if layout.mount_of(path) else layout.host_path(path) for path in parameters["folders"]]
     return dict(
@@ -37,7 +39,10 @@ def adapted(container, parameters):
         preserve=[],
         folders=[path for path in folders if layout.mount_of(path).get("is_writable")],
         storage=parameters["storage"] and dict(parameters["storage"], compaction_guard=False),
-        **{key: [one for one in parameters[key] if layout.is_mounted(one["dest"])] for key in ("files", "rollback_files")}
+        **{
+            key: [one for one in parameters[key] if layout.is_mounted(one["dest"])]
+            for key in ("files", "rollback_files")
+        }
     )
 
 
@@ -60,5 +65,7 @@ def parts(container, parameters, log):
         return functools.partial(ownership.give, old["account"], new[0]["account"])
 
     unit = container.selection["unit"]
-    service = (UnitService if unit else EngineService)(unit or parameters["service"], container, packages, log, owner_change)
+    service = (UnitService if unit else EngineService)(
+        unit or parameters["service"], container, packages, log, owner_change
+    )
     return service, packages, Processes(container)

@@ -28,7 +28,9 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 CREATES = re.compile(r"(?m)^\s*Image\s*=|\b(docker|podman)\b.* (run|create)\b")
-WORD = re.compile(r"""(?<![^\s="'])({0})((?::(?:{1}|\$\{{?\w+\}}?))?(?:@{2})?)(?![^\s"'\\])""".format(REPOSITORY, TAG, DIGEST))
+WORD = re.compile(
+    r"""(?<![^\s="'])({0})((?::(?:{1}|\$\{{?\w+\}}?))?(?:@{2})?)(?![^\s"'\\])""".format(REPOSITORY, TAG, DIGEST)
+)
 SCRIPT_BYTES = 1 << 16
 OWN_EDITS = "stage/edits.json"
 """In the state directory: the digest of each file in which only the image was changed."""
@@ -42,10 +44,20 @@ def find(container):
     if "PODMAN_SYSTEMD_UNIT" in labels(container):
         return labels(container)["PODMAN_SYSTEMD_UNIT"]
     name, image = (re.escape(one) for one in (name_of(container), image_of(container)))
-    starts = re.compile(r"\b(docker|podman) ([^;]*(--name[= ]|\bstart (-\S+ )*){0}|run (?![^;]*--name)[^;]* {1}) ".format(name, image))
-    shown = run_command(["systemctl", "show", "--state=active,activating,failed", "--property=Id,ExecStart,TriggeredBy", "*.service"]).out
-    units = [unit_files.properties(part) for part in shown.split("\n\n") if starts.search(part) and not re.search(r"(?m)\.timer$", part)]
-    attached = [procfs.service_unit(pid) for pid in procfs.pids() if starts.search(" ".join(procfs.command_line(pid)) + " ")]
+    starts = re.compile(
+        r"\b(docker|podman) ([^;]*(--name[= ]|\bstart (-\S+ )*){0}|run (?![^;]*--name)[^;]* {1}) ".format(name, image)
+    )
+    shown = run_command(
+        ["systemctl", "show", "--state=active,activating,failed", "--property=Id,ExecStart,TriggeredBy", "*.service"]
+    ).out
+    units = [
+        unit_files.properties(part)
+        for part in shown.split("\n\n")
+        if starts.search(part) and not re.search(r"(?m)\.timer$", part)
+    ]
+    attached = [
+        procfs.service_unit(pid) for pid in procfs.pids() if starts.search(" ".join(procfs.command_line(pid)) + " ")
+    ]
     logins = (None, "ssh.service", "sshd.service")
     return str(next((one for one in [unit["Id"][0] for unit in units] + attached if one not in logins), ""))
 
@@ -56,10 +68,16 @@ def files_of(unit):
     names = "Id,SourcePath,FragmentPath,DropInPaths,EnvironmentFiles,ExecStart"
     shown = unit_files.properties(run_command(["systemctl", "show", "--property=" + names, unit]).out)
     source, start = unit_files.value(shown, "SourcePath"), " ".join(shown.get("ExecStart", []))
-    found = [source or unit_files.value(shown, "FragmentPath")] + sorted(glob.glob(source + ".d/*.conf") if source else [])
+    found = [source or unit_files.value(shown, "FragmentPath")] + sorted(
+        glob.glob(source + ".d/*.conf") if source else []
+    )
     found += [path for path in unit_files.value(shown, "DropInPaths").split() if not path.startswith("/run/")]
     found += unit_files.environment_files(shown, "") + re.findall(r"--env-file[= ](/\S+)", start)
-    found += [path for path in re.findall(r"path=(/\S+)", start) if os.path.isfile(path) and os.path.getsize(path) < SCRIPT_BYTES]
+    found += [
+        path
+        for path in re.findall(r"path=(/\S+)", start)
+        if os.path.isfile(path) and os.path.getsize(path) < SCRIPT_BYTES
+    ]
     return list(filter(os.path.isfile, found))
 
 
@@ -82,7 +100,11 @@ def places(texts, known):
             continue
         if variable:
             pattern = r"""\b{0}=["']?([\w.:@-]+)""".format(variable.group(1))
-            found.update((name, at.start(1), at.end(1), word.group(1) + ":") for name in texts for at in re.finditer(pattern, texts[name]))
+            found.update(
+                (name, at.start(1), at.end(1), word.group(1) + ":")
+                for name in texts
+                for at in re.finditer(pattern, texts[name])
+            )
         elif one.digest or one.version or one.tag in tags or word.string[: word.start()].endswith("\nImage="):
             found.add((path, word.start(), word.end(), ""))
     return sorted(found)
@@ -100,9 +122,15 @@ class Unit(Definition):
         text = _statements("".join(self._texts().values()))
         self.pulls = bool(re.search(r"(?i)pull[= ](always|newer)|(docker|podman) pull", text))
         if "--name" not in text and not paths[0].endswith(".container"):
-            raise unsafe("{0} gives its container another name at each start".format(unit), "add --name to its command, and restart it")
+            raise unsafe(
+                "{0} gives its container another name at each start".format(unit),
+                "add --name to its command, and restart it",
+            )
         if "@." in os.path.basename(paths[0]):
-            raise unsafe("{0} is a template, which other instances share".format(paths[0]), "give this instance a unit file of its own")
+            raise unsafe(
+                "{0} is a template, which other instances share".format(paths[0]),
+                "give this instance a unit file of its own",
+            )
 
     def _texts(self):
         # type: () -> Dict[str, str]
@@ -114,7 +142,9 @@ class Unit(Definition):
         found = sorted({lead + texts[path][start:end] for path, start, end, lead in places(texts, self._known)})
         if len(found) != 1:
             problem = "The files of {0} name {1}".format(self.unit, " and ".join(found) or "no image with a tag")
-            raise unsafe(problem, "write only {0}, with its tag, in {1}".format(image_of(self.described), self.files[0]))
+            raise unsafe(
+                problem, "write only {0}, with its tag, in {1}".format(image_of(self.described), self.files[0])
+            )
         return found[0]
 
     def edits(self, reference):
@@ -122,7 +152,9 @@ class Unit(Definition):
         texts, edited = self._texts(), {}  # type: Dict[str, str], Dict[str, str]
         for path, start, end, lead in reversed(places(texts, self._known)) if self.reference() != reference else ():
             if not reference.startswith(lead) or set(edited) - {path}:
-                raise unsafe("The image of {0} is spread over several places".format(self.unit), "write it whole, in one file")
+                raise unsafe(
+                    "The image of {0} is spread over several places".format(self.unit), "write it whole, in one file"
+                )
             require_writable(path)
             texts[path] = edited[path] = texts[path][:start] + reference[len(lead) :] + texts[path][end:]
         return edited
@@ -136,7 +168,9 @@ class Unit(Definition):
         for invocation in reversed(invocations):
             command = run_options.parse(invocation.words, usage)
             if parse(command.image).shares_repository(written):
-                described = probe_container.of_command(self.container, command, running["Image"], invocation.environ, invocation.directory)
+                described = probe_container.of_command(
+                    self.container, command, running["Image"], invocation.environ, invocation.directory
+                )
                 return Forecast(described, [])
         return Forecast({}, ["whatever was edited in " + path for path in self._edited_since_start(running)])
 

@@ -25,7 +25,9 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Invocation = collections.namedtuple("Invocation", ["words", "environ", "directory"])
-GENERATORS = [parent + "/lib/systemd/system-generators/podman-system-generator" for parent in ("/usr/local", "/usr", "")]
+GENERATORS = [
+    parent + "/lib/systemd/system-generators/podman-system-generator" for parent in ("/usr/local", "/usr", "")
+]
 
 
 def creating(engine, unit):

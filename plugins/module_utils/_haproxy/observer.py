@@ -73,4 +73,6 @@ class HaproxyObserver(Observer):
         try:
             return super(HaproxyObserver, self)._anonymous()
         except FleetError as error:
-            return {"unchecked": ["Could not check whether the statistics page needs credentials: " + problem_of(error)]}
+            return {
+                "unchecked": ["Could not check whether the statistics page needs credentials: " + problem_of(error)]
+            }

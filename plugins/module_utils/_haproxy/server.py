@@ -43,7 +43,12 @@ def ensure(params, check_mode, clock, sleep):
         (_by_socket if params["socket"] else _by_page)(params, row["svname"], check_mode)
     if not check_mode:
         row, others = _verify(params, clock, sleep)
-    return {"changed": changed, "former": former, "server": shown(row), "others_up": [one["svname"] for one in others if is_up(one)]}
+    return {
+        "changed": changed,
+        "former": former,
+        "server": shown(row),
+        "others_up": [one["svname"] for one in others if is_up(one)],
+    }
 
 
 def _observe(params):
@@ -81,7 +86,12 @@ def _by_page(params, name, check_mode):
 
 def _denied(where, expected):
     # type: (str, str) -> FleetError
-    return FleetError("{0} does not allow changes".format(where), expected, "add it to haproxy.cfg, and reload HAProxy", reason="denied")
+    return FleetError(
+        "{0} does not allow changes".format(where),
+        expected,
+        "add it to haproxy.cfg, and reload HAProxy",
+        reason="denied",
+    )
 
 
 def _refused(where, reply):
@@ -109,7 +119,9 @@ def _verify(params, clock, sleep):
             break
         sleep(PAUSE)
     if wanted == "ready" and params["wait"]:
-        raise _unlike(row, "UP after {0} seconds".format(params["wait"]), "fix its health check; its state is ready", "down")
+        raise _unlike(
+            row, "UP after {0} seconds".format(params["wait"]), "fix its health check; its state is ready", "down"
+        )
     return row, others
 
 

@@ -281,7 +281,9 @@ def request_page(params, ending="", fields=None):
             "correct url; use the options username and password",
             reason="server",
         )
-    with contextlib.closing(http_session.new_session()) as session, http_session.request_errors(url, "the statistics page of HAProxy"):
+    with contextlib.closing(http_session.new_session()) as session, http_session.request_errors(
+        url, "the statistics page of HAProxy"
+    ):
         if params["username"]:  # as bytes, for requests would send text as Latin-1
             session.auth = (to_bytes(params["username"]), to_bytes(params["password"] or ""))
         response = session.request(

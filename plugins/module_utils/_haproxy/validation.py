@@ -33,7 +33,9 @@ SECRET = re.compile("pass|pw|secret|token|key|auth|cred", re.IGNORECASE)
 def service_start(service, program, pid, run=run_command):
     # type: (str, str, Optional[int], Callable[..., Any]) -> Start
     """Return how the service will next start HAProxy. A script cannot be predicted, so its running process is used instead."""
-    unit = unit_files.after_reload(unit_files.properties(run(["systemctl", "show", service, "--property", PROPERTIES]).out))
+    unit = unit_files.after_reload(
+        unit_files.properties(run(["systemctl", "show", service, "--property", PROPERTIES]).out)
+    )
     direct = os.path.basename(restart.start_command(unit)[0]).startswith(os.path.basename(program))
     running = [] if direct or not pid else procfs.command_line(pid)
     if running:
@@ -43,13 +45,19 @@ def service_start(service, program, pid, run=run_command):
     if not direct:
         return Start([], script_environment(service), "/")
     environment = unit_environment.of_unit(unit, run, inherited=unit_environment.of_manager(run))
-    return Start(restart.start_arguments(unit, environment), environment, unit_files.value(unit, "WorkingDirectory").lstrip("!-") or "/")
+    return Start(
+        restart.start_arguments(unit, environment),
+        environment,
+        unit_files.value(unit, "WorkingDirectory").lstrip("!-") or "/",
+    )
 
 
 def script_environment(service, root=""):
     # type: (str, str) -> Dict[str, str]
     """Return the variables in the files that init scripts source."""
-    return unit_files.script_variables([root + directory + service for directory in ("/etc/default/", "/etc/sysconfig/")])
+    return unit_files.script_variables(
+        [root + directory + service for directory in ("/etc/default/", "/etc/sysconfig/")]
+    )
 
 
 def check_arguments(arguments, config):
@@ -78,7 +86,11 @@ def validate(program, start, config):
     if result.rc == 0:
         return ""
     output = result.out + result.err
-    secrets = [value for name, value in start.environment.items() if value and SECRET.search(name) and name not in ("PWD", "OLDPWD")]
+    secrets = [
+        value
+        for name, value in start.environment.items()
+        if value and SECRET.search(name) and name not in ("PWD", "OLDPWD")
+    ]
     for secret in sorted(secrets, key=len, reverse=True):
         output = output.replace(secret, "********")
     return failure_text(result._replace(out="", err=output))

@@ -47,7 +47,9 @@ def account_for(binary, service=None):
     """
     real, info, service = os.path.realpath(binary), os.stat(binary), service or {}
     sources = [service] + [one for one in procfs.find(os.path.basename(real)) if one["exe"] == real]
-    if not service.get("user") and os.path.basename((service.get("exec") or "").partition(" ")[0]) == os.path.basename(binary):
+    if not service.get("user") and os.path.basename((service.get("exec") or "").partition(" ")[0]) == os.path.basename(
+        binary
+    ):
         sources.append({"user": "root"})  # a stopped unit without User=
     for source in sources:
         uid, gid = _number(source.get("user"), pwd.getpwnam), _number(source.get("group"), grp.getgrnam)

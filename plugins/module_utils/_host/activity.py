@@ -63,7 +63,9 @@ def launched_since(moment):
     """
     stats, boot = _stats(), procfs.numbers(procfs.read("/proc/stat"))["btime"]
     ticks = (moment - boot - 1) * os.sysconf("SC_CLK_TCK")  # btime is rounded
-    return _with_descendants([pid for pid, one in stats.items() if one.parent in (1, os.getpid()) and one.ticks >= ticks], stats)
+    return _with_descendants(
+        [pid for pid, one in stats.items() if one.parent in (1, os.getpid()) and one.ticks >= ticks], stats
+    )
 
 
 def io_mebibytes(pid):

@@ -74,7 +74,9 @@ def save(state_dir, record=None):
 def was_stopped(backup_dir):
     # type: (str) -> bool
     """Return whether the change of a backup has stopped the service. The record may still describe an earlier attempt."""
-    if os.path.isdir(os.path.join(backup_dir, "swap", "keep")):  # copied after the stop, also where no record is beside the backup
+    if os.path.isdir(
+        os.path.join(backup_dir, "swap", "keep")
+    ):  # copied after the stop, also where no record is beside the backup
         return True
     parent, name = os.path.split(os.path.normpath(backup_dir))
     changes = read(os.path.dirname(parent))["changes"] if os.path.isdir(os.path.join(backup_dir, "swap")) else []
@@ -90,7 +92,9 @@ def _apply_swap(changes, swap):
         change.pop("adopted", None)
         change["stopped"] = change["stopped"] and bool(swap.get("resumed") or swap.get("state") == "restored")
     has_stopped = any(step["name"].endswith("stop") and step["status"] == "ok" for step in swap.get("steps", ()))
-    change.update(run=swap.get("run"), phase=PHASES.get(swap.get("outcome", ""), BEGUN), stopped=change["stopped"] or has_stopped)
+    change.update(
+        run=swap.get("run"), phase=PHASES.get(swap.get("outcome", ""), BEGUN), stopped=change["stopped"] or has_stopped
+    )
     changes[:] = [one for one in changes if one is not change] + [change]
 
 
@@ -102,7 +106,11 @@ def _from_backups(state_dir):
         swap = os.path.join(state_dir, "backup", name, "swap")
         entries = list_dir(swap)
         if "before.json" in entries:
-            change = {"id": name, "phase": APPLIED if "started" in entries else UNDONE, "stopped": "keep" in entries or "served" in entries}
+            change = {
+                "id": name,
+                "phase": APPLIED if "started" in entries else UNDONE,
+                "stopped": "keep" in entries or "served" in entries,
+            }
             found.append((os.path.getmtime(swap), name, change))
     return [entry[2] for entry in sorted(found)]
 
@@ -132,6 +140,11 @@ def has_new_copy(moved):
 def old_copy_was_written(moved):
     # type: (Dict[str, Any]) -> bool
     old = {part: os_path(path) for part, path in moved["old"].items()}
-    paths = [os.path.join(top, name) for part in ("data", "wal") for top, _directories, names in os.walk(old[part]) for name in names]
+    paths = [
+        os.path.join(top, name)
+        for part in ("data", "wal")
+        for top, _directories, names in os.walk(old[part])
+        for name in names
+    ]
     found = (status(path, True) for path in paths + [os.path.join(old["meta"], "meta.db")])
     return any(info and info.st_mtime > moved["time"] for info in found)

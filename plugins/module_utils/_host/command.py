@@ -30,7 +30,9 @@ TIMED_OUT = 124
 """The exit code of timeout(1)."""
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-PROXIES = [spelling(name + "_proxy") for name in ("http", "https", "ftp", "all", "no") for spelling in (str.lower, str.upper)]
+PROXIES = [
+    spelling(name + "_proxy") for name in ("http", "https", "ftp", "all", "no") for spelling in (str.lower, str.upper)
+]
 
 
 def run_with_proxies(argv):
@@ -64,7 +66,11 @@ def run_command(argv, environ=None, data=None, account=None, stall_timeout=None)
                 out, err = process.communicate(None if data is None else data.encode("utf-8"))
     except OSError as error:
         return Result(127, "", "{0}: {1}".format(argv[0], error.strerror))
-    return Result(TIMED_OUT if stalled.is_set() else process.returncode, out.decode("utf-8", "replace"), err.decode("utf-8", "replace"))
+    return Result(
+        TIMED_OUT if stalled.is_set() else process.returncode,
+        out.decode("utf-8", "replace"),
+        err.decode("utf-8", "replace"),
+    )
 
 
 @contextlib.contextmanager

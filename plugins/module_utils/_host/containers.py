@@ -30,5 +30,7 @@ def _name(pid, run, proc):
     if not found or found[-1][1] in procfs.read_text(proc + "/self/cgroup"):
         return "of process {0}".format(pid)
     engine, container = found[-1]
-    result = run(["timeout", "10", "docker" if engine == "docker" else "podman", "inspect", "--format", "{{.Name}}", container])
+    result = run(
+        ["timeout", "10", "docker" if engine == "docker" else "podman", "inspect", "--format", "{{.Name}}", container]
+    )
     return (result.rc == 0 and result.out.strip().lstrip("/")) or container[:12]

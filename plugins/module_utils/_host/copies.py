@@ -60,7 +60,9 @@ def verify(dest):
             raise FleetError(
                 "The backup {0} of {1} is missing or damaged".format(copy, entry["path"]),
                 "sha256 " + entry["sha256"],
-                "move {0} aside and run again: a new copy is taken while the node still runs the old version".format(dest),
+                "move {0} aside and run again: a new copy is taken while the node still runs the old version".format(
+                    dest
+                ),
             )
     return manifest
 
@@ -92,7 +94,9 @@ def keep(paths, dest, follow=False):
     os.makedirs(partial, 0o700)
     files = [_copy(path, partial) for base in paths for path in regular_files(base, follow)]
     manifest = {"files": files, "absent": [path for path in paths if not os.path.exists(path)]}  # type: Dict[str, Any]
-    replace(os.path.join(partial, MANIFEST), json.dumps(manifest, indent=1, sort_keys=True).encode("ascii"), durable=True)
+    replace(
+        os.path.join(partial, MANIFEST), json.dumps(manifest, indent=1, sort_keys=True).encode("ascii"), durable=True
+    )
     verify(partial)
     remove_file(os.path.join(os.path.dirname(partial), CLEANED))
     os.rename(partial, dest)

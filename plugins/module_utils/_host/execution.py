@@ -93,7 +93,9 @@ def require_space(path, copies=1):
     )
     for problem in [text for applies, text in problems if applies]:
         raise FleetError(
-            "{0} needs a file system that is not mounted noexec, and cannot run from {1}: {2}".format(path, COPIES, problem),
+            "{0} needs a file system that is not mounted noexec, and cannot run from {1}: {2}".format(
+                path, COPIES, problem
+            ),
             remedy="allow programs in fleet_state_dir and {0} for the run".format(TEMPORARY),
             reason="installer",
         )
@@ -112,7 +114,11 @@ def remove_abandoned():
 def shared_temporary_directory(prefix):
     # type: (str) -> str
     """Create a directory that can be handed to another user, who must be able to enter its parents."""
-    usable = [path for path in (tempfile.gettempdir(), TEMPORARY, "/var/tmp") if os.path.isdir(path) and _is_public(os.path.realpath(path))]
+    usable = [
+        path
+        for path in (tempfile.gettempdir(), TEMPORARY, "/var/tmp")
+        if os.path.isdir(path) and _is_public(os.path.realpath(path))
+    ]
     return tempfile.mkdtemp(prefix=prefix, dir=usable[0] if usable else None)
 
 

@@ -78,9 +78,17 @@ class UnitHold(object):
     def release(self):
         # type: () -> None
         """Remove the files of this process, and of holders that have ended."""
-        owners = {name.split(".")[0] for name in map(os.path.basename, glob.glob(os.path.join(self._directory, PREFIX + "*")))}
+        owners = {
+            name.split(".")[0] for name in map(os.path.basename, glob.glob(os.path.join(self._directory, PREFIX + "*")))
+        }
         pids = {owner: owner.rpartition("-")[2] for owner in owners}
-        self._remove(*[owner + ".*" for owner, pid in pids.items() if pid == str(os.getpid()) or not os.path.exists("/proc/" + pid)])
+        self._remove(
+            *[
+                owner + ".*"
+                for owner, pid in pids.items()
+                if pid == str(os.getpid()) or not os.path.exists("/proc/" + pid)
+            ]
+        )
         _end(self._companion)
         self._companion = None
 
@@ -146,7 +154,13 @@ def _spawn(argv, stdin=None):
     with open(os.devnull, "r+b") as nothing:
         # ansible-test prefers AnsibleModule.run_command, but this code also runs without a module.
         return subprocess.Popen(  # pylint: disable=ansible-bad-function
-            argv, stdin=stdin or nothing, stdout=nothing, stderr=nothing, cwd="/", env={"PATH": PATH}, preexec_fn=os.setsid
+            argv,
+            stdin=stdin or nothing,
+            stdout=nothing,
+            stderr=nothing,
+            cwd="/",
+            env={"PATH": PATH},
+            preexec_fn=os.setsid,
         )
 
 

@@ -30,7 +30,10 @@ ARGUMENTS = {
     "state": {"type": "str", "choices": STATES, "required": True},
     "detail": {"type": "str", "default": ""},
     "data": {"type": "dict", "default": {}},
-    "former": {"type": "dict", "options": {"phase": {"type": "str", "required": True}, "detail": {"type": "str", "default": ""}}},
+    "former": {
+        "type": "dict",
+        "options": {"phase": {"type": "str", "required": True}, "detail": {"type": "str", "default": ""}},
+    },
     "write": {"type": "bool", "default": True},
 }  # type: Dict[str, Dict[str, Any]]
 
@@ -101,7 +104,9 @@ def _write(descriptor, path, size, text):
     # type: (int, str, int, bytes) -> None
     if os.write(descriptor, text) != len(text):
         os.ftruncate(descriptor, size)
-        raise FleetError("{0} cannot be appended to".format(path), "disk space for one line", "free disk space and run again")
+        raise FleetError(
+            "{0} cannot be appended to".format(path), "disk space for one line", "free disk space and run again"
+        )
     os.fsync(descriptor)
 
 

@@ -41,8 +41,12 @@ def resolve(path, depth=0):
             found = resolve(os.path.join(os.path.dirname(link), os.readlink(link)), depth + 1)
             if owner not in (0, os.geteuid()) and owner != _owner(found):
                 raise FleetError(
-                    "The symbolic link {0} belongs to uid {1}, and leads to {2}, which does not".format(link, owner, found),
-                    remedy="remove it; or, if the service may own the target, give the link to root: chown -h root {0}".format(link),
+                    "The symbolic link {0} belongs to uid {1}, and leads to {2}, which does not".format(
+                        link, owner, found
+                    ),
+                    remedy="remove it; or, if the service may own the target, give the link to root: chown -h root {0}".format(
+                        link
+                    ),
                     reason="link-unsafe",
                 )
     return found

@@ -269,7 +269,11 @@ def environment(pid, prefix, proc="/proc"):
 
 def masked(found, prefix):
     # type: (Dict[str, str], str) -> Dict[str, str]
-    return {name: MASK if SECRET_VARIABLE.search(name) else mask_logins(found[name]) for name in found if name.startswith(prefix)}
+    return {
+        name: MASK if SECRET_VARIABLE.search(name) else mask_logins(found[name])
+        for name in found
+        if name.startswith(prefix)
+    }
 
 
 def find(name, proc="/proc", contained=False):
@@ -347,7 +351,9 @@ def _path_named(name, path, args):
 
     A script's executable is its interpreter. Scripts below /etc are init scripts and do not count.
     """
-    is_link = os.path.basename(args[0]) == name and os.path.realpath(args[0]) == path  # such as influxd -> influxd-1.8.10
+    is_link = (
+        os.path.basename(args[0]) == name and os.path.realpath(args[0]) == path
+    )  # such as influxd -> influxd-1.8.10
     if os.path.basename(path) == name or is_link:
         return path
     script = args[1] if len(args) > 1 and INTERPRETER.match(os.path.basename(path)) else ""

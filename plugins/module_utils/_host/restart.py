@@ -27,11 +27,30 @@ CLOCK_SLACK = 2.0
 EDITED = "{0} was changed since"
 """The difference for a configuration file. Only the product can tell whether a setting differs."""
 COMPARED_WITH_PROCESS = ("User", "Group", "Environment", "EnvironmentFile", "UnsetEnvironment", "LimitNOFILE")
-SUPERVISION = ("Restart", "Timeout", "StartLimit", "Kill", "Send", "Standard", "Syslog", "SuccessExit", "ExecReload", "X-")
+SUPERVISION = (
+    "Restart",
+    "Timeout",
+    "StartLimit",
+    "Kill",
+    "Send",
+    "Standard",
+    "Syslog",
+    "SuccessExit",
+    "ExecReload",
+    "X-",
+)
 """Prefixes of the directives that do not affect how the server runs."""
 SANDBOX = ("ProtectSystem", "ProtectHome", "ReadOnlyPaths", "InaccessiblePaths")
 """These can take files away from the server, and give it a mount namespace."""
-SPELLINGS = {"true": "yes", "on": "yes", "1": "yes", "false": "no", "off": "no", "0": "no", "18446744073709551615": "infinity"}
+SPELLINGS = {
+    "true": "yes",
+    "on": "yes",
+    "1": "yes",
+    "false": "no",
+    "off": "no",
+    "0": "no",
+    "18446744073709551615": "infinity",
+}
 
 
 def differences(shown, process, run, root=""):
@@ -53,7 +72,9 @@ def differences(shown, process, run, root=""):
     was_written = unit is not shown or _was_written(shown, process, root)
     if was_written or is_direct:
         found += _variables(then, now, is_direct and was_written)
-        found += _limit(unit_files.value(unit, "LimitNOFILE"), procfs.read_text("{0}/{1}/limits".format(proc, process["pid"])))
+        found += _limit(
+            unit_files.value(unit, "LimitNOFILE"), procfs.read_text("{0}/{1}/limits".format(proc, process["pid"]))
+        )
     if was_written:
         found += _sandbox(shown, process, proc)
     configs = re.findall(r"\0--?config[=\0](/[^\0]*)", "\0".join(args))
@@ -63,7 +84,11 @@ def differences(shown, process, run, root=""):
 def is_newer(path, started):
     # type: (str, Optional[float]) -> bool
     """Return whether a file was modified after a process started. A copy can have a modification time in the future."""
-    return started is not None and os.path.isfile(path) and min(os.path.getmtime(path), os.path.getctime(path)) > started + CLOCK_SLACK
+    return (
+        started is not None
+        and os.path.isfile(path)
+        and min(os.path.getmtime(path), os.path.getctime(path)) > started + CLOCK_SLACK
+    )
 
 
 def start_command(unit):
@@ -107,7 +132,9 @@ def _was_written(shown, process, root):
     """Return whether a file of the unit was written, moved or removed since the start."""
     exact = None if root else procfs.process(process["pid"])
     started = exact.started + 0.02 if exact else process["started"] or 0  # two clock ticks
-    paths = unit_files.fragment(shown, root) + unit_files.drop_ins(shown, root) + unit_files.environment_files(shown, root)
+    paths = (
+        unit_files.fragment(shown, root) + unit_files.drop_ins(shown, root) + unit_files.environment_files(shown, root)
+    )
     paths += [os.path.join(root + one, unit_files.value(shown, "Id") + ".d") for one in unit_files.DIRECTORIES]
     return any(os.path.getctime(path) > started for path in paths if os.path.exists(path))
 
@@ -126,7 +153,9 @@ def _normalized(unit, key):
         return unit_files.commands(unit, key)
     text = " ".join(unit.get(key, [])) if key.endswith(("Paths", "Groups")) else unit_files.value(unit, key)
     text = re.sub(r"^(\d+)([KMGT])$", lambda size: str(int(size.group(1)) * 1024 ** " KMGT".index(size.group(2))), text)
-    return {SPELLINGS.get(word, word).lstrip("0") for word in unit_files.words(text.lower().replace("/var/run/", "/run/"))}
+    return {
+        SPELLINGS.get(word, word).lstrip("0") for word in unit_files.words(text.lower().replace("/var/run/", "/run/"))
+    }
 
 
 def _sandbox(shown, process, proc):
@@ -163,7 +192,9 @@ def _variables(then, now, is_exact):
     Unless is_exact, a value may have been extended: by a launcher, or by the words that an old systemctl shows without quotes.
     """
     pattern = r"\A{0}\Z" if is_exact else r"(?:\A|[\s:,;]){0}(?:\Z|[\s:,;])"
-    changed = [name for name in sorted(then) if now and not re.search(pattern.format(re.escape(then[name])), now.get(name, ""))]
+    changed = [
+        name for name in sorted(then) if now and not re.search(pattern.format(re.escape(then[name])), now.get(name, ""))
+    ]
     switches = [name for name in changed if then[name].lower() in ("true", "false")]
     others = [name for name in changed if name not in switches]
     found = ["{0} would become {1}".format(name, then[name]) for name in switches]

@@ -62,7 +62,9 @@ def swap(state_dir):
         return None
     found = read_json(path)
     keys = ("id", "state", "step", "finished", "outcome", "downtime", "was_down")
-    return dict(((key, found.get(key)) for key in keys), running=not Lock(os.path.join(state_dir, "swap.lock")).is_free())
+    return dict(
+        ((key, found.get(key)) for key in keys), running=not Lock(os.path.join(state_dir, "swap.lock")).is_free()
+    )
 
 
 def service_is_unverified(state_dir):
@@ -112,7 +114,9 @@ def backups(directory):
     if not os.path.isdir(directory):
         return []
     names = [name for name in os.listdir(directory) if not os.path.exists(os.path.join(directory, name, CLEANED))]
-    return sorted(name for name in names if os.path.isdir(os.path.join(directory, name)) and not name.endswith(".partial"))
+    return sorted(
+        name for name in names if os.path.isdir(os.path.join(directory, name)) and not name.endswith(".partial")
+    )
 
 
 def unverified(directory):

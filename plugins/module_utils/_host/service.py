@@ -82,7 +82,9 @@ class Systemd(object):
         self._launch = launch
         self._finish = finish
         self._run = run
-        directories = [DROP_INS.format(root + top, name if "." in name else name + ".service") for top in ("/run", "/etc")]
+        directories = [
+            DROP_INS.format(root + top, name if "." in name else name + ".service") for top in ("/run", "/etc")
+        ]
         self._drop_ins, self._persistent = directories
         self._unit = UnitHold(self._drop_ins, lambda: run(["systemctl", "daemon-reload"]))
         self._script = ScriptHold(root + "/etc/init.d/" + re.sub(r"\.service$", "", name))
@@ -146,10 +148,14 @@ class Systemd(object):
     def require_executables(self):
         # type: () -> None
         """Raise FleetError if the unit starts an executable that does not exist, which would end with 203/EXEC."""
-        commands = [command[0] for command in unit_start.start_commands(self.name, self._run) if os.path.isabs(command[0])]
+        commands = [
+            command[0] for command in unit_start.start_commands(self.name, self._run) if os.path.isabs(command[0])
+        ]
         for binary in [path for path in commands if not os.access(path, os.X_OK)] + self._forbidden_executable():
             raise FleetError(
-                "the unit {0} starts {1}, which is missing or which its user cannot execute with this package".format(self.name, binary),
+                "the unit {0} starts {1}, which is missing or which its user cannot execute with this package".format(
+                    self.name, binary
+                ),
                 remedy="correct the unit or drop-in (systemctl cat {0})".format(self.name),
             )
 
@@ -158,10 +164,17 @@ class Systemd(object):
         """Return the main executable if only its owner may run it, who is not the unit's user. InfluxDB 1.8.7 shipped such a script."""
         shown = self._run(["systemctl", "show", self.name, "--property", "User,ExecStart,ExecStartEx"]).out
         user, binary = re.search(r"(?m)^User=(\S+)", shown), re.search(r"(?m)^ExecStart=. path=(/\S+)", shown)
-        if not (user and binary and os.path.exists(binary.group(1))) or re.search(r"flags=[^;]*(privileged|no-setuid)", shown):
+        if not (user and binary and os.path.exists(binary.group(1))) or re.search(
+            r"flags=[^;]*(privileged|no-setuid)", shown
+        ):
             return []
         info = os.stat(binary.group(1))
-        may_run = info.st_mode & 0o011 or user.group(1) in ("root", "0", str(info.st_uid), procfs.user_name(info.st_uid))
+        may_run = info.st_mode & 0o011 or user.group(1) in (
+            "root",
+            "0",
+            str(info.st_uid),
+            procfs.user_name(info.st_uid),
+        )
         return [] if may_run else [binary.group(1)]
 
     def extend_start_timeout(self):
@@ -231,7 +244,9 @@ class Systemd(object):
     def stop(self):
         # type: () -> None
         """Stop the unit. A killed unit stays "failed" until the next start; resetting that would add downtime."""
-        mode = ["--job-mode=replace-irreversibly"] if self._is_held else []  # another's start command would cancel the job
+        mode = (
+            ["--job-mode=replace-irreversibly"] if self._is_held else []
+        )  # another's start command would cancel the job
         _stopped(self.name, self.run_unblocked(["systemctl", "stop", self.name] + mode, STOP_LIMIT))
 
     def stop_by_script(self):
@@ -265,7 +280,13 @@ class Systemd(object):
         """
         unit = "dbfleet-swap-{0}.scope".format(pid)
         self._run(
-            ["busctl", "call", "org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"]
+            [
+                "busctl",
+                "call",
+                "org.freedesktop.systemd1",
+                "/org/freedesktop/systemd1",
+                "org.freedesktop.systemd1.Manager",
+            ]
             + ["StartTransientUnit", "ssa(sv)a(sa(sv))", unit, "fail", "1", "PIDs", "au", "1", str(pid), "0"]
         )
 
@@ -284,7 +305,9 @@ def systemd_state(shown):
     active, sub = shown.get("ActiveState", ""), shown.get("SubState", "")
     restarting = sub.startswith("auto-restart")
     running = active in ("active", "activating", "reloading") and not restarting
-    return State(running, active == "failed", restarting, int(shown.get("MainPID") or 0), running and active == "activating")
+    return State(
+        running, active == "failed", restarting, int(shown.get("MainPID") or 0), running and active == "activating"
+    )
 
 
 class Sysv(object):

@@ -22,7 +22,11 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 UNIT_PROPERTIES = ",".join(
-    ("LoadState,ActiveState,SubState,UnitFileState,MainPID,User,ExecStart,LimitNOFILE", unit_environment.PROPERTIES, unit_start.PROPERTIES)
+    (
+        "LoadState,ActiveState,SubState,UnitFileState,MainPID,User,ExecStart,LimitNOFILE",
+        unit_environment.PROPERTIES,
+        unit_start.PROPERTIES,
+    )
     + restart.SANDBOX
 )
 RUNIT = "/etc/sv/"
@@ -85,7 +89,10 @@ def systemd_service(name, shown, processes, by_script, run, root=""):
         "enabled": first.get("UnitFileState", "").startswith("enabled") or (generated and by_script["enabled"]),
         "pid": main or None,
         "user": user,
-        "group": first.get("Group") or by_script["group"] or _process_value(processes, main, "group") or primary_group(user),
+        "group": first.get("Group")
+        or by_script["group"]
+        or _process_value(processes, main, "group")
+        or primary_group(user),
         "exec": _command(shown.get("ExecStart", [])) if not generated else None,
         "environment_files": by_script["environment_files"] if generated else environment_files,
         "unit_files": [path for path in files if path and "/systemd/generator" not in path],

@@ -48,11 +48,15 @@ def _files(needs):
         yield path + " does not exist"
     user = "root" if _overrides_modes(needs["process"]) else needs["user"]
     account = account_for(os.sep, {"user": user, "unit": needs["service"]})
-    written = sorted({_existing(path) for path in needs["write"]}.union(_data_files(needs["write"], tuple(needs["suffixes"]))))
+    written = sorted(
+        {_existing(path) for path in needs["write"]}.union(_data_files(needs["write"], tuple(needs["suffixes"])))
+    )
     for verb, test, paths in (("read", "-r", list(filter(os.path.exists, read))), ("write to", "-w", written)):
         script = 'for path; do [ "$0" "$path" ] || echo "$path"; done'
         batches = [paths[start : start + 200] for start in range(0, len(paths), 200)]
-        denied = "".join(to_native(run_command(["sh", "-c", script, test] + batch, account=account).out) for batch in batches)
+        denied = "".join(
+            to_native(run_command(["sh", "-c", script, test] + batch, account=account).out) for batch in batches
+        )
         remaining = list(filter(os.path.lexists, denied.splitlines()))  # the server removes files at any time
         if remaining:
             yield "its user {0} cannot {1} {2}".format(needs["user"], verb, name_list(remaining, 3))

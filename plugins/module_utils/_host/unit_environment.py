@@ -51,7 +51,11 @@ def of_manager(run):
 def of_files(paths, run):
     # type: (List[str], Callable[[List[str]], Any]) -> Dict[str, str]
     """The version of systemd matters only for a backslash."""
-    version = re.findall(r"\d+", run(["systemctl", "--version"]).out) if any("\\" in procfs.read_text(path) for path in paths) else []
+    version = (
+        re.findall(r"\d+", run(["systemctl", "--version"]).out)
+        if any("\\" in procfs.read_text(path) for path in paths)
+        else []
+    )
     return unit_files.file_variables(paths, int(version[0]) if version else 0)
 
 

@@ -39,11 +39,15 @@ def file_variables(paths, version):
     """Return the variables of environment files for a version of systemd. It ignores an invalid name, such as "export GOGC"."""
     comment = r"[#;][^\r\n]*|" if version >= COMMENTS_END_SINCE else r"[#;](?:[^\\\r\n]|\\.)*|"
     found = {}
-    for match in [one for path in paths for one in re.finditer(comment + _ASSIGNMENT, _read_variables(path), re.DOTALL)]:
+    for match in [
+        one for path in paths for one in re.finditer(comment + _ASSIGNMENT, _read_variables(path), re.DOTALL)
+    ]:
         if match.group("bare") is not None and _NAME.match(match.group("name").rstrip(" \t")):
             quoted = re.findall(_QUOTED, match.group("quoted"), re.DOTALL)
             parts = [single + re.sub(r'\\\n|\\(["\\`$])', _captured, double) for single, double in quoted]
-            found[match.group("name").rstrip()] = "".join(parts) + re.sub(r"\\[\r\n]|\\(.?)|[ \t]+\Z", _captured, match.group("bare"))
+            found[match.group("name").rstrip()] = "".join(parts) + re.sub(
+                r"\\[\r\n]|\\(.?)|[ \t]+\Z", _captured, match.group("bare")
+            )
     return found
 
 
@@ -71,7 +75,10 @@ def words(text):
     # type: (str) -> List[str]
     """Split the value of a directive or a property, which may have quotes and C escapes."""
     found = [one.group() for one in re.finditer("(?:" + _IN_QUOTES + r"|\\.|\S)+", text)]
-    return [re.sub(r"\\(x[0-7][0-9a-fA-F]|[01][0-7]{2}|.)", _unescaped, re.sub(r"(\\.)|" + _IN_QUOTES, _captured, one)) for one in found]
+    return [
+        re.sub(r"\\(x[0-7][0-9a-fA-F]|[01][0-7]{2}|.)", _unescaped, re.sub(r"(\\.)|" + _IN_QUOTES, _captured, one))
+        for one in found
+    ]
 
 
 def _unescaped(match):
@@ -82,14 +89,18 @@ def _unescaped(match):
 
 def assignments(entries):
     # type: (List[str]) -> Dict[str, str]
-    return {name: value for name, equals, value in (one.partition("=") for one in entries) if equals and _NAME.match(name)}
+    return {
+        name: value for name, equals, value in (one.partition("=") for one in entries) if equals and _NAME.match(name)
+    }
 
 
 def drop_ins(shown, root=""):
     # type: (Dict[str, List[str]], str) -> List[str]
     """Return the drop-ins that a unit has after a reload, in the order in which they apply. shown: its properties."""
     patterns = [os.path.join(root + one, value(shown, "Id") + ".d", "*.conf") for one in reversed(DIRECTORIES)]
-    paths = [root + path for path in words(value(shown, "DropInPaths"))] + [path for one in patterns for path in glob.glob(one)]
+    paths = [root + path for path in words(value(shown, "DropInPaths"))] + [
+        path for one in patterns for path in glob.glob(one)
+    ]
     by_name = {os.path.basename(path): path for path in paths if os.path.exists(path)}
     return [by_name[name] for name in sorted(by_name)]
 
@@ -113,9 +124,18 @@ def directives(paths, unit):
     # type: (List[str], str) -> Dict[str, List[str]]
     """Return the values of each directive in [Service]. An empty value resets the list."""
     name = unit.rpartition(".")[0]
-    specifiers = {"%%": "%", "%n": unit, "%N": name, "%p": name.partition("@")[0], "%i": name.partition("@")[2], "%t": "/run"}
+    specifiers = {
+        "%%": "%",
+        "%n": unit,
+        "%N": name,
+        "%p": name.partition("@")[0],
+        "%i": name.partition("@")[2],
+        "%t": "/run",
+    }
     specifiers.update({"%h": "/root", "%u": "root", "%U": "0", "%g": "root", "%G": "0", "%H": socket.gethostname()})
-    specifiers.update({"%E": "/etc", "%S": "/var/lib", "%C": "/var/cache", "%L": "/var/log", "%T": "/tmp", "%V": "/var/tmp"})
+    specifiers.update(
+        {"%E": "/etc", "%S": "/var/lib", "%C": "/var/cache", "%L": "/var/log", "%T": "/tmp", "%V": "/var/tmp"}
+    )
     found = {}  # type: Dict[str, List[str]]
     for path in paths:
         section = ""
@@ -165,7 +185,9 @@ def commands(unit, key="ExecStart"):
 def file_patterns(unit):
     # type: (Dict[str, List[str]]) -> List[str]
     """Return the environment files, optional ones after a "-". systemd before 240 shows them under the singular name."""
-    parts = [one.partition(" (ignore_errors=") for one in unit.get("EnvironmentFiles", []) + unit.get("EnvironmentFile", [])]
+    parts = [
+        one.partition(" (ignore_errors=") for one in unit.get("EnvironmentFiles", []) + unit.get("EnvironmentFile", [])
+    ]
     return [("-" if ignores == "yes)" else "") + path for path, _mark, ignores in parts]
 
 

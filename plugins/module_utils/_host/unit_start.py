@@ -31,16 +31,28 @@ def blockers(shown, run, root=""):
     # type: (Dict[str, List[str]], Callable[[List[str]], Any], str) -> List[str]
     """Return the reasons. shown: the unit's properties."""
     unit = unit_files.after_reload(shown, root)
-    state = "masked" if unit_files.value(shown, "UnitFileState").startswith("masked") else unit_files.value(shown, "LoadState")
+    state = (
+        "masked"
+        if unit_files.value(shown, "UnitFileState").startswith("masked")
+        else unit_files.value(shown, "LoadState")
+    )
     found = ["its unit " + UNUSABLE[state]] if state in UNUSABLE else []
     if not (unit.get("RootDirectory") or unit.get("RootImage")):
         commands = unit_files.commands(unit) + _required(unit, ["ExecStartPre", "ExecStartPost"])
-        programs = [path for path in _literal([command[0] for command in commands]) if not os.access(root + path, os.X_OK)]
+        programs = [
+            path for path in _literal([command[0] for command in commands]) if not os.access(root + path, os.X_OK)
+        ]
         found += ["its start command {0} does not exist or is not executable".format(path) for path in programs]
-        directories = [path for path in _literal([unit_files.value(unit, "WorkingDirectory")]) if not os.path.isdir(root + path)]
+        directories = [
+            path for path in _literal([unit_files.value(unit, "WorkingDirectory")]) if not os.path.isdir(root + path)
+        ]
         found += ["its working directory {0} does not exist".format(path) for path in directories]
     files = [path for path in _literal(unit_files.file_patterns(unit)) if not glob.glob(root + path)]
-    return found + ["its environment file {0} does not exist".format(path) for path in files] + list(_dependencies(shown, run))
+    return (
+        found
+        + ["its environment file {0} does not exist".format(path) for path in files]
+        + list(_dependencies(shown, run))
+    )
 
 
 def _literal(paths):
@@ -59,7 +71,9 @@ def start_commands(name, run):
 def _required(unit, keys):
     # type: (Dict[str, List[str]], List[str]) -> List[List[str]]
     """Leave out the commands that may fail."""
-    texts = [text for key in keys for text in unit.get(key, []) if not re.search(r"^[@:+!]*-| ; ignore_errors=yes", text)]
+    texts = [
+        text for key in keys for text in unit.get(key, []) if not re.search(r"^[@:+!]*-| ; ignore_errors=yes", text)
+    ]
     return unit_files.commands({"ExecStart": texts})
 
 
@@ -67,7 +81,9 @@ def _dependencies(shown, run):
     # type: (Dict[str, List[str]], Callable[[List[str]], Any]) -> Iterator[str]
     for name in unit_files.words(" ".join(shown.get("Requires", []) + shown.get("BindsTo", []))):
         if re.match(r"\w[\w@.-]*\.service$", name):
-            state = unit_files.value(unit_files.properties(run(["systemctl", "show", name, "--property", "LoadState"]).out), "LoadState")
+            state = unit_files.value(
+                unit_files.properties(run(["systemctl", "show", name, "--property", "LoadState"]).out), "LoadState"
+            )
             if state in UNUSABLE:
                 yield "it requires {0}, which {1}".format(name, UNUSABLE[state])
 
@@ -76,7 +92,11 @@ def denied(shown, process, root=""):
     # type: (Dict[str, List[str]], Dict[str, Any], str) -> List[str]
     """Return a reason if the unit's user cannot execute its start command."""
     program = root + start_command(shown)[0]
-    if process["user"] != unit_files.value(shown, "User") or not os.path.isfile(program) or os.stat(program).st_mode & stat.S_IXOTH:
+    if (
+        process["user"] != unit_files.value(shown, "User")
+        or not os.path.isfile(program)
+        or os.stat(program).st_mode & stat.S_IXOTH
+    ):
         return []
     if has_access(account_for(program, process), "x", program):
         return []

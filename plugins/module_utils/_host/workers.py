@@ -26,7 +26,10 @@ MOST = 8
 SAMPLE = 0.1
 """Seconds for which idle time is measured."""
 MEGABYTE = 10**6
-ARGUMENTS = {"workers": {"type": "int", "default": 0}, "bandwidth": {"type": "float", "default": 0}}  # type: Dict[str, Dict[str, Any]]
+ARGUMENTS = {
+    "workers": {"type": "int", "default": 0},
+    "bandwidth": {"type": "float", "default": 0},
+}  # type: Dict[str, Dict[str, Any]]
 
 
 def idle_cores():
@@ -85,7 +88,9 @@ def results(work, items, count):
 def _free_worker(work, started, busy):
     # type: (Callable[[Any], Any], List[Tuple[Any, Any]], List[Any]) -> Any
     if len(started) == len(busy):
-        context = multiprocessing.get_context("fork") if hasattr(multiprocessing, "get_context") else multiprocessing  # type: Any
+        context = (
+            multiprocessing.get_context("fork") if hasattr(multiprocessing, "get_context") else multiprocessing
+        )  # type: Any
         own, other = context.Pipe()
         started.append((context.Process(target=_serve, args=(work, other, busy + [own])), own))
         started[-1][0].start()
@@ -123,7 +128,9 @@ def _receive(busy):
     try:
         result, error = connection.recv()
     except (EOFError, EnvironmentError):
-        raise FleetError("A worker process was killed", remedy="check the node's memory, and run again with fewer workers")
+        raise FleetError(
+            "A worker process was killed", remedy="check the node's memory, and run again with fewer workers"
+        )
     if error:
         raise FleetError(error[0], **error[1])
     return result

@@ -46,7 +46,9 @@ def basic_auth(username, password):
     """Return the Authorization header, or no header without a user name."""
     if not username:
         return {}
-    return {"Authorization": "Basic " + to_native(base64.b64encode(to_bytes(username) + b":" + to_bytes(password or "")))}
+    return {
+        "Authorization": "Basic " + to_native(base64.b64encode(to_bytes(username) + b":" + to_bytes(password or "")))
+    }
 
 
 class HttpClient(object):
@@ -121,5 +123,7 @@ def _connection(params):
     try:
         context = connection.tls_context(params["validate_certs"], params["ca_path"])
     except EnvironmentError as error:
-        raise FleetError("Cannot load the CA certificates: {0}".format(error), remedy="set ca_path to a PEM file", reason="tls")
+        raise FleetError(
+            "Cannot load the CA certificates: {0}".format(error), remedy="set ca_path to a PEM file", reason="tls"
+        )
     return HTTPSConnection(host, port, timeout=params["timeout"], **({"context": context} if context else {}))

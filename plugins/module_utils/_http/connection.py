@@ -78,7 +78,9 @@ def targets(params, option):
     # type: (Dict[str, Any], str) -> List[Dict[str, Any]]
     """Return target() for each server in a list option, which must not be empty."""
     if not params[option]:
-        raise FleetError("{0} is empty".format(option), "the address of every node", "list at least one server", reason="server")
+        raise FleetError(
+            "{0} is empty".format(option), "the address of every node", "list at least one server", reason="server"
+        )
     return [target(params, server) for server in params[option]]
 
 

@@ -80,7 +80,9 @@ class Probe(object):
     field: dotted path of the version in a JSON body. Without it, and with status 401, the header is used.
     """
 
-    def __init__(self, url, version="", header="X-Influxdb-Version", field=None, certificate=None, ca_path=None, timeout=600.0):
+    def __init__(
+        self, url, version="", header="X-Influxdb-Version", field=None, certificate=None, ca_path=None, timeout=600.0
+    ):
         # type: (str, str, str, Optional[str], Optional[str], Optional[str], float) -> None
         parts = urlsplit(url)
         if parts.scheme not in ("http", "https") or not parts.hostname:

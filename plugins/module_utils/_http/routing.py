@@ -99,7 +99,11 @@ def connect(host, port, timeout):
             if not routes.relay(host) and not was_interrupted:
                 raise
     relay = routes.relay(host)
-    return _remember(memo + ".ssh", _relayed(relay, host, port, timeout), timeout) if relay else _direct(host, port, timeout)
+    return (
+        _remember(memo + ".ssh", _relayed(relay, host, port, timeout), timeout)
+        if relay
+        else _direct(host, port, timeout)
+    )
 
 
 def _remember(path, connected, timeout):
@@ -120,7 +124,9 @@ def _relayed(relay, host, port, timeout):
     # type: (Dict[str, Any], str, int, float) -> Any
     """Return a socket to the standard input and output of ssh, which exits when the socket is closed."""
     host = relay.get("address") or host
-    program = to_bytes("{0}\nserve({1}, {2:d}, {3}, {4:f})\n".format(relay["source"], json.dumps(host), port, relay["is_own"], timeout))
+    program = to_bytes(
+        "{0}\nserve({1}, {2:d}, {3}, {4:f})\n".format(relay["source"], json.dumps(host), port, relay["is_own"], timeout)
+    )
     ours, theirs = socket.socketpair()
     ours.settimeout(timeout + LOGIN_TIMEOUT)
     with tempfile.TemporaryFile() as errors:
@@ -136,7 +142,9 @@ def _relayed(relay, host, port, timeout):
         process.terminate()
         process.wait()
         errors.seek(0)
-        lines = [line for line in to_native(errors.read()).splitlines() if line.strip() and not line.startswith("debug")]
+        lines = [
+            line for line in to_native(errors.read()).splitlines() if line.strip() and not line.startswith("debug")
+        ]
     code, text = status.split(" ", 1) if status else (str(errno.EHOSTUNREACH), lines[-1] if lines else "no response")
     raise socket.error(int(code), "{0}, through SSH to {1}".format(text.rstrip("."), relay["node"]))
 

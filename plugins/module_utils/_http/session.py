@@ -90,9 +90,7 @@ def verification(params):
     if not params["ssl"] or not params["validate_certs"]:
         return False
     if path and not os.path.isfile(path):
-        raise FleetError(
-            "The CA file {0} does not exist".format(path), "a PEM file", "correct ca_path", reason="tls"
-        )
+        raise FleetError("The CA file {0} does not exist".format(path), "a PEM file", "correct ca_path", reason="tls")
     return path or True
 
 
@@ -111,4 +109,6 @@ def request_errors(url, server):
 def is_retryable(error):
     # type: (Exception) -> bool
     """Return whether the connection was refused or reset. Timeouts and TLS failures are not worth a retry."""
-    return isinstance(error, requests.exceptions.ConnectionError) and not isinstance(error, (TLS_ERRORS, requests.exceptions.Timeout))
+    return isinstance(error, requests.exceptions.ConnectionError) and not isinstance(
+        error, (TLS_ERRORS, requests.exceptions.Timeout)
+    )

@@ -47,7 +47,9 @@ def execute(params, check_mode, run=run_command, root=""):
         return {"changed": changed}
     result = _hold(package, names, params["hold"], check_mode, run, root)
     result["handback"] = dict(
-        _differences(before, _observe(before or params, package, run, root)), held=result.pop("held"), pins=_pins(package, run, root)
+        _differences(before, _observe(before or params, package, run, root)),
+        held=result.pop("held"),
+        pins=_pins(package, run, root),
     )
     if before and not params["keep"]:
         result["changed"] = True

@@ -68,7 +68,11 @@ class Hold(object):
         if self.tool == "versionlock":
             self._replace(self._entries(name) + self.own_entries(names))
             return
-        argv, data = (["dpkg", "--set-selections"], name + " hold\n") if self.tool == "apt" else (["zypper", "-n", "addlock", name], None)
+        argv, data = (
+            (["dpkg", "--set-selections"], name + " hold\n")
+            if self.tool == "apt"
+            else (["zypper", "-n", "addlock", name], None)
+        )
         for _attempt in range(LOCK_ATTEMPTS):
             result = run(argv, data=data)
             if result.rc == 0:
@@ -104,6 +108,10 @@ def _lock_list(root):
     for directory in () if os.path.realpath(root + "/usr/bin/dnf").endswith("dnf5") else LOCK_PLUGINS:
         config = read(root + directory + "/versionlock.conf")
         named = re.search(r"(?m)^locklist\s*=\s*(\S+)", config)
-        if named and re.search(r"(?mi)^enabled\s*=\s*(?:1|true|yes|on)\b", config) and os.path.isfile(root + named.group(1)):
+        if (
+            named
+            and re.search(r"(?mi)^enabled\s*=\s*(?:1|true|yes|on)\b", config)
+            and os.path.isfile(root + named.group(1))
+        ):
             return root + named.group(1)
     return ""

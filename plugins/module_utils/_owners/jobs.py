@@ -119,7 +119,9 @@ class Jobs(object):
         proc = self.root + "/proc"
         for pid in procfs.pids(proc):
             words = " ".join(procfs.command_line(pid, proc)).split()[:8]
-            is_contained = words and re.search(r"(?m)^NSpid:\t\d+\t", procfs.read_text("{0}/{1}/status".format(proc, pid)))
+            is_contained = words and re.search(
+                r"(?m)^NSpid:\t\d+\t", procfs.read_text("{0}/{1}/status".format(proc, pid))
+            )
             is_inline_script = words[1:2] == ["-c"] and LAUNCHER.match(os.path.basename(words[0]))
             for start in () if is_contained or is_inline_script else _starts(words):
                 yield Job(RUNNING, _text(words[start:]))
@@ -136,9 +138,21 @@ class Jobs(object):
                 if program.startswith("/") and not os.path.isfile(self.root + program):  # left by a removed package
                     continue
                 yield _text(words[start:])
-                if depth and program.startswith("/") and not SYSTEM_PATH.match(program) and "\0" not in read(self.root + program):
-                    for inner in lines(self.root + program) if os.access(self.root + program, os.X_OK) or program.endswith(".sh") else ():
-                        for text in self._commands(inner, depth - 1):  # pylint: disable=unknown-option-value,use-yield-from
+                if (
+                    depth
+                    and program.startswith("/")
+                    and not SYSTEM_PATH.match(program)
+                    and "\0" not in read(self.root + program)
+                ):
+                    for inner in (
+                        lines(self.root + program)
+                        if os.access(self.root + program, os.X_OK) or program.endswith(".sh")
+                        else ()
+                    ):
+                        # pylint: disable-next=unknown-option-value,use-yield-from
+                        for text in self._commands(
+                            inner, depth - 1
+                        ):
                             yield text
 
 

@@ -39,7 +39,9 @@ def files(names, more, root=""):
     # type: (List[str], List[str], str) -> List[str]
     """Return the configuration files of the services and packages with these names, and those of more that exist."""
     listed = [path for name in names for pattern in DIRECTORIES for path in paths(pattern.format(name), root)]
-    found = [path for path in listed if path.endswith(ENDINGS) and not path.endswith("/default.ini")]  # CouchDB's is not for editing
+    found = [
+        path for path in listed if path.endswith(ENDINGS) and not path.endswith("/default.ini")
+    ]  # CouchDB's is not for editing
     found += [pattern.format(name) for name in names for pattern in FILES] + more
     return sorted({path for path in found if path.startswith("/") and os.path.isfile(root + path)})
 

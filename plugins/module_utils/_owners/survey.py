@@ -24,7 +24,8 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 PUPPET_LOCKS = [
-    directory + "/state/agent_disabled.lock" for directory in ("/opt/puppetlabs/puppet/cache", "/var/cache/puppet", "/var/lib/puppet")
+    directory + "/state/agent_disabled.lock"
+    for directory in ("/opt/puppetlabs/puppet/cache", "/var/cache/puppet", "/var/lib/puppet")
 ]
 PUPPET_OPTIONS = r"(?!.*--(?:noop|disable|enable|configprint)\b)"
 AGENTS = (
@@ -41,7 +42,12 @@ HEADER = (
 )
 HEADER_LINES = 10
 WATCHDOGS = (
-    ("monit", "monit ", ("/etc/monitrc", "/etc/monit.conf", "/etc/monit/monitrc"), r"\b(?:(?:re)?start|exec)\b[^\"']*[\"'][^\"']*"),
+    (
+        "monit",
+        "monit ",
+        ("/etc/monitrc", "/etc/monit.conf", "/etc/monit/monitrc"),
+        r"\b(?:(?:re)?start|exec)\b[^\"']*[\"'][^\"']*",
+    ),
     (
         "Supervisor",
         "supervisord ",
@@ -57,13 +63,21 @@ def describe(package, service, processes, run, root=""):
     # type: (Dict[str, Any], Dict[str, Any], List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
     """Return the key managed_by of node_info, given its other keys."""
     hold = Hold(package, root)
-    result = {"found": [], "update": None, "hold_tool": hold.tool, "held": hold.is_set(), "package_lock": ""}  # type: Dict[str, Any]
+    result = {
+        "found": [],
+        "update": None,
+        "hold_tool": hold.tool,
+        "held": hold.is_set(),
+        "package_lock": "",
+    }  # type: Dict[str, Any]
     if not package["installed"] and not service["exists"]:
         return result
     result["package_lock"] = _lock_holder(package["manager"], run, root)
     jobs = Jobs(root)
     named = [word.rpartition("=")[2] for one in processes for word in one["args"] if word.endswith(settings.ENDINGS)]
-    files = settings.files([service["name"], package["name"]], named + service["environment_files"] + service["unit_files"], root)
+    files = settings.files(
+        [service["name"], package["name"]], named + service["environment_files"] + service["unit_files"], root
+    )
     updates = updaters(package, jobs, run) if package["installed"] and not result["held"] else []
     programs = [os.path.basename(one["exe"]) for one in processes]
     for kind, found in (
@@ -102,7 +116,9 @@ def _agents(jobs, files):
 def _puppet_agent(jobs):
     # type: (Jobs) -> Any
     """An agent that a hook of this collection has paused still counts."""
-    is_disabled = any(os.path.exists(jobs.root + path) and "dbfleet" not in read(jobs.root + path) for path in PUPPET_LOCKS)
+    is_disabled = any(
+        os.path.exists(jobs.root + path) and "dbfleet" not in read(jobs.root + path) for path in PUPPET_LOCKS
+    )
     return None if is_disabled else jobs.find(r"puppet agent\b" + PUPPET_OPTIONS)
 
 
@@ -123,12 +139,21 @@ def _watchdogs(jobs, service, programs):
     subject = r"(?<![\w-])(?:{0})(?![\w/-])".format("|".join(re.escape(one) for one in [service] + programs))
     for name, command, patterns, before in WATCHDOGS:
         files = [path for pattern in patterns for path in paths(pattern, jobs.root)] if jobs.find(command) else []
-        included = [line.split()[1].strip("\"'") for path in files for line in lines(jobs.root + path) if re.match(r"include\s", line)]
+        included = [
+            line.split()[1].strip("\"'")
+            for path in files
+            for line in lines(jobs.root + path)
+            if re.match(r"include\s", line)
+        ]
         for path in files + [path for pattern in included for path in paths(pattern, jobs.root)]:
             checks = re.split(r"\ncheck\s", "\n".join(lines(jobs.root + path)))
-            if any(re.search("(?m)" + before + subject, one) and not re.search(r"\bmode\s+passive", one) for one in checks):
+            if any(
+                re.search("(?m)" + before + subject, one) and not re.search(r"\bmode\s+passive", one) for one in checks
+            ):
                 yield name, path
-    starts = r"systemctl (?:-\S+ )*(?:re)?start (?:\S+ )*{0}(?:\.service)? |(?:service )?{0} (?:re)?start ".format(re.escape(service))
+    starts = r"systemctl (?:-\S+ )*(?:re)?start (?:\S+ )*{0}(?:\.service)? |(?:service )?{0} (?:re)?start ".format(
+        re.escape(service)
+    )
     for job in jobs.scheduled:
         if re.match(starts, job.text) and job.source != service + ".service":
             yield "restart job", job.source

@@ -25,7 +25,9 @@ Updater = collections.namedtuple("Updater", ["name", "source", "version"])
 """version: what it would install, or None."""
 Offer = collections.namedtuple("Offer", ["version", "priority", "sources"])
 POLICY = ["apt-cache", "-o", "Dir::Cache::pkgcache=", "policy"]
-ONLY_PREPARES = r"(?!.*\s(?:-[qyu]*[ds][qyu]*|--download-?only|--simulate|--dry-run|--just-print|--print-uris|--assume-?no)\s)"
+ONLY_PREPARES = (
+    r"(?!.*\s(?:-[qyu]*[ds][qyu]*|--download-?only|--simulate|--dry-run|--just-print|--print-uris|--assume-?no)\s)"
+)
 APT_UPGRADE = r"(?:apt|apt-get|aptitude)(?= )" + ONLY_PREPARES + r".* (?:dist-|full-|safe-)?upgrade "
 RPM_UPGRADE = r"(?:dnf|yum)(?= )" + ONLY_PREPARES + r".* (?:update|upgrade) (?:-\S+ |\d )*$"
 DOWNGRADES = re.compile("--allow-downgrades|--force-yes")
@@ -40,7 +42,9 @@ def updaters(package, jobs, run):
         return _unattended(package, jobs, run) + _apt_jobs(package, jobs, run)
     if package["manager"] != "rpm":
         return []
-    return [Updater(name, source, _rpm_update(package["name"], command, run)) for name, source, command in _rpm_jobs(jobs)]
+    return [
+        Updater(name, source, _rpm_update(package["name"], command, run)) for name, source, command in _rpm_jobs(jobs)
+    ]
 
 
 def _unattended(package, jobs, run):
@@ -54,19 +58,29 @@ def _unattended(package, jobs, run):
     if not source:
         return []
     name = package["name"]
-    is_unlisted = _is_on(config, "package-whitelist-strict") and not _matches(config.get("package-whitelist", [""]), name)
+    is_unlisted = _is_on(config, "package-whitelist-strict") and not _matches(
+        config.get("package-whitelist", [""]), name
+    )
     if is_unlisted or _matches(config.get("package-blacklist", []), name):
         return []
     offers = _offers(name, run)
     if any(one.version != package["version"] for one in offers):
         allowed = _allowed_sources(config, run, jobs.root)
         offers = [one for one in offers if one.version == package["version"] or set(one.sources) & set(allowed)]
-    return [Updater("unattended-upgrades", source, _candidate(offers, package["version"], _is_on(config, "allow-downgrade")))]
+    return [
+        Updater(
+            "unattended-upgrades", source, _candidate(offers, package["version"], _is_on(config, "allow-downgrade"))
+        )
+    ]
 
 
 def _unattended_schedule(config, jobs):
     # type: (Dict[str, List[str]], Any) -> Optional[str]
-    sources = [job.source for job in jobs.scheduled if re.match(r"unattended-upgrades? (?!.*--(?:dry-run|download-only))", job.text)]
+    sources = [
+        job.source
+        for job in jobs.scheduled
+        if re.match(r"unattended-upgrades? (?!.*--(?:dry-run|download-only))", job.text)
+    ]
     interval = config.get("apt::periodic::unattended-upgrade", ["0"])[0]
     if config.get("apt::periodic::enable") != ["0"] and not re.match(r"0+[smhd]?$", interval):
         sources += [name for name in jobs.units if name == "apt-daily-upgrade.timer"]
@@ -92,9 +106,13 @@ def _offers(name, run):
     # type: (str, Callable[[List[str]], Any]) -> List[Offer]
     """Parse apt's version table. Before apt 1.1, a version without a pin shows the priority 0 and has that of its sources."""
     found = []
-    for version, priority, rest in re.findall(r"(?m)^ [ *]{3} (\S+) (-?\d+).*\n((?: {6,}.*\n)*)", run(POLICY + [name]).out):
+    for version, priority, rest in re.findall(
+        r"(?m)^ [ *]{3} (\S+) (-?\d+).*\n((?: {6,}.*\n)*)", run(POLICY + [name]).out
+    ):
         sources = re.findall(r"(?m)^ +(-?\d+) (.*)", rest)
-        found.append(Offer(version, int(priority) or max([int(one[0]) for one in sources] or [0]), [one[1] for one in sources]))
+        found.append(
+            Offer(version, int(priority) or max([int(one[0]) for one in sources] or [0]), [one[1] for one in sources])
+        )
     return found
 
 
@@ -110,9 +128,15 @@ def _allowed_sources(config, run, root):
     # type: (Dict[str, List[str]], Callable[[List[str]], Any], str) -> List[str]
     """Return the package lists that match Origins-Pattern or Allowed-Origins."""
     system = _assignments(root + "/etc/os-release")
-    pairs = [re.split(r"(?<!\\):" if ":" in one else " ", one.replace(",", "\\,")) for one in config.get("allowed-origins", [])]
+    pairs = [
+        re.split(r"(?<!\\):" if ":" in one else " ", one.replace(",", "\\,"))
+        for one in config.get("allowed-origins", [])
+    ]
     patterns = config.get("origins-pattern", []) + ["o={0},a={1}".format(pair[0], pair[-1]) for pair in pairs]
-    for variable, value in (("distro_id", system.get("ID", "").capitalize()), ("distro_codename", system.get("VERSION_CODENAME", "*"))):
+    for variable, value in (
+        ("distro_id", system.get("ID", "").capitalize()),
+        ("distro_codename", system.get("VERSION_CODENAME", "*")),
+    ):
         patterns = [re.sub(r"\$\{?" + variable + r"\}?", value, one) for one in patterns]
     found = []
     for source, release, site in re.findall(r"(?m)^ *-?\d+ (.*)\n +release ?(.*)\n(?: +origin (.*))?", run(POLICY).out):
@@ -125,7 +149,10 @@ def _allowed_sources(config, run, root):
 def _is_origin(pattern, fields):
     # type: (str, Dict[str, str]) -> bool
     terms = [term.replace("\\", "").partition("=") for term in re.split(r"(?<!\\),", pattern)]
-    return all(fnmatch.fnmatch(fields.get(RELEASE_FIELDS.get(key.strip(), key.strip()), ""), value.strip()) for key, _sign, value in terms)
+    return all(
+        fnmatch.fnmatch(fields.get(RELEASE_FIELDS.get(key.strip(), key.strip()), ""), value.strip())
+        for key, _sign, value in terms
+    )
 
 
 def _apt_jobs(package, jobs, run):
@@ -136,7 +163,9 @@ def _apt_jobs(package, jobs, run):
         if "." not in os.path.basename(path):
             commands += [("cron-apt", path, "apt-get {0} ".format(line)) for line in lines(jobs.root + path)]
     return [
-        Updater(name, source, _candidate(_offers(package["name"], run), package["version"], bool(DOWNGRADES.search(text))))
+        Updater(
+            name, source, _candidate(_offers(package["name"], run), package["version"], bool(DOWNGRADES.search(text)))
+        )
         for name, source, text in commands
         if re.match(APT_UPGRADE, text)
     ]

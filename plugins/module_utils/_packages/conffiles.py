@@ -49,7 +49,10 @@ def has_digest(location, digest):
     if digest.startswith(LINK):
         return os.path.islink(location) and LINK + os.readlink(location) == digest
     try:
-        return os.path.isfile(location) and hashlib.new(ALGORITHMS[len(digest)], read_bytes(location)).hexdigest() == digest
+        return (
+            os.path.isfile(location)
+            and hashlib.new(ALGORITHMS[len(digest)], read_bytes(location)).hexdigest() == digest
+        )
     except (KeyError, ValueError):  # dpkg's "newconffile", or MD5 in FIPS mode
         return False
 
@@ -57,7 +60,9 @@ def has_digest(location, digest):
 def staged(stage):
     # type: (str) -> List[Dict[str, Any]]
     """Return the metadata of the packages in the staging directory, each with its path."""
-    found = [dict(read_json(note), path=note[: -len(".json")]) for note in sorted(glob.glob(os.path.join(stage, "*.json")))]
+    found = [
+        dict(read_json(note), path=note[: -len(".json")]) for note in sorted(glob.glob(os.path.join(stage, "*.json")))
+    ]
     return [one for one in found if "name" in one and "source" in one and os.path.isfile(one["path"])]
 
 
@@ -93,7 +98,9 @@ class Conffiles(object):
         originals = [one["path"] for one in staged(stage) if one["name"] == name and one["source"] != "rebuilt"]
         known = self.vendor_digests(name, originals)
         unchanged = [one for one in listed if has_digest(one.location, one.digest)]
-        shipped = [one for one in unchanged if any(has_digest(one.location, digests.get(one.path, "")) for digests in known)]
+        shipped = [
+            one for one in unchanged if any(has_digest(one.location, digests.get(one.path, "")) for digests in known)
+        ]
         return [one for one in listed if one not in shipped]
 
     def unprotected(self, name, stage):
@@ -104,7 +111,9 @@ class Conffiles(object):
     def edited(self, name, stage):
         # type: (str, str) -> Set[Conffile]
         """Return the files that are edited or deleted, or have to be treated as edited."""
-        return {one for one in self.listed(name) if not has_digest(one.location, one.digest)} | set(self.suspects(name, stage))
+        return {one for one in self.listed(name) if not has_digest(one.location, one.digest)} | set(
+            self.suspects(name, stage)
+        )
 
     def substitutes(self, name, stage, directory):
         # type: (str, str, str) -> Dict[str, str]

@@ -38,10 +38,22 @@ def describe(package, replaced, run, mounts="/proc/self/mountinfo"):
     """Return everything node_install_info reports. package: the module's parameters; replaced: paths of files."""
     common = {"unsafe_links": links.unsafe(replaced + package.get("directories", []))}  # type: Dict[str, Any]
     common.update(kept=[], dangling=[], overwritten=[], unrotated=[], noexec=is_noexec(package.get("state_dir") or "/"))
-    common.update(reset=[], overlays=overlay.shortages(package.get("directories", []) + ["/var/lib/" + package["name"]]))
+    common.update(
+        reset=[], overlays=overlay.shortages(package.get("directories", []) + ["/var/lib/" + package["name"]])
+    )
     if package.get("binary"):
-        targets = sorted(installation.binaries(package["binary"], run).values()) + [path for path in replaced if os.path.exists(path)]
-        return dict(common, manager="archive", status="", unmet=[], displaced=[], diverted=[], fixed=unreplaceable(targets, [], mounts))
+        targets = sorted(installation.binaries(package["binary"], run).values()) + [
+            path for path in replaced if os.path.exists(path)
+        ]
+        return dict(
+            common,
+            manager="archive",
+            status="",
+            unmet=[],
+            displaced=[],
+            diverted=[],
+            fixed=unreplaceable(targets, [], mounts),
+        )
     manager = installed.package(package["name"], run)["manager"]
     found = (rpm_dependencies if manager == "rpm" else deb_dependencies).obstacles(package, run)
     records = read_only_manager(manager == "rpm", run)
@@ -69,7 +81,9 @@ def unreplaceable(replaced, files, mounts):
             found.append({"path": real, "why": "mounted"})
         elif _is_immutable(real):
             found.append({"path": real, "why": "immutable"})
-    directories = sorted({_existing(os.path.dirname(path)) for path in files + [os.path.realpath(path) for path in replaced]})
+    directories = sorted(
+        {_existing(os.path.dirname(path)) for path in files + [os.path.realpath(path) for path in replaced]}
+    )
     for directory in directories:
         if os.statvfs(directory).f_flag & READ_ONLY:
             found.append({"path": directory, "why": "read-only"})

@@ -40,7 +40,9 @@ def package(name, run, root=""):
     """Describe a package. If both dpkg and rpm exist, use the one that installed it, or else the system."""
     known = [found for found in (dpkg_package(name, run, root), rpm_package(name, run)) if found]
     installed = [found for found in known if found["installed"]]
-    if not installed and len(known) > 1 and run(["rpm", "-q", "--whatprovides", "rpm"]).rc == 0:  # dpkg is only a tool here
+    if (
+        not installed and len(known) > 1 and run(["rpm", "-q", "--whatprovides", "rpm"]).rc == 0
+    ):  # dpkg is only a tool here
         return known[1]
     return (installed or known or [_package("none", name)])[0]
 
@@ -74,7 +76,9 @@ def dpkg_conffiles(text, root=""):
     # type: (str, str) -> List[Dict[str, Any]]
     """Return the configuration files and whether each is modified (None if unknown)."""
     fields = [line.split() for line in text.splitlines() if line.strip().startswith("/")]
-    return [{"path": line[0], "modified": _modified(root + line[0], line[1])} for line in fields if line[-1] != "obsolete"]
+    return [
+        {"path": line[0], "modified": _modified(root + line[0], line[1])} for line in fields if line[-1] != "obsolete"
+    ]
 
 
 def rpm_package(name, run):

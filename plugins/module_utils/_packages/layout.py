@@ -56,7 +56,9 @@ class LinkGuard(object):
         changes = [one for name in names for one in self._manager.changed_paths(name) if is_kept(one, self._root)]
         carried = [Change(path, one["packaged"], LINK) for path, one in read_json(self._record).items()]
         changes += [one for one in carried if one not in changes and os.path.islink(self._root + one.path)]
-        self._saved = {one.path: dict(_describe(self._root + one.path), packages=names, packaged=one.packaged) for one in changes}
+        self._saved = {
+            one.path: dict(_describe(self._root + one.path), packages=names, packaged=one.packaged) for one in changes
+        }
         if changes and self._record:
             try:
                 write_json(self._record, self._saved, durable=True)
@@ -73,13 +75,19 @@ class LinkGuard(object):
         for path, saved in sorted(due.items()):
             location = self._root + path
             was_diverted = self._manager.undivert(path)
-            is_intact = was_diverted or any(one.path == path for name in saved["packages"] for one in self._manager.changed_paths(name))
+            is_intact = was_diverted or any(
+                one.path == path for name in saved["packages"] for one in self._manager.changed_paths(name)
+            )
             if is_intact and os.path.islink(location):  # the operator may have changed it again since a kill
                 saved = dict(_describe(location), to_file=saved["to_file"])
             if was_diverted or not (is_intact and os.path.islink(location)):
                 _put_back(location, saved, was_diverted)
         self._saved = {}
-        removed = [path for path, one in due.items() if not any(self._manager.installed(name).version for name in one["packages"])]
+        removed = [
+            path
+            for path, one in due.items()
+            if not any(self._manager.installed(name).version for name in one["packages"])
+        ]
         if removed and os.path.exists(self._record):
             write_json(self._record, {path: {"packaged": due[path]["packaged"]} for path in removed}, durable=True)
         elif due:
@@ -95,7 +103,9 @@ def _describe(path):
 def _put_back(path, saved, was_diverted):
     # type: (str, Dict[str, Any], bool) -> None
     """The link is always recreated, because on a dpkg system its time marks it as the operator's."""
-    if saved["to_file"] and not os.path.exists(os.path.join(os.path.dirname(path), saved["target"])):  # a file of the other version
+    if saved["to_file"] and not os.path.exists(
+        os.path.join(os.path.dirname(path), saved["target"])
+    ):  # a file of the other version
         if was_diverted and os.path.lexists(path + ASIDE):
             links.rename(path + ASIDE, path)
         return

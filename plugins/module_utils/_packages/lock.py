@@ -50,7 +50,9 @@ class PackageLock(object):
     def holder(self):
         # type: () -> str
         """Describe another process that holds a lock, or return ""."""
-        found = [_lock_holder(path) for path in (self._frontend, self._database) if path not in self._held]  # closing would unlock it
+        found = [
+            _lock_holder(path) for path in (self._frontend, self._database) if path not in self._held
+        ]  # closing would unlock it
         return next((one for one in found + [_pid_file_holder(path) for path in self._pid_files] if one), "")
 
     def acquire(self, sleep=time.sleep):
@@ -71,7 +73,9 @@ class PackageLock(object):
         # type: (Callable[[], bool], Callable[[float], Any]) -> None
         if not wait_until(condition, LIMIT, sleep, PAUSE):
             raise FleetError(
-                "The package manager is still locked by {0} after {1:.0f} seconds".format(self.holder() or "another process", LIMIT),
+                "The package manager is still locked by {0} after {1:.0f} seconds".format(
+                    self.holder() or "another process", LIMIT
+                ),
                 remedy="run again when that process has ended",
                 reason="package-locked",
             )

@@ -44,7 +44,9 @@ def _dpkg_key(text):
     # type: (str) -> List[Any]
     """deb-version(7): text and numbers alternate, and letters sort before other characters."""
     parts = [part for part in re.findall(r"([^0-9]*)([0-9]*)", text) if any(part)] or [("", "")]
-    ranks = [[-1 if sign == "~" else ord(sign) + 256 * (not sign.isalpha()) for sign in words] for words, _number in parts]
+    ranks = [
+        [-1 if sign == "~" else ord(sign) + 256 * (not sign.isalpha()) for sign in words] for words, _number in parts
+    ]
     return [(rank + [0], int(number or 0)) for rank, (_words, number) in zip(ranks, parts)] + [([0], 0)]
 
 

@@ -30,7 +30,9 @@ def shortages(directories, mounts="/proc/self/mounts"):
         above = [point for point in table if os.path.join(directory, "").startswith(os.path.join(point, ""))]
         if above:
             by_mount.setdefault(max(above, key=len), []).append(directory)
-    found = [_describe(point, table[point][3], by_mount[point]) for point in sorted(by_mount) if "overlay" in table[point][2]]
+    found = [
+        _describe(point, table[point][3], by_mount[point]) for point in sorted(by_mount) if "overlay" in table[point][2]
+    ]
     return [one for one in found if one["needed"] > one["free"]]
 
 
@@ -40,9 +42,22 @@ def _describe(point, text, directories):
     options = dict(option.partition("=")[::2] for option in text.replace("\\040", " ").split(","))
     upper, disk = options.get("upperdir", ""), os.statvfs(point)
     copies_content = options.get("metacopy", procfs.read_text(METACOPY).strip()) not in ("on", "Y")
-    paths = {os.path.join(top, name) for one in directories if copies_content for top, _below, names in os.walk(one) for name in names}
-    lower = [path for path in paths if not (upper and os.path.lexists(os.path.join(upper, os.path.relpath(path, point))))]
-    return {"path": point, "needed": sum(_sizes(lower)), "free": disk.f_bavail * disk.f_frsize, "exact": os.path.isdir(upper)}
+    paths = {
+        os.path.join(top, name)
+        for one in directories
+        if copies_content
+        for top, _below, names in os.walk(one)
+        for name in names
+    }
+    lower = [
+        path for path in paths if not (upper and os.path.lexists(os.path.join(upper, os.path.relpath(path, point))))
+    ]
+    return {
+        "path": point,
+        "needed": sum(_sizes(lower)),
+        "free": disk.f_bavail * disk.f_frsize,
+        "exact": os.path.isdir(upper),
+    }
 
 
 def _sizes(paths):

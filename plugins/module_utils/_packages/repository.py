@@ -26,11 +26,16 @@ def has_newer_revision(wanted, packages):
     # type: (staging.Wanted, Any) -> bool
     """Return whether the repositories offer an update of the installed package within the wanted version."""
     try:
-        present, available = packages.installed(wanted.name)["version"], staging.Repository(packages).locate(wanted, "")["version"]
+        present, available = (
+            packages.installed(wanted.name)["version"],
+            staging.Repository(packages).locate(wanted, "")["version"],
+        )
     except FleetError:
         return False
     # dnf's list has no epochs.
-    return is_newer(available.rpartition(":")[2], present.rpartition(":")[2], "rpm" if packages.ending == ".rpm" else "dpkg")
+    return is_newer(
+        available.rpartition(":")[2], present.rpartition(":")[2], "rpm" if packages.ending == ".rpm" else "dpkg"
+    )
 
 
 def describe_candidate(wanted, packages):
@@ -55,10 +60,16 @@ def describe_candidate(wanted, packages):
         )
     except FleetError as error:
         problem, remedy = split_remedy(error)
-        why = "The package {0} {1} for {2} is not available: {3}".format(wanted.name, wanted.version, wanted.arch, problem)
+        why = "The package {0} {1} for {2} is not available: {3}".format(
+            wanted.name, wanted.version, wanted.arch, problem
+        )
         if not remedy:
             key = signing_keys.apt_remedy(packages.run) if packages.ending == ".deb" else ""
-            remedy = (key and key + "; then ") + packages.fresh + ", check that its sources hold the version, or give the package as a file"
+            remedy = (
+                (key and key + "; then ")
+                + packages.fresh
+                + ", check that its sources hold the version, or give the package as a file"
+            )
         raise FleetError(why, None, remedy, reason="package-repository", why=why)
     finally:
         shutil.rmtree(directory)

@@ -34,20 +34,28 @@ def predict(package, manager, run):
     is_rpm = manager == "rpm"
     records = read_only_manager(is_rpm, run)
     listed = run(["rpm", "-ql", name] if is_rpm else ["dpkg-query", "-L", name]).out
-    staying = set(map(_normal, package["files"] + ([] if is_rpm else [one.path for one in records.conffiles().listed(name)])))
+    staying = set(
+        map(_normal, package["files"] + ([] if is_rpm else [one.path for one in records.conffiles().listed(name)]))
+    )
     owned = {_normal(path) for path, _location in listed_files(listed) if not os.path.isdir(path)}
     removed = owned - staying
     files = [path for path in service_info.service_files(found) if os.path.isfile(path) and os.path.getsize(path)]
     kept = [path for path in files if package["keep_unit"] or not records.brought(name, path)]
     # A drop-in can replace the unit's commands, so only the effective ones count.
     units = [path for path in kept if path in found["unit_files"]]
-    commands = PATH.findall(" ".join(word for one in unit_start.start_commands(package["service"], run) for word in one))
-    packaged = [path for path in commands if _normal(path) in owned and _is_script(path) and not path.startswith("/etc/")]
+    commands = PATH.findall(
+        " ".join(word for one in unit_start.start_commands(package["service"], run) for word in one)
+    )
+    packaged = [
+        path for path in commands if _normal(path) in owned and _is_script(path) and not path.startswith("/etc/")
+    ]
     named = [(path, word) for path in units for word in _paths_in(path) if word in commands]
     scripts = [word for _path, word in named if _is_script(word) and not records.brought(name, word)]
     scripts += [path for path in kept if path in found["scripts"] and not found["unit_files"]]
     named += [(path, word) for path in scripts for word in _paths_in(path)]
-    logs_to_file = not found["unit_files"] or any("/var/log/" in word for path in units + scripts for word in _paths_in(path))
+    logs_to_file = not found["unit_files"] or any(
+        "/var/log/" in word for path in units + scripts for word in _paths_in(path)
+    )
     return {
         "kept": [path for path in kept if path in found["unit_files"][:1] + found["scripts"]],
         "dangling": [{"file": path, "path": word} for path, word in sorted(set(named)) if _normal(word) in removed],
@@ -81,4 +89,9 @@ def _is_script(path):
 
 def _paths_in(path):
     # type: (str) -> List[str]
-    return [word for line in read_text(path).splitlines() if not line.lstrip().startswith(("#", ";")) for word in PATH.findall(line)]
+    return [
+        word
+        for line in read_text(path).splitlines()
+        if not line.lstrip().startswith(("#", ";"))
+        for word in PATH.findall(line)
+    ]

@@ -30,7 +30,9 @@ Acquire::http::Timeout "20";
 Acquire::https::Timeout "20";
 """
 """With these, apt-get update fetches only the release files, into another directory, and runs no hooks."""
-APT_ERROR = re.compile(r"(?m)^[WE]: .*?(?:GPG error|verification failed): (\S+) .*?(?:NO_PUBKEY|EXPKEYSIG|Missing key|key) ([0-9A-F]{16,})")
+APT_ERROR = re.compile(
+    r"(?m)^[WE]: .*?(?:GPG error|verification failed): (\S+) .*?(?:NO_PUBKEY|EXPKEYSIG|Missing key|key) ([0-9A-F]{16,})"
+)
 
 
 def rpm_remedy(output, run):
@@ -39,12 +41,16 @@ def rpm_remedy(output, run):
     missing = re.search(r"(\w+): NOKEY", output)
     if not missing:
         return ""
-    remedy = "import the vendor's current key file, which must have the key or subkey {0} (rpm --import FILE)".format(missing.group(1))
+    remedy = "import the vendor's current key file, which must have the key or subkey {0} (rpm --import FILE)".format(
+        missing.group(1)
+    )
     keys = run(["rpm", "-q", "gpg-pubkey", "--qf", "rpm -e %{NAME}-%{VERSION}-%{RELEASE} for %{SUMMARY}\n"])
     if keys.rc:
         return remedy
     removals = "; ".join(to_native(keys.out).splitlines())
-    return "{0}. rpm does not update a key, so if one of these is that vendor's, remove it first: {1}".format(remedy, removals)
+    return "{0}. rpm does not update a key, so if one of these is that vendor's, remove it first: {1}".format(
+        remedy, removals
+    )
 
 
 def apt_remedy(run):

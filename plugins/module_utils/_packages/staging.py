@@ -57,7 +57,9 @@ def wanted_here(name, version, arch=None, digest=None, run=None, binary=None):
     # type: (str, str, Optional[str], Optional[str], Any, Optional[str]) -> Tuple[Any, Wanted]
     """Return the node's package format and the requested package. binary selects an archive install."""
     if binary:
-        return Archives(binary, run or run_command), Wanted(name, version, arch or installation.architecture(binary), digest, False)
+        return Archives(binary, run or run_command), Wanted(
+            name, version, arch or installation.architecture(binary), digest, False
+        )
     run = run or run_with_proxies
     found = installed.package(name, run)
     if found["manager"] == "rpm":
@@ -83,7 +85,9 @@ def obtain(sources, wanted, dest, packages, check_mode=False):
     Raises FleetError with the reason no-rollback-package and each source's error in tried.
     """
     # A rebuilt package has no published digest. It must not pass for a new revision of its version.
-    takes_rebuilt = not wanted.sha256 or Installed.result in [source.result for source in sources] or _swap_is_unfinished(dest)
+    takes_rebuilt = (
+        not wanted.sha256 or Installed.result in [source.result for source in sources] or _swap_is_unfinished(dest)
+    )
     kept = existing(dest, wanted, (Archives,) if isinstance(packages, Archives) else (Debs, Rpms), takes_rebuilt)
     if kept and kept["source"] in set(CHECKED) & {source.result for source in sources} and not kept.get(PERMITTED):
         kept = None  # staged by an earlier version, which did not apply the node's rules
@@ -135,7 +139,9 @@ def existing(dest, wanted, formats=(Debs, Rpms), takes_rebuilt=True):
     notes = [note for one in formats for note in glob.glob(os.path.join(dest, "*" + one.ending + ".json"))]
     records = [dict(record, path=note[: -len(".json")]) for note, record in zip(notes, map(read_json, notes)) if record]
     found = [record for record in records if matches(record, wanted)]
-    for record in sorted(found, key=lambda one: sort_key(one["version"], "rpm" if one["path"].endswith(".rpm") else "dpkg"), reverse=True):
+    for record in sorted(
+        found, key=lambda one: sort_key(one["version"], "rpm" if one["path"].endswith(".rpm") else "dpkg"), reverse=True
+    ):
         is_published = wanted.sha256 in (None, record["sha256"]) or (record["source"] == "rebuilt" and takes_rebuilt)
         if is_published and os.path.isfile(record["path"]) and digest_of(record["path"]) == record["sha256"]:
             return record
@@ -146,7 +152,9 @@ def for_rollback(wanted, dest, backup_id, packages):
     # type: (Wanted, str, str, Any) -> Wanted
     """Narrow a version to the revision that a change began with: the recorded one once it has begun, else the installed one."""
     state_dir = os.path.dirname(os.path.normpath(dest))
-    recorded = read_json(os.path.join(state_dir, "backup", backup_id, "swap", "before.json")).get("package", {}).get("version")
+    recorded = (
+        read_json(os.path.join(state_dir, "backup", backup_id, "swap", "before.json")).get("package", {}).get("version")
+    )
     try:
         present = packages.installed(wanted.name)["version"]
     except FleetError:
@@ -368,4 +376,6 @@ def require_disk_space(dest, needed):
     """Raise FleetError if the file system of dest has less than needed bytes free."""
     free = run_state.disk(dest)["free"]
     if free < needed:
-        raise FleetError("{0} bytes are free for {1}".format(free, dest), "{0} bytes".format(needed), "free disk space there")
+        raise FleetError(
+            "{0} bytes are free for {1}".format(free, dest), "{0} bytes".format(needed), "free disk space there"
+        )

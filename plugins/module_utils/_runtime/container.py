@@ -79,7 +79,10 @@ class Container(Host):
     def staged(self):
         # type: () -> List[Dict[str, Any]]
         """Return the records of the staged images."""
-        return [read_json(path) for path in sorted(glob.glob(os.path.join(self.selection["state_dir"], "stage", "*" + ENDING)))]
+        return [
+            read_json(path)
+            for path in sorted(glob.glob(os.path.join(self.selection["state_dir"], "stage", "*" + ENDING)))
+        ]
 
     def described(self):
         # type: () -> Tuple[Dict[str, Any], Dict[str, Any]]
@@ -172,7 +175,9 @@ class Container(Host):
     def output(self, since):
         # type: (float) -> Optional[List[str]]
         options = ["--since", str(int(since)), "--tail", str(LOG_LINES)]
-        result = run_command(["sh", "-c", '"$@" 2>&1', "sh", "timeout", "20"] + self.engine.command(["logs"] + options + [self.name]))
+        result = run_command(
+            ["sh", "-c", '"$@" 2>&1', "sh", "timeout", "20"] + self.engine.command(["logs"] + options + [self.name])
+        )
         return [] if result.rc else native(result.out).splitlines()
 
     @contextlib.contextmanager
@@ -206,7 +211,9 @@ class Container(Host):
         invocation = self.invocation()
         shell = [self.name, "env", "-i", "PATH=" + invocation["environ"].get("PATH", os.defpath), "sh"]
         text = script([self.layout.server_path(word) for word in argv], environ or {})
-        result = self.engine.attempt(["exec", "--interactive", "--user", "{0}:{1}".format(*invocation["account"])] + shell, data=text)
+        result = self.engine.attempt(
+            ["exec", "--interactive", "--user", "{0}:{1}".format(*invocation["account"])] + shell, data=text
+        )
         # Podman cannot enter a Quadlet whose cgroups v1 systemd has tidied.
         return ImageLauncher(self).run("", argv, environ) if result.rc >= ENGINE_FAILED else result
 
@@ -260,4 +267,6 @@ def _exits_soon(process):
 def _enter(stream):
     # type: (Any) -> None
     if ctypes.CDLL(None, use_errno=True).setns(stream.fileno(), 0):
-        raise OSError(ctypes.get_errno(), "the container's network cannot be entered: " + os.strerror(ctypes.get_errno()))
+        raise OSError(
+            ctypes.get_errno(), "the container's network cannot be entered: " + os.strerror(ctypes.get_errno())
+        )

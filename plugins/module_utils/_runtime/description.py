@@ -27,7 +27,13 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-NAME, USER, COMMAND, ENTRY_POINT, HEALTH_CHECK = "the name", "the user", "the command", "the entry point", "the health check"
+NAME, USER, COMMAND, ENTRY_POINT, HEALTH_CHECK = (
+    "the name",
+    "the user",
+    "the command",
+    "the entry point",
+    "the health check",
+)
 HOST_NAME, NETWORK_MODE = "the host name", "the network mode"
 VARIABLE, LABEL, MOUNT, PORT = "the variable ", "the label ", "the mount at ", "the published port "
 NETWORK, ALIASES, OPTION, FIELD = "the network ", "the aliases on ", "the option ", "the setting "
@@ -38,12 +44,35 @@ SHORT_ID = re.compile(r"[0-9a-f]{12}\Z")
 """A host name or an alias that the engine chose. A copy that Watchtower or Portainer has made keeps that of its predecessor."""
 
 _READ_BY_NAME = (
-    "Binds", "Cmd", "Entrypoint", "Env", "ExposedPorts", "Healthcheck", "Hostname", "Labels", "MacAddress", "Mounts", "NetworkMode",
-    "PortBindings", "StopSignal", "User", "Volumes", "WorkingDir",
+    "Binds",
+    "Cmd",
+    "Entrypoint",
+    "Env",
+    "ExposedPorts",
+    "Healthcheck",
+    "Hostname",
+    "Labels",
+    "MacAddress",
+    "Mounts",
+    "NetworkMode",
+    "PortBindings",
+    "StopSignal",
+    "User",
+    "Volumes",
+    "WorkingDir",
 )
 _OF_THE_CLIENT = (
-    "ArgsEscaped", "AttachStderr", "AttachStdin", "AttachStdout", "ConsoleSize", "ContainerIDFile", "CreateCommand", "Image", "OnBuild",
-    "StdinOnce", "sdNotifySocket",
+    "ArgsEscaped",
+    "AttachStderr",
+    "AttachStdin",
+    "AttachStdout",
+    "ConsoleSize",
+    "ContainerIDFile",
+    "CreateCommand",
+    "Image",
+    "OnBuild",
+    "StdinOnce",
+    "sdNotifySocket",
 )
 """These say how the container was requested, and not what it is."""
 _ENGINE_DEFAULTS = ("CgroupnsMode", "CgroupManager", "IpcMode", "LogConfig", "MaskedPaths", "ReadonlyPaths")
@@ -176,7 +205,9 @@ def _config_settings(described):
     entry_point = config.get("Entrypoint") or ""
     if isinstance(entry_point, list):  # Podman 4 shows one string
         entry_point = " ".join(entry_point)
-    health_check = {key: value for key, value in (config.get("Healthcheck") or {}).items() if value != _HEALTH_DEFAULTS.get(key)}
+    health_check = {
+        key: value for key, value in (config.get("Healthcheck") or {}).items() if value != _HEALTH_DEFAULTS.get(key)
+    }
     named = {
         USER: config.get("User") or "",
         COMMAND: json.dumps(config["Cmd"]) if config.get("Cmd") else "",
@@ -208,7 +239,9 @@ def _other_fields(container):
         fields["Domainname"] = None
     for field in ("CapAdd", "CapDrop"):  # newer clients add the prefix
         fields[field] = list({re.sub("^CAP_", "", name.upper()) for name in fields.get(field) or ()})
-    fields["Ulimits"] = [limit for limit in fields.get("Ulimits") or () if not _is_limit_of_podman(container, limit["Name"])]
+    fields["Ulimits"] = [
+        limit for limit in fields.get("Ulimits") or () if not _is_limit_of_podman(container, limit["Name"])
+    ]
     named = {}
     for field, value in fields.items():
         if field in _READ_BY_NAME or field in _OF_THE_CLIENT:
@@ -276,7 +309,9 @@ def _podman_chooses(container, port):
     if not _is_podman(container):
         return False
     number = port.partition("/")[0]
-    requests = [value.partition("/")[0] for value in _podman_values(container, "-p") + _podman_values(container, "--publish")]
+    requests = [
+        value.partition("/")[0] for value in _podman_values(container, "-p") + _podman_values(container, "--publish")
+    ]
     own = [request for request in requests if request.rpartition(":")[2] == number]
     if not own:
         return bool({"-P", "--publish-all"}.intersection(container["Config"].get("CreateCommand") or ()))
@@ -314,7 +349,11 @@ def _podman_aliases(container):
 def _fixed_properties(container, network, endpoint):
     # type: (Dict[str, Any], str, Dict[str, Any]) -> List[str]
     """Return the addresses and options that were requested for a connection to a network."""
-    properties = [fixed_mac_address(container, network), _text(endpoint.get("IPAMConfig")), _text(endpoint.get("DriverOpts"))]
+    properties = [
+        fixed_mac_address(container, network),
+        _text(endpoint.get("IPAMConfig")),
+        _text(endpoint.get("DriverOpts")),
+    ]
     for value in _podman_values(container, "--network") + _podman_values(container, "--net"):
         name, _colon, options = value.partition(":")
         if name == network:

@@ -66,14 +66,20 @@ class Engine(object):
         # type: (str) -> str
         """Mask the secrets in the environments of the containers that were inspected."""
         for secret in sorted(self._secrets, key=len, reverse=True):
-            text = re.sub(r"(?<![\w/]){0}(?![\w/])".format(re.escape(secret)) if len(secret) < 9 else re.escape(secret), procfs.MASK, text)
+            text = re.sub(
+                r"(?<![\w/]){0}(?![\w/])".format(re.escape(secret)) if len(secret) < 9 else re.escape(secret),
+                procfs.MASK,
+                text,
+            )
         return procfs.mask_logins(text)
 
     def inspect(self, kind, name):
         # type: (str, str) -> Dict[str, Any]
         """Describe a container, an image or a volume; {} if it does not exist. An engine that fails is an error."""
         result = self.attempt([kind, "inspect", "--", name])
-        if result.rc and not re.search(r"(?i)no such (container|image|volume|object)|not known|failed to find image", result.err):
+        if result.rc and not re.search(
+            r"(?i)no such (container|image|volume|object)|not known|failed to find image", result.err
+        ):
             raise FleetError("{0} cannot inspect the {1} {2}: {3}".format(self.name, kind, name, self.error_of(result)))
         found = {} if result.rc else native(json.loads(result.out))[0]
         if kind == "container" and found:

@@ -26,7 +26,16 @@ from .._limits import CONFIGURATION
 from .layout import Layout
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
+    from typing import (  # noqa: F401 (read by type comments)
+        Any,
+        Callable,
+        Dict,
+        Iterator,
+        List,
+        Optional,
+        Sequence,
+        Tuple,
+    )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -64,7 +73,10 @@ class Host(object):
     def descriptors(self, pid):
         # type: (Any) -> Dict[str, str]
         """Return the target of each descriptor of a process; none if it has exited."""
-        return {name: self._seen_by(pid, path) for name, path in (procfs.try_inspect(pid, "fd", procfs.descriptors) or {}).items()}
+        return {
+            name: self._seen_by(pid, path)
+            for name, path in (procfs.try_inspect(pid, "fd", procfs.descriptors) or {}).items()
+        }
 
     def open_files(self, pid, proc="/proc"):
         # type: (int, str) -> List[str]
@@ -151,7 +163,9 @@ class Launcher(object):
         except KeyError:
             raise FleetError("There is no user {0} on this node".format(user), "the user of the service")
         self.account = Account(entry.pw_uid, entry.pw_gid, unit_groups(service))
-        self.command = "./" + os.path.basename(program)  # a relative path works even if the user cannot traverse the binary's parents
+        self.command = "./" + os.path.basename(
+            program
+        )  # a relative path works even if the user cannot traverse the binary's parents
         self._program = program
 
     def switch(self):
@@ -184,8 +198,13 @@ class Launcher(object):
         lifetime = ["timeout", "-k", "10", str(limits.seconds)] if limits.seconds else []
         with open(os.devnull, "rb") as nothing:
             return subprocess.Popen(  # pylint: disable=ansible-bad-function
-                lifetime + argv, stdin=nothing, stdout=output, stderr=output, env=environ, close_fds=False,
-                preexec_fn=functools.partial(self._prepare, limits)
+                lifetime + argv,
+                stdin=nothing,
+                stdout=output,
+                stderr=output,
+                env=environ,
+                close_fds=False,
+                preexec_fn=functools.partial(self._prepare, limits),
             )
 
     def _prepare(self, limits):
@@ -211,5 +230,9 @@ class Launcher(object):
         except ValueError:  # a container may not raise its hard limit
             resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
         self.switch()
-        for kind, limit in ((resource.RLIMIT_CORE, 0), (resource.RLIMIT_STACK, THREAD_STACK), (resource.RLIMIT_DATA, memory)):
+        for kind, limit in (
+            (resource.RLIMIT_CORE, 0),
+            (resource.RLIMIT_STACK, THREAD_STACK),
+            (resource.RLIMIT_DATA, memory),
+        ):
             resource.setrlimit(kind, (limit, limit))

@@ -41,7 +41,15 @@ except ImportError:  # Python 2.7 on the node has no typing
 ENDING = ".image"
 """Of the file that stands for a staged image."""
 MARK = "DBFLEET_TEST"
-TEMPORARY = ["run", "--rm", "--interactive", "--no-healthcheck", "--log-driver=none", "--label=" + MARK, "--entrypoint=sh"]
+TEMPORARY = [
+    "run",
+    "--rm",
+    "--interactive",
+    "--no-healthcheck",
+    "--log-driver=none",
+    "--label=" + MARK,
+    "--entrypoint=sh",
+]
 SUPERVISED = "{{ exec 3<&0; ({0}) & child=$!; (read line <&3; kill -9 $child) & wait $child; exit; }}\n"
 """Ends the command when the input closes, and so also if its caller is killed."""
 
@@ -51,7 +59,9 @@ def script(argv, environ):
     """The image's PATH finds the program."""
     names = sorted(name for name in environ if re.match(r"[A-Za-z_]\w*\Z", name) and name != "PATH")
     lines = ["export {0}={1}\n".format(name, _quote(environ[name])) for name in names]
-    return "".join(lines) + "exec {0} </dev/null\n".format(" ".join(map(_quote, [os.path.basename(argv[0])] + argv[1:])))
+    return "".join(lines) + "exec {0} </dev/null\n".format(
+        " ".join(map(_quote, [os.path.basename(argv[0])] + argv[1:]))
+    )
 
 
 def _quote(word):
@@ -111,7 +121,9 @@ class ImageLauncher(object):
     def _arguments(self, directory):
         # type: (str) -> List[str]
         container = self._container
-        mounts = [(one["source"], one["target"], "ro") for one in container.layout.mounts if os.path.exists(one["source"])]
+        mounts = [
+            (one["source"], one["target"], "ro") for one in container.layout.mounts if os.path.exists(one["source"])
+        ]
         root = container.layout.root
         mounts += [(root + path, path, "ro") for path in view.copies(root) if is_below(path, "/run/secrets")]
         mounts += [(directory, path, "rw") for path in sorted({directory, os.path.realpath(directory)}) if directory]
@@ -129,16 +141,22 @@ class ImageLauncher(object):
         # type: () -> List[str]
         """Return the words before a command that needs no input and no network."""
         arguments = [word for word in self._arguments("") if not word.startswith(("--interactive", "--network"))]
-        return list(self._container.engine.command(arguments[:-1] + ["--network=none", self._image, "-c", 'exec "$@"', "sh"]))
+        return list(
+            self._container.engine.command(arguments[:-1] + ["--network=none", self._image, "-c", 'exec "$@"', "sh"])
+        )
 
     def run(self, directory, argv, environ=None):
         # type: (str, List[str], Optional[Dict[str, str]]) -> Any
-        return self._container.engine.attempt(self._arguments(directory), data=script(self._in_container(argv), environ or {}))
+        return self._container.engine.attempt(
+            self._arguments(directory), data=script(self._in_container(argv), environ or {})
+        )
 
     def start(self, directory, argv, environ, output, limits):
         # type: (str, List[str], Dict[str, str], Any, Limits) -> Process
         argv = self._in_container(argv)
-        return start_supervised(self._container.engine, self._arguments(directory), argv, environ, output, limits.memory)
+        return start_supervised(
+            self._container.engine, self._arguments(directory), argv, environ, output, limits.memory
+        )
 
     def run_tool(self, directory, argv, stall_timeout=None):
         # type: (str, List[str], Optional[float]) -> Result

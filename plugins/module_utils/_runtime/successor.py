@@ -76,7 +76,9 @@ def of(container, staged_path):
     environ = merged(running.environ, target.environ, environ)
     if args != running.args:  # the container has got another command since
         return Successor(environ, args, target.directory, "")
-    return Successor(environ, target.args, target.directory, _config_file(container.layout, running, target, target_path))
+    return Successor(
+        environ, target.args, target.directory, _config_file(container.layout, running, target, target_path)
+    )
 
 
 def merged(running, target, now):

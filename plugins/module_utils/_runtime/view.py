@@ -50,7 +50,9 @@ def refresh(layout, pid, directories):
     root, process = "/proc/{0}/root".format(pid), procfs.process(pid)
     paths = [path for top in directories for path in _files(root, top)]
     for _level in range(2):
-        sources = [inside(root, path) for path in paths] + ["/proc/{0}/{1}".format(pid, name) for name in ("cmdline", "environ")]
+        sources = [inside(root, path) for path in paths] + [
+            "/proc/{0}/{1}".format(pid, name) for name in ("cmdline", "environ")
+        ]
         named = {path for source in sources for path in NAMED_FILE.findall(procfs.read_text(source))}
         paths = sorted({one for path in named for one in _files(root, os.path.normpath(path))}.union(paths))
     copied = {path: _read(inside(root, path)) for path in paths if not layout.mount_of(path, "target")}
@@ -81,7 +83,9 @@ def inside(root, path, depth=0):
         if os.path.islink(root + found):
             if depth > links.MAX_LINKS:
                 return root + os.devnull
-            found = inside(root, os.path.join(os.path.dirname(found), os.readlink(root + found)), depth + 1)[len(root) :]
+            found = inside(root, os.path.join(os.path.dirname(found), os.readlink(root + found)), depth + 1)[
+                len(root) :
+            ]
     return root + found
 
 

@@ -150,7 +150,9 @@ def _record_container(container, baseline, params, check_mode):
         return {"changed": False}
     observation = dict(baseline["observation"], errors=list(baseline["observation"]["errors"]))
     container.add_to(observation)
-    announced = [announcement for announcement in baseline["announced"] if announcement["kind"] not in rule.CONTAINER_KINDS]
+    announced = [
+        announcement for announcement in baseline["announced"] if announcement["kind"] not in rule.CONTAINER_KINDS
+    ]
     if not check_mode:
         _write(params, dict(baseline, observation=observation, announced=announced + container.announcements()))
     return {"changed": True}
@@ -232,7 +234,9 @@ def _compare_clients(result, reader, usage, since):
     # type: (Dict[str, Any], Any, Dict[str, Any], float) -> None
     """Add to a comparison record what became of the clients in an earlier usage."""
     if not reader or not usage:
-        result["not_checked"].append("Could not check whether clients are served after the change: their requests were not read")
+        result["not_checked"].append(
+            "Could not check whether clients are served after the change: their requests were not read"
+        )
         return
     # A node that is about to be rolled back does not wait for writers.
     clients = look_again(usage, reader.since_start, since, reader.has_traffic and not result["objection"])

@@ -88,7 +88,9 @@ class ContainerObserver(object):
             observed["published"] = {"every port": rule.HOST_NETWORK}
         probe = self._observer.probe
         if probe:
-            api = reachability.Api(probe.port, PING_PATHS[selection["program"]], uses_tls=probe.url.startswith("https:"))
+            api = reachability.Api(
+                probe.port, PING_PATHS[selection["program"]], uses_tls=probe.url.startswith("https:")
+            )
             observed["reachable"] = reachability.through_host(api, bindings)
             observed["reachable"].update(reachability.on_networks(api, engine.name, owner))
         return observed
@@ -152,7 +154,9 @@ class ContainerObserver(object):
             names = description.differing(before["container"], after["container"], before["image"], after["image"])
             announced += [{"kind": "container", "name": name} for name in names if name.startswith(ADDRESS)]
             # The kind published has the ports, as they were really bound.
-            names = [name for name in names if not description.is_harmless(name) and not name.startswith(description.PORT)]
+            names = [
+                name for name in names if not description.is_harmless(name) and not name.startswith(description.PORT)
+            ]
             before["container"] = _only(before["container"], names)
             after["container"] = _only(after["container"], names)
         if "published" in before and "published" in after:
@@ -168,7 +172,9 @@ class ContainerObserver(object):
 
 def _concealed(settings):
     # type: (Dict[str, str]) -> Dict[str, str]
-    return {name: text if description.is_public(name) else rule.SECRET + digest(text) for name, text in settings.items()}
+    return {
+        name: text if description.is_public(name) else rule.SECRET + digest(text) for name, text in settings.items()
+    }
 
 
 def _only(items, names):

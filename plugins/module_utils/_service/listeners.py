@@ -43,7 +43,9 @@ def sockets_of(pid, proc="/proc"):
     found = set()  # type: Set[Socket]
     for table, protocol, state in TABLES:
         sockets = procfs.sockets(procfs.read_text("{0}/{1}/net/{2}".format(proc, pid, table)), state)
-        found.update(Socket(protocol, _address(address), port) for name, (address, port) in sockets.items() if name in targets)
+        found.update(
+            Socket(protocol, _address(address), port) for name, (address, port) in sockets.items() if name in targets
+        )
     return found
 
 

@@ -251,7 +251,9 @@ class Observer(object):
     def _listeners(self, sockets, observation):
         # type: (Set[listeners.Socket], Dict[str, Any]) -> Dict[str, Any]
         if not sockets:
-            raise FleetError("No process {0} with a listening socket was found".format(os.path.basename(self.params["program"])))
+            raise FleetError(
+                "No process {0} with a listening socket was found".format(os.path.basename(self.params["program"]))
+            )
         tls_ports = self.tls_ports(observation)
         handshakes = {}
         for listener in sorted(sockets):

@@ -147,7 +147,9 @@ def _request(api, new_socket, address, port):
 
 def _speaks_http(connection, path):
     # type: (Any, str) -> bool
-    connection.sendall(to_bytes("GET {0} HTTP/1.0\r\nHost: localhost\r\nUser-Agent: {1}\r\n\r\n".format(path, USER_AGENT)))
+    connection.sendall(
+        to_bytes("GET {0} HTTP/1.0\r\nHost: localhost\r\nUser-Agent: {1}\r\n\r\n".format(path, USER_AGENT))
+    )
     return bool(connection.recv(65535).startswith(b"HTTP/"))
 
 

@@ -48,7 +48,17 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 CONTAINER_KINDS = ("container", "published", "reachable", "health")
-KINDS = ("settings", "listeners", "tls", "anonymous", "administrators", "logins", "jobs", "features", "answers") + CONTAINER_KINDS
+KINDS = (
+    "settings",
+    "listeners",
+    "tls",
+    "anonymous",
+    "administrators",
+    "logins",
+    "jobs",
+    "features",
+    "answers",
+) + CONTAINER_KINDS
 ALLOWED, REFUSED, ADMINISTRATOR, RUNS = "allowed", "refused", "an administrator", "runs"
 ON, OFF, FAILS = "on", "off", "handshake fails"
 ALERT = FAILS + ": the server sends a TLS alert"
@@ -95,12 +105,21 @@ _FINDINGS = collections.OrderedDict(
         ("access-network", ("The service listens on more addresses", _RESTRICT)),
         ("access-unencrypted", ("A port no longer uses TLS", "enable TLS in the configuration")),
         ("access-administrators", ("More users are administrators", "revoke the privilege")),
-        ("answers-differ", ("Clients get other answers", "check the server's log and its cluster, unless a client deleted this data")),
+        (
+            "answers-differ",
+            ("Clients get other answers", "check the server's log and its cluster, unless a client deleted this data"),
+        ),
         ("logins-lost", ("Users are locked out", "set these passwords again, in a format that the version can read")),
         ("jobs-stopped", ("Background work stops", "recreate or remove it")),
-        ("features-lost", ("Features stop working", "run the service that they need, in a version that the server supports")),
+        (
+            "features-lost",
+            ("Features stop working", "run the service that they need, in a version that the server supports"),
+        ),
         ("container-changed", ("The container differs from its predecessor", "correct its definition")),
-        ("clients-cut-off", ("Clients no longer reach the server", "check its bind address, the engine's DNS and the firewall")),
+        (
+            "clients-cut-off",
+            ("Clients no longer reach the server", "check its bind address, the engine's DNS and the firewall"),
+        ),
         (HEALTH_FAILED, ("The container becomes unhealthy", "make the health check work with both images")),
         ("service-changed", ("The service changes", "correct the configuration")),
     ]
@@ -206,7 +225,9 @@ def _one_sided(before, after):
         return []
     old, new = before["anonymous"], after["anonymous"]
     return [
-        "{0} without credentials ({1} -> {2})".format(name, old.get(name, "not requested"), new.get(name, "not requested"))
+        "{0} without credentials ({1} -> {2})".format(
+            name, old.get(name, "not requested"), new.get(name, "not requested")
+        )
         for name in sorted(set(old).symmetric_difference(new))
     ]
 
@@ -219,7 +240,10 @@ def _unanswered_handshakes(before, after):
     old, new = before["tls"], after["tls"]
     open_ports = set(before.get("listeners", ())).intersection(after.get("listeners", ()))
     ports = [port for port in sorted(open_ports) if (port in old) != (port in new) and old.get(port) != ON]
-    return ["Could not check whether TLS on {0} has changed: one of two handshakes got no response".format(port) for port in ports]
+    return [
+        "Could not check whether TLS on {0} has changed: one of two handshakes got no response".format(port)
+        for port in ports
+    ]
 
 
 def _is_default(observation, name):
@@ -342,10 +366,16 @@ def forecast(now, predicted, announced=(), same=operator.eq):
     request that closes, because the setting that closes it is reported too.
     """
     announced = list(announced)
-    unannounced = [difference for difference in differences(now, predicted, same) if not _is_announced(difference, announced)]
+    unannounced = [
+        difference for difference in differences(now, predicted, same) if not _is_announced(difference, announced)
+    ]
     defaults, consequences, blocking = [], [], []
     for difference in unannounced:
-        if difference.kind == "settings" and _is_default(now, difference.name) and _is_default(predicted, difference.name):
+        if (
+            difference.kind == "settings"
+            and _is_default(now, difference.name)
+            and _is_default(predicted, difference.name)
+        ):
             defaults.append(difference)
         elif _follows_from_a_setting(difference):
             consequences.append(difference)
@@ -357,7 +387,11 @@ def forecast(now, predicted, announced=(), same=operator.eq):
     findings += predicted.get("findings", [])
     if now.get("errors"):
         remedy = "fix the cause and run again, or add {0} to fleet_accept".format(UNOBSERVED)
-        findings.append(unknown(UNOBSERVED, "the whole service, so a change of it could go unnoticed", "; ".join(now["errors"]), remedy))
+        findings.append(
+            unknown(
+                UNOBSERVED, "the whole service, so a change of it could go unnoticed", "; ".join(now["errors"]), remedy
+            )
+        )
     return {"findings": findings, "announced": announced + [_announcement(difference) for difference in unannounced]}
 
 
@@ -373,7 +407,9 @@ def _follows_from_a_setting(difference):
 def _changed_defaults(changes, effects):
     # type: (List[Difference], Dict[str, str]) -> Dict[str, str]
     """Return the warning. The defaults that refuse requests come first, with their effect."""
-    refusing = ["{0} ({1})".format(describe(change), effects[change.name]) for change in changes if change.name in effects]
+    refusing = [
+        "{0} ({1})".format(describe(change), effects[change.name]) for change in changes if change.name in effects
+    ]
     others = [describe(change) for change in changes if change.name not in effects]
     lead = "New defaults can refuse requests that work today"
     if refusing and others:
@@ -382,7 +418,9 @@ def _changed_defaults(changes, effects):
         problem, texts = lead, refusing
     else:
         problem, texts = "Defaults change", others
-    return _finding("defaults-differ", "warning", problem, texts, "to keep the old values, set them in the configuration")
+    return _finding(
+        "defaults-differ", "warning", problem, texts, "to keep the old values, set them in the configuration"
+    )
 
 
 def _announcement(difference):

@@ -4,15 +4,15 @@
 
 """A swap's backup for a rollback, taken once and never overwritten.
 
-    before.json, files/    the state before any change; before.json is written last and marks it complete
-    keep/, keep.json       paths copied while the service was stopped; keep/ appears atomically, its digests follow later
-    placed.json            the digest of each file that the upgrade puts in place, to tell later edits from it
-    installing/            the files and service state around the installation that is under way (service_state.py)
-    served                 the new version was ready at least once and may have acknowledged writes
-    started                the new version may have run, and its additions to the data have not been moved aside
-    aside-N/               the new version's data, if keep/ was restored and that data was not renamed in place
-    putting-back           keep/ is being restored
-    replaced/              other content that was overwritten: later edits and package manager leftovers
+before.json, files/    the state before any change; before.json is written last and marks it complete
+keep/, keep.json       paths copied while the service was stopped; keep/ appears atomically, its digests follow later
+placed.json            the digest of each file that the upgrade puts in place, to tell later edits from it
+installing/            the files and service state around the installation that is under way (service_state.py)
+served                 the new version was ready at least once and may have acknowledged writes
+started                the new version may have run, and its additions to the data have not been moved aside
+aside-N/               the new version's data, if keep/ was restored and that data was not renamed in place
+putting-back           keep/ is being restored
+replaced/              other content that was overwritten: later edits and package manager leftovers
 """
 
 from __future__ import absolute_import, division, print_function
@@ -86,13 +86,25 @@ class Backup(object):
         make_dir(self._path("files"))
         beside = [os.path.realpath(dest) + suffix for dest in dests for suffix in LEFT_BESIDE]
         service = [
-            dict(self._take_file(entry["path"], os.path.join("files", "service-{0}".format(number))), stays=entry["stays"])
+            dict(
+                self._take_file(entry["path"], os.path.join("files", "service-{0}".format(number))),
+                stays=entry["stays"],
+            )
             for number, entry in enumerate(facts["service"])
         ]
-        taken = [self._take_file(dest, os.path.join("files", str(number))) for number, dest in enumerate(dests + beside)]
+        taken = [
+            self._take_file(dest, os.path.join("files", str(number))) for number, dest in enumerate(dests + beside)
+        ]
         entries = [_to_keep(links.resolve(path), os.path.join("keep", str(number))) for number, path in enumerate(keep)]
         tools.sync_tree(self.directory)
-        noted = dict(facts, files=taken[: len(dests)], beside=taken[len(dests) :], service=service, keep=entries, tracks_edits=True)
+        noted = dict(
+            facts,
+            files=taken[: len(dests)],
+            beside=taken[len(dests) :],
+            service=service,
+            keep=entries,
+            tracks_edits=True,
+        )
         write_json(self._path("before.json"), noted, durable=True)
 
     def _take_file(self, dest, copy):
@@ -137,7 +149,9 @@ class Backup(object):
         # type: (str) -> FleetError
         return FleetError(
             "the backup {0} is missing or was changed since it was made".format(self._path(copy)),
-            remedy="restore it from a backup of the node, or move {0} away if nothing has to be restored".format(self.directory),
+            remedy="restore it from a backup of the node, or move {0} away if nothing has to be restored".format(
+                self.directory
+            ),
         )
 
     def files_as_before(self, dests=None):
@@ -147,7 +161,11 @@ class Backup(object):
     def _entries(self, dests):
         # type: (Optional[List[str]]) -> List[Dict[str, Any]]
         """Return the entries of these paths, by default those of the replaced files."""
-        return self.before().get("files", []) if dests is None else [entry for entry in self._taken() if entry["dest"] in dests]
+        return (
+            self.before().get("files", [])
+            if dests is None
+            else [entry for entry in self._taken() if entry["dest"] in dests]
+        )
 
     def tracks_edits(self):
         # type: () -> bool
@@ -166,9 +184,14 @@ class Backup(object):
     def was_edited(self, dest):
         # type: (str) -> bool
         """Return whether a replaced file has content that is neither the saved nor the placed one."""
-        if not os.path.isfile(dest) or tools.digest_of(dest) in (self.former(dest).get("sha256"), self.placed().get(dest)):
+        if not os.path.isfile(dest) or tools.digest_of(dest) in (
+            self.former(dest).get("sha256"),
+            self.placed().get(dest),
+        ):
             return False
-        return self.tracks_edits() or (self.served() and os.path.getmtime(dest) > os.path.getmtime(self._path("served")))
+        return self.tracks_edits() or (
+            self.served() and os.path.getmtime(dest) > os.path.getmtime(self._path("served"))
+        )
 
     def _as_before(self, entry):
         # type: (Dict[str, Any]) -> bool
@@ -190,7 +213,9 @@ class Backup(object):
     def restore_service_files(self, include_packaged):
         # type: (bool) -> List[str]
         """Restore the operator's service files, or all of them; return those that changed."""
-        return self._restore([entry for entry in self.before().get("service", []) if include_packaged or entry["stays"]])
+        return self._restore(
+            [entry for entry in self.before().get("service", []) if include_packaged or entry["stays"]]
+        )
 
     def _restore(self, entries):
         # type: (List[Dict[str, Any]]) -> List[str]
@@ -272,7 +297,11 @@ class Backup(object):
     def _places(self):
         # type: () -> List[Tuple[str, str]]
         directory = self._path("keep.partial")
-        return [(entry["path"], os.path.join(directory, os.path.basename(entry["copy"]))) for entry in self._noted() if entry["existed"]]
+        return [
+            (entry["path"], os.path.join(directory, os.path.basename(entry["copy"])))
+            for entry in self._noted()
+            if entry["existed"]
+        ]
 
     def seal_keep_copy(self):
         # type: () -> None
@@ -280,7 +309,9 @@ class Backup(object):
         if not self.has_keep_copy() or os.path.exists(self._path("keep.json")):
             return
         tools.sync_tree(self._path("keep"))
-        copies = [{"copy": entry["copy"], "survey": tools.tree_listing(self._path(entry["copy"]))} for entry in self._copied()]
+        copies = [
+            {"copy": entry["copy"], "survey": tools.tree_listing(self._path(entry["copy"]))} for entry in self._copied()
+        ]
         write_json(self._path("keep.json"), {"copies": copies}, durable=True)
 
     def _noted(self):
@@ -295,7 +326,10 @@ class Backup(object):
     def keep_copy_differs(self):
         # type: () -> bool
         """Return whether a backed-up path differs from its copy."""
-        return any(tools.tree_listing(entry["path"]) != tools.tree_listing(self._path(entry["copy"])) for entry in self._copied())
+        return any(
+            tools.tree_listing(entry["path"]) != tools.tree_listing(self._path(entry["copy"]))
+            for entry in self._copied()
+        )
 
     def keep_needs_restore(self):
         # type: () -> bool
@@ -339,7 +373,9 @@ class Backup(object):
     def has_moved(self, keep):
         # type: (List[str]) -> bool
         """Return whether the service now uses other paths than those that were copied."""
-        return bool(keep and self._copied()) and not {os.path.realpath(path) for path in keep} & {entry["path"] for entry in self._copied()}
+        return bool(keep and self._copied()) and not {os.path.realpath(path) for path in keep} & {
+            entry["path"] for entry in self._copied()
+        }
 
     def _unused_suffix(self):
         # type: () -> str

@@ -40,7 +40,9 @@ def refuse_other_swap(record, request):
             "another swap is unfinished on this node: {0}, state {1}, step {2}".format(
                 record["id"], record["state"], record["step"]
             ),
-            remedy="finish it first: call node_swap with id {0} and state=swapped or state=restored".format(record["id"]),
+            remedy="finish it first: call node_swap with id {0} and state=swapped or state=restored".format(
+                record["id"]
+            ),
         )
 
 
@@ -52,7 +54,9 @@ def validate(context, observed, underway, staged):
     else:
         _validate_upgrade(context, observed, underway, staged)
     context.copies.check()
-    _require_unedited(context, context.request.rollback_files if context.request.state == "restored" else context.files_to_place())
+    _require_unedited(
+        context, context.request.rollback_files if context.request.state == "restored" else context.files_to_place()
+    )
 
 
 def _require_unedited(context, specs):
@@ -100,7 +104,8 @@ def _validate_versions(context, observed):
     request, back = context.request, context.request.rollback_package
     if back and back.name != request.package.name and not any(change.renames_package for change in context.data):
         raise FleetError(
-            "package is {0} and rollback_package is {1}".format(request.package.name, back.name), "the same package in two versions"
+            "package is {0} and rollback_package is {1}".format(request.package.name, back.name),
+            "the same package in two versions",
         )
     if context.copies.before():
         _validate_backup(context)
@@ -125,7 +130,9 @@ def _validate_backup(context):
     saved, back = context.copies.before()["package"]["version"], context.request.rollback_package
     if back and back.version != saved:
         raise FleetError(
-            "rollback_package is version {0}, but the backup in {1} belongs to {2}".format(back.version, context.copies.directory, saved),
+            "rollback_package is version {0}, but the backup in {1} belongs to {2}".format(
+                back.version, context.copies.directory, saved
+            ),
             "version {0}".format(saved),
         )
 
@@ -142,8 +149,12 @@ def _require_serving(context, observed):
     old = observed.installed.version != context.request.package.version
     if old and not context.node.old_probe.passes(observed.old_response):
         raise FleetError(
-            "the old version is not ready at {0}: {1}".format(context.node.old_probe.url, describe(observed.old_response)),
-            "a 2xx response{0}".format(" of version " + context.node.old_probe.version if context.node.old_probe.version else ""),
+            "the old version is not ready at {0}: {1}".format(
+                context.node.old_probe.url, describe(observed.old_response)
+            ),
+            "a 2xx response{0}".format(
+                " of version " + context.node.old_probe.version if context.node.old_probe.version else ""
+            ),
             "correct rollback_ready, or repair the node first",
         )
 
@@ -157,11 +168,14 @@ def verify_package(context, package):
         raise FleetError("the package {0} does not exist".format(package.path), remedy="stage it first")
     found = tools.digest_of(package.path)
     if package.sha256 and found != package.sha256.lower():
-        raise FleetError("the SHA-256 of {0} is {1}".format(package.path, found), package.sha256.lower(), "stage the package again")
+        raise FleetError(
+            "the SHA-256 of {0} is {1}".format(package.path, found), package.sha256.lower(), "stage the package again"
+        )
     fields = context.node.packages.fields(package.path)
     if fields != Fields(package.name, package.version):
         raise FleetError(
-            "{0} holds {1} {2}".format(package.path, fields.name, fields.version), "{0} {1}".format(package.name, package.version)
+            "{0} holds {1} {2}".format(package.path, fields.name, fields.version),
+            "{0} {1}".format(package.name, package.version),
         )
 
 
@@ -170,16 +184,23 @@ def _paths_exist(context):
     for spec in context.request.files:
         if not os.path.isfile(spec.src):
             raise FleetError("the file {0} for {1} does not exist".format(spec.src, spec.dest), remedy="stage it first")
-    for path in context.request.keep if not context.copies.has_keep_copy() and context.request.put_back != "always" else []:
+    for path in (
+        context.request.keep if not context.copies.has_keep_copy() and context.request.put_back != "always" else []
+    ):
         if not os.path.exists(path):
-            raise FleetError("{0} cannot be backed up because it does not exist".format(path), "a file or directory of the old version")
+            raise FleetError(
+                "{0} cannot be backed up because it does not exist".format(path),
+                "a file or directory of the old version",
+            )
 
 
 def _require_disk_space(context):
     # type: (Context) -> None
     """Require disk space for the backup, and for the data that a rollback copies aside."""
     times = 1 if context.request.put_back == "always" else 2
-    needed = SPARE + sum(times * tools.size_of(os.path.realpath(path)) for path in context.request.keep if os.path.exists(path))
+    needed = SPARE + sum(
+        times * tools.size_of(os.path.realpath(path)) for path in context.request.keep if os.path.exists(path)
+    )
     directory = context.copies.directory
     while not os.path.isdir(directory):
         directory = os.path.dirname(directory)
@@ -187,7 +208,9 @@ def _require_disk_space(context):
     free = disk.f_bavail * disk.f_frsize
     if free < needed:
         raise FleetError(
-            "{0} has {1} MiB free".format(directory, free >> 20), "{0} MiB for the backup".format(needed >> 20), "free disk space"
+            "{0} has {1} MiB free".format(directory, free >> 20),
+            "{0} MiB for the backup".format(needed >> 20),
+            "free disk space",
         )
 
 

@@ -4,9 +4,9 @@
 
 """Preserves configuration files across the installations of a swap.
 
-    conffiles/saved.json    by package: its version and configuration files before any change; absent in swaps of earlier versions
-    conffiles/NAME-N        copies of those files
-    conffiles/pending.json  an installation has begun, and its effects on them are not corrected yet
+conffiles/saved.json    by package: its version and configuration files before any change; absent in swaps of earlier versions
+conffiles/NAME-N        copies of those files
+conffiles/pending.json  an installation has begun, and its effects on them are not corrected yet
 """
 
 from __future__ import absolute_import, division, print_function
@@ -98,7 +98,9 @@ class ConffileGuard(object):
             copy = "{0}-{1}".format(name, number) if os.path.lexists(one.location) else ""
             if copy:
                 tools.copy_entry(one.location, os.path.join(self._directory, copy))
-            files.append({"path": one.path, "copy": copy, "edited": one in edited, "leftovers": _leftovers(one.location)})
+            files.append(
+                {"path": one.path, "copy": copy, "edited": one in edited, "leftovers": _leftovers(one.location)}
+            )
         return {"version": self._packages.installed(name).version, "files": files}
 
     def _restore_files(self, name, entries):

@@ -71,7 +71,9 @@ class Context(object):
         # type: () -> List[str]
         """Return the name of the product's package; if the new package has another one, the new and the old name."""
         before = self.copies.before()
-        known = [before.get("successor")] + [one.name for one in (self.request.package, self.request.rollback_package) if one]
+        known = [before.get("successor")] + [
+            one.name for one in (self.request.package, self.request.rollback_package) if one
+        ]
         known.append(before.get("package", {}).get("name"))
         return [name for number, name in enumerate(known) if name and name not in known[:number]] or [""]
 
@@ -104,7 +106,9 @@ class Context(object):
     def missing(self):
         # type: () -> List[Package]
         """Return the displaced packages that are not fully installed."""
-        return [one for one in self.displaced() if self.node.packages.installed(one.name) != Installed(one.version, True)]
+        return [
+            one for one in self.displaced() if self.node.packages.installed(one.name) != Installed(one.version, True)
+        ]
 
     def may_install(self, observed):
         # type: (Observation) -> bool
@@ -121,11 +125,15 @@ class Context(object):
         """
         self.node.service.hold()
         names = set(self._own_names())
-        arriving = names.intersection(self.node.packages.fields(path).name for path in paths) if len(names) > 1 else None
+        arriving = (
+            names.intersection(self.node.packages.fields(path).name for path in paths) if len(names) > 1 else None
+        )
         if arriving:  # the two packages conflict
             self.node.packages.remove(sorted(names - arriving))
         self.node.packages.install(*[self.package_copies.get(path, path) for path in paths])
-        has_started = self.is_stopped and bool(self.node.service.state().running or self.node.processes.serving(self.node.probe.port))
+        has_started = self.is_stopped and bool(
+            self.node.service.state().running or self.node.processes.serving(self.node.probe.port)
+        )
         if has_started:
             self.stop()
         return has_started
@@ -134,7 +142,14 @@ class Context(object):
         # type: () -> Observation
         state = self.node.service.state()
         placed = not self.files_to_place()
-        return Observation(self.installed(), placed, state, self.process(state), self.node.probe.request(), self.node.old_probe.request())
+        return Observation(
+            self.installed(),
+            placed,
+            state,
+            self.process(state),
+            self.node.probe.request(),
+            self.node.old_probe.request(),
+        )
 
     def process(self, state):
         # type: (State) -> Any
@@ -163,7 +178,9 @@ class Context(object):
         # type: (FileSpec) -> None
         """Replace a file. Unless the request says otherwise, it keeps its current owner and mode."""
         self.copies.save_unknown(spec.dest)
-        wanted = wanted_properties(spec, tools.ownership(spec.dest) if os.path.isfile(spec.dest) else self.copies.former(spec.dest))
+        wanted = wanted_properties(
+            spec, tools.ownership(spec.dest) if os.path.isfile(spec.dest) else self.copies.former(spec.dest)
+        )
         tools.replace_file(spec.src, spec.dest, wanted["uid"], wanted["gid"], wanted["mode"])
 
     def is_placed(self, spec):
@@ -185,16 +202,25 @@ class Context(object):
         # type: (Observation) -> bool
         """Return whether the process started from the binary on disk, after the last change to package and files."""
         other = observed.response.version and not self.node.probe.passes(observed.response)
-        return not other and observed.process is not None and not observed.process.replaced and self._started_last(observed)
+        return (
+            not other
+            and observed.process is not None
+            and not observed.process.replaced
+            and self._started_last(observed)
+        )
 
     def is_restored(self, observed, trusted):
         # type: (Observation, bool) -> bool
-        has_files = self.copies.files_as_before(self.files_to_restore()) and all(map(self.is_placed, self.request.rollback_files))
+        has_files = self.copies.files_as_before(self.files_to_restore()) and all(
+            map(self.is_placed, self.request.rollback_files)
+        )
         present = observed.installed == Installed(self.old_version(), True) and has_files and not self._is_as_new()
         is_broken = self.copies.keep_needs_restore() and not self.copies.has_moved(self.request.keep)
         serves = observed.state.running and self.node.old_probe.passes(observed.old_response) and not is_broken
         complete = not self.missing() and not self.conffiles.is_pending() and not self.service_state.is_pending()
-        return present and serves and complete and (trusted or self.is_untouched(observed) or self._started_last(observed))
+        return (
+            present and serves and complete and (trusted or self.is_untouched(observed) or self._started_last(observed))
+        )
 
     def has_unfinished_data(self):
         # type: () -> bool
@@ -223,14 +249,20 @@ class Context(object):
     def _changed_at(self):
         # type: () -> float
         """Return the time of the latest change to the package or a file; a rename counts, hence ctime."""
-        dests = {spec.dest for spec in self.request.files} | {entry["dest"] for entry in self.copies.before().get("files", [])}
+        dests = {spec.dest for spec in self.request.files} | {
+            entry["dest"] for entry in self.copies.before().get("files", [])
+        }
         changes = [os.stat(dest).st_ctime for dest in dests if os.path.exists(dest)]
         return max(changes + [self.node.packages.changed_at(self.package_name())])
 
     def set_aside(self):
         # type: () -> List[str]
         """Move aside the files that the old version would misread, and return their new paths."""
-        return [path for one in self.request.left_by_new for path in move_matches_aside(os_path(one["folder"]), one["pattern"])]
+        return [
+            path
+            for one in self.request.left_by_new
+            for path in move_matches_aside(os_path(one["folder"]), one["pattern"])
+        ]
 
     def prepare_snapshot(self):
         # type: () -> bool
@@ -258,7 +290,9 @@ class Context(object):
         self.node.service.stop_by_script()
         if self.node.processes.alive(before):
             raise FleetError(
-                "the service {0} was stopped, and its process {1} is still running".format(self.node.service.name, before.pid),
+                "the service {0} was stopped, and its process {1} is still running".format(
+                    self.node.service.name, before.pid
+                ),
                 "no process of the old version",
                 "stop the process manually, because this service did not start it, and run again",
             )
@@ -292,7 +326,9 @@ class Starting(object):
     def wait(self, probe, answered, on_progress=lambda: None):
         # type: (Probe, Callable[[], None], Callable[[], None]) -> None
         """Wait until the probe passes, then call answered()."""
-        progress = StartProgress(lambda: self._node.service.pids(self._since), self._since, probe.timeout, self._node.clock)
+        progress = StartProgress(
+            lambda: self._node.service.pids(self._since), self._since, probe.timeout, self._node.clock
+        )
 
         def advanced():
             # type: () -> bool
@@ -327,7 +363,8 @@ class Starting(object):
         reason = "the service manager still reports it as starting" if last.starting else failure([first, last])
         if reason or first.pid != last.pid:
             raise FleetError(
-                "the server responded, but {0}".format(reason or "the service restarted immediately"), log_tail=self._last_lines()
+                "the server responded, but {0}".format(reason or "the service restarted immediately"),
+                log_tail=self._last_lines(),
             )
         return str(self._node.service.reset_start_timeout(self._took))
 
@@ -358,4 +395,8 @@ class Starting(object):
     def _last_lines(self):
         # type: () -> List[str]
         logged = error_line(self._node.service_log.tail(self._service_position, 1000))
-        return [logged] if logged else native(self._node.service.last_lines(self._since)) or self._node.log.tail(self._position)
+        return (
+            [logged]
+            if logged
+            else native(self._node.service.last_lines(self._since)) or self._node.log.tail(self._position)
+        )

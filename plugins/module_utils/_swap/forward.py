@@ -30,9 +30,17 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SERVING_ORDER = ("fresh", "keep_files", "snapshot", "install", "service", "place_files", "reload", "stop", "copy_keep") + (
-    ("data", "start", "ready", "stay")
-)
+SERVING_ORDER = (
+    "fresh",
+    "keep_files",
+    "snapshot",
+    "install",
+    "service",
+    "place_files",
+    "reload",
+    "stop",
+    "copy_keep",
+) + (("data", "start", "ready", "stay"))
 STOPPED_ORDER = ("fresh", "keep_files", "snapshot", "copy_ahead", "stop", "copy_keep") + (
     ("install", "service", "place_files", "reload", "data", "start", "ready", "stay")
 )
@@ -51,7 +59,9 @@ class Forward(object):
         self.copies = context.copies
         self.install_due = observed.installed != Installed(self.request.package.version, True)
         serves_new = observed.state.running and context.runs_new(observed) and not context.has_unfinished_data()
-        self.restart_due = context.service_state.is_pending() or self.install_due or not observed.placed or not serves_new
+        self.restart_due = (
+            context.service_state.is_pending() or self.install_due or not observed.placed or not serves_new
+        )
         self.starting = None  # type: Optional[Starting]
 
     def run(self):
@@ -85,14 +95,24 @@ class Forward(object):
             self.copies.tidy()
         if self.install_due:  # an interrupted rollback may have reinstalled the old package
             self.context.conffiles.finish(self.context.package_names(), rollback=True)
-            self.context.service_state.restore(back=self.observed.installed == Installed(self.context.old_version(), True))
+            self.context.service_state.restore(
+                back=self.observed.installed == Installed(self.context.old_version(), True)
+            )
         if self.copies.before() and self._copies_are_outdated():
             self.copies.retire()
         if self.copies.before():
             return False
-        version = self.observed.installed.version if self.install_due else self.context.old_version() or self.observed.installed.version
+        version = (
+            self.observed.installed.version
+            if self.install_due
+            else self.context.old_version() or self.observed.installed.version
+        )
         package = {"name": self.context.package_name(), "version": version}
-        facts = {"taken": self.node.now(), "package": package, "put_back": self.request.put_back}  # type: Dict[str, Any]
+        facts = {
+            "taken": self.node.now(),
+            "package": package,
+            "put_back": self.request.put_back,
+        }  # type: Dict[str, Any]
         facts.update({"successor": self.request.package.name} if self.request.package.name != package["name"] else {})
         facts["displaced"] = [dict(one._asdict()) for one in self.request.displaced]
         facts.update(self.context.service_state.facts(package["name"]))
@@ -133,7 +153,11 @@ class Forward(object):
         else:
             with watch_downtime(self.node, self.observed.process, self.journal):
                 self.context.install([self.request.package.path])
-        if self.observed.process is not None and not self.request.stop_first and not self.node.processes.alive(self.observed.process):
+        if (
+            self.observed.process is not None
+            and not self.request.stop_first
+            and not self.node.processes.alive(self.observed.process)
+        ):
             self.journal.went_down()
             self.journal.note("the package's own scripts, or a crash, ended the old process during the installation")
         return True
@@ -148,7 +172,9 @@ class Forward(object):
         # type: () -> Optional[bool]
         if self.context.service_state.lost_files():
             self.context.install([self.request.package.path])
-            self.journal.note("a script of the old package removed the service's files, so the new package was installed again")
+            self.journal.note(
+                "a script of the old package removed the service's files, so the new package was installed again"
+            )
         self.context.conffiles.finish(self.context.package_names(), rollback=False)
         if not self.restart_due:
             return False
@@ -200,7 +226,12 @@ class Forward(object):
     def copy_ahead(self):
         # type: () -> Optional[bool]
         """Whole databases may have to be copied, and most of their files never change."""
-        if not self.restart_due or not self.request.keep or self.copies.has_keep_copy() or not self.observed.state.running:
+        if (
+            not self.restart_due
+            or not self.request.keep
+            or self.copies.has_keep_copy()
+            or not self.observed.state.running
+        ):
             return False
         self.copies.copy_ahead(self.node.now())
         return True

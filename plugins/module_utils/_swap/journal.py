@@ -21,9 +21,14 @@ except ImportError:  # Python 2.7 on the node has no typing
 READ_ONLY_STEPS = ("look", "verify", "fresh")
 """Steps that change nothing."""
 
-RESULT = (
-    ("changed", "finished", "outcome", "step", "steps", "downtime", "error", "reason", "notes")
-    + ("served_by_new", "kept", "log_tail", "run", "unconfigured", "was_down", "is_down")
+RESULT = ("changed", "finished", "outcome", "step", "steps", "downtime", "error", "reason", "notes") + (
+    "served_by_new",
+    "kept",
+    "log_tail",
+    "run",
+    "unconfigured",
+    "was_down",
+    "is_down",
 )
 """The record's keys that the module returns."""
 
@@ -32,8 +37,16 @@ KEPT_OUTAGES = 20
 
 def new_record(swap_id, state, run):
     # type: (str, str, str) -> Dict[str, Any]
-    record = {"id": swap_id, "state": state, "run": run, "pid": os.getpid(), "kept": {"dir": "", "files": []}}  # type: Dict[str, Any]
-    record.update(finished=False, outcome="", changed=False, step="", steps=[], notes=[], log_tail=[], error="", reason="")
+    record = {
+        "id": swap_id,
+        "state": state,
+        "run": run,
+        "pid": os.getpid(),
+        "kept": {"dir": "", "files": []},
+    }  # type: Dict[str, Any]
+    record.update(
+        finished=False, outcome="", changed=False, step="", steps=[], notes=[], log_tail=[], error="", reason=""
+    )
     record.update(downtime=0.0, stopped_at=None, was_down=False, is_down=False, served_by_new=False, resumed=False)
     return record
 

@@ -40,7 +40,9 @@ INSTALL_LIMIT = 7200.0
 def request_from(parameters):
     # type: (Dict[str, Any]) -> Request
     if not SAFE_ID.match(parameters["id"]):
-        raise FleetError("the id is {0!r}".format(parameters["id"]), "letters, digits and . _ + -, because it names a directory")
+        raise FleetError(
+            "the id is {0!r}".format(parameters["id"]), "letters, digits and . _ + -, because it names a directory"
+        )
     return Request(
         parameters["id"],
         parameters["state"],
@@ -76,10 +78,14 @@ def node_from(parameters, log, parts=None):
     service, packages, processes = parts or _host_parts(parameters, log)
     binary = parameters.get("binary")
     # The tools of an archive install are beside the server.
-    run = functools.partial(run_command, environ={"PATH": PATH + ":" + os.path.dirname(os.path.realpath(binary))} if binary else None)
+    run = functools.partial(
+        run_command, environ={"PATH": PATH + ":" + os.path.dirname(os.path.realpath(binary))} if binary else None
+    )
     log_file = parameters.get("log_file") or ""
     service_log = Log(log_file if os.path.isfile(log_file) else "")  # reading a pipe could block
-    return Node(service, packages, processes, probe, old_probe, log, service_log, run, finish, time.time, monotonic, time.sleep)
+    return Node(
+        service, packages, processes, probe, old_probe, log, service_log, run, finish, time.time, monotonic, time.sleep
+    )
 
 
 def _host_parts(parameters, log):

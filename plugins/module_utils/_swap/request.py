@@ -49,11 +49,26 @@ Request = collections.namedtuple(
 )
 Node = collections.namedtuple(
     "Node",
-    ["service", "packages", "processes", "probe", "old_probe", "log", "service_log", "run_command", "finish", "now", "clock", "sleep"],
+    [
+        "service",
+        "packages",
+        "processes",
+        "probe",
+        "old_probe",
+        "log",
+        "service_log",
+        "run_command",
+        "finish",
+        "now",
+        "clock",
+        "sleep",
+    ],
 )
 """A swap's access to the node. probe and old_probe test the new and the old version; finish waits for a launched process."""
 
-Observation = collections.namedtuple("Observation", ["installed", "placed", "state", "process", "response", "old_response"])
+Observation = collections.namedtuple(
+    "Observation", ["installed", "placed", "state", "process", "response", "old_response"]
+)
 """The node at one moment. placed: all files are as requested; process: the one that serves, None if none was found."""
 
 

@@ -63,7 +63,9 @@ class Rollback(object):
         self.node.packages.restore_links()
         self._refuse_impossible()
         self.journal.attempt(self.copies.seal_keep_copy)
-        if self.install_due and self.copies.served() and not self.copies.started():  # older state directories lack this marker
+        if (
+            self.install_due and self.copies.served() and not self.copies.started()
+        ):  # older state directories lack this marker
             self.journal.attempt(self.copies.mark_started)
         self.context.snapshots.begin_rollback(self.journal.note)
         self.journal.attempt(self._current_files.discard)
@@ -103,7 +105,9 @@ class Rollback(object):
         # type: () -> None
         if self.install_due and not self.request.rollback_package:
             raise FleetError(
-                "the package of the old version ({0} {1}) is needed (rollback_package)".format(self.context.package_name(), self.old),
+                "the package of the old version ({0} {1}) is needed (rollback_package)".format(
+                    self.context.package_name(), self.old
+                ),
             )
 
     def stop(self):
@@ -185,7 +189,9 @@ class Rollback(object):
         # type: () -> str
         self._has_undone_data = True
         aside = self.copies.restore_keep_copy()
-        self.journal.note("what the new version left in the kept paths was moved to {0}, and their copy restored".format(aside))
+        self.journal.note(
+            "what the new version left in the kept paths was moved to {0}, and their copy restored".format(aside)
+        )
         return aside
 
     def install(self):
@@ -232,7 +238,9 @@ class Rollback(object):
         try:
             action(self.context.package_names())
         except (FleetError, EnvironmentError) as error:
-            self.journal.note("could not preserve the edited configuration files; check them before an update: {0}".format(error))
+            self.journal.note(
+                "could not preserve the edited configuration files; check them before an update: {0}".format(error)
+            )
 
     def service(self):
         # type: () -> Optional[bool]
@@ -259,7 +267,9 @@ class Rollback(object):
         moved = self.context.set_aside()
         if moved:
             more = " and {0} more".format(len(moved) - 5) if len(moved) > 5 else ""
-            self.journal.note("what the old version cannot read was moved away: {0}{1}".format(", ".join(moved[:5]), more))
+            self.journal.note(
+                "what the old version cannot read was moved away: {0}{1}".format(", ".join(moved[:5]), more)
+            )
         return self.context.hooks.downgrade_data(self.journal.note) or bool(moved)
 
     def start(self):
@@ -271,7 +281,9 @@ class Rollback(object):
 
     def ready(self):
         # type: () -> None
-        (self.starting or Starting(self.node, None)).wait(self.node.old_probe, self._serves_again, self.journal.advanced)
+        (self.starting or Starting(self.node, None)).wait(
+            self.node.old_probe, self._serves_again, self.journal.advanced
+        )
         self.context.hooks.admit_clients(self.journal, is_upgrade=False)
 
     def _serves_again(self):
@@ -294,7 +306,11 @@ class Rollback(object):
 
     def _copy_may_help(self):
         # type: () -> bool
-        return self.copies.has_keep_copy() and not self.copies.has_moved(self.request.keep) and self.copies.keep_copy_differs()
+        return (
+            self.copies.has_keep_copy()
+            and not self.copies.has_moved(self.request.keep)
+            and self.copies.keep_copy_differs()
+        )
 
     def _second_try(self, problem):
         # type: (str) -> None
@@ -324,7 +340,9 @@ def describe_state(context):
         "{0} {1}{2} is installed".format(
             context.package_name(), installed.version or "(no version)", "" if installed.intact else " in part"
         ),
-        "the service {0} is {1}running".format(context.node.service.name, "" if context.node.service.state().running else "not "),
+        "the service {0} is {1}running".format(
+            context.node.service.name, "" if context.node.service.state().running else "not "
+        ),
         "the files are {0}as before".format("" if context.copies.files_as_before() else "not "),
         "the backup is in {0}".format(context.copies.directory),
     ]

@@ -75,7 +75,9 @@ class Call(object):
 
     def _join(self, wait):
         # type: (float) -> Dict[str, Any]
-        holder = wait_until(self.store.lock.holder, HOLDER_SECONDS, self.node.sleep)  # written just after the lock is taken
+        holder = wait_until(
+            self.store.lock.holder, HOLDER_SECONDS, self.node.sleep
+        )  # written just after the lock is taken
         if (holder.get("id"), holder.get("state")) != (self.request.id, self.request.state):
             raise FleetError(
                 "another swap is running on this node: {0}, state {1}, process {2}".format(
@@ -115,14 +117,20 @@ class Call(object):
         journal.attempt(lambda: change_record.save(self.store.directory))  # the former swap
         journal.save()
         work = self._worker(journal, observations[0])
-        self.node.packages.lock.hand_over(lambda action: self.spawn(action, self.store.log.path), self._replace_lease, work)
+        self.node.packages.lock.hand_over(
+            lambda action: self.spawn(action, self.store.log.path), self._replace_lease, work
+        )
         return result_of(record)
 
     def _look(self, journal, former):
         # type: (Journal, Dict[str, Any]) -> Observation
         """Observe the node, and take the package manager's lock if it is needed. Nothing is recorded yet, so a timeout leaves no trace."""
         observed, lock = self.context.observe(), self.node.packages.lock
-        if not self.context.may_install(observed) or self._is_done(observed, former) or (self.lease.is_active() and lock.share()):
+        if (
+            not self.context.may_install(observed)
+            or self._is_done(observed, former)
+            or (self.lease.is_active() and lock.share())
+        ):
             return observed
         holder = lock.acquire(self.node.sleep)
         if not holder:
@@ -161,7 +169,9 @@ class Call(object):
     def _is_done(self, observed, record):
         # type: (Observation, Dict[str, Any]) -> bool
         outcome = {"swapped": "swapped", "restored": "restored"}[self.request.state]
-        trusted = bool(record.get("id") == self.request.id and record.get("finished") and record.get("outcome") == outcome)
+        trusted = bool(
+            record.get("id") == self.request.id and record.get("finished") and record.get("outcome") == outcome
+        )
         if self.request.state == "restored":
             return self.context.is_restored(observed, trusted)
         return self.context.is_swapped(observed, trusted)
@@ -177,10 +187,19 @@ class Call(object):
         former["notes"].append(_resume_note(former))
         if self.request.state == "swapped":
             self.context.copies.mark_served()
-        former.update(finished=True, outcome=self.request.state, state=self.request.state, run=self.request.run, changed=True, step="")
+        former.update(
+            finished=True,
+            outcome=self.request.state,
+            state=self.request.state,
+            run=self.request.run,
+            changed=True,
+            step="",
+        )
         unknown = former["stopped_at"] is not None and (former.get("is_down") or not former["downtime"])
         former["is_down"] = False
-        former.update(error="", downtime=None if unknown else former["downtime"], served_by_new=self.context.copies.served())
+        former.update(
+            error="", downtime=None if unknown else former["downtime"], served_by_new=self.context.copies.served()
+        )
         former["steps"] = [dict(step, status="ok") if step["status"] == "running" else step for step in former["steps"]]
         self.store.write(former)
         return result_of(former)
@@ -203,7 +222,9 @@ class Call(object):
         wait_until(lambda: self.store.lock.is_free() or is_finished(self.store.read()), wait, self.node.sleep)
         record = self.store.read()  # read after the lock check, because an exited process has written its final record
         if is_finished(record):
-            wait_until(self.store.lock.is_free, EXIT_SECONDS, self.node.sleep)  # so that the next call finds the lock free
+            wait_until(
+                self.store.lock.is_free, EXIT_SECONDS, self.node.sleep
+            )  # so that the next call finds the lock free
             return result_of(record)
         if record.get("run") != run:
             return dict(self._result(""), finished=False, run=run, progress=0)

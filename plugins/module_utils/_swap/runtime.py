@@ -43,7 +43,11 @@ def record(names, processes):
 def restore(entries, processes):
     # type: (List[Dict[str, Any]], Any) -> List[str]
     """Restore what record() returned, and return the changed paths. A PID file is restored only while its process is running."""
-    return [entry["path"] for entry in entries if (_restore_pid_file(entry, processes) if "pid" in entry else _restore_directory(entry))]
+    return [
+        entry["path"]
+        for entry in entries
+        if (_restore_pid_file(entry, processes) if "pid" in entry else _restore_directory(entry))
+    ]
 
 
 def _restore_directory(entry):

@@ -78,7 +78,9 @@ class ServiceState(object):
     def _stays(self, path, package):
         # type: (str, str) -> bool
         """Return whether a service file must be preserved: it was edited, or keep_unit is set."""
-        if self.copies.before().get("successor") and not self.node.packages.installed(package).version:  # interrupted between the two
+        if (
+            self.copies.before().get("successor") and not self.node.packages.installed(package).version
+        ):  # interrupted between the two
             return self.copies.former(path).get("stays", True) and path.startswith("/etc/")
         return self.request.keep_unit or not self.node.packages.brought(package, path)
 
@@ -97,7 +99,11 @@ class ServiceState(object):
     def lost_files(self):
         # type: () -> List[str]
         """Return the packaged service files that the installation removed without a successor, as an rpm's %postun can."""
-        gone = [one["dest"] for one in self._saved.before().get("service", []) if not one["stays"] and not os.path.exists(one["dest"])]
+        gone = [
+            one["dest"]
+            for one in self._saved.before().get("service", [])
+            if not one["stays"] and not os.path.exists(one["dest"])
+        ]
         if gone:
             self.node.service.reload()
         names = {os.path.basename(path) for path in (self.node.service.files() if gone else ()) if os.path.exists(path)}
@@ -112,13 +118,21 @@ class ServiceState(object):
         """
         if not self.is_pending():
             is_usable = (fallback or not self.copies.tracks_edits()) and not self.copies.served()
-            return self._restore_from(self.copies, self.copies.restore_service_files(include_packaged=back)) if is_usable else []
+            return (
+                self._restore_from(self.copies, self.copies.restore_service_files(include_packaged=back))
+                if is_usable
+                else []
+            )
         saved = self._saved.before()
-        for parent in [one for one in saved.get("parents", []) if not os.path.lexists(one["path"])]:  # the other package lacks it
+        for parent in [
+            one for one in saved.get("parents", []) if not os.path.lexists(one["path"])
+        ]:  # the other package lacks it
             links.make_dirs(parent["path"], 0o700)
             tools.restore_owner(dict(parent, below=False))
         self._saved.tidy()
-        paths = [entry["dest"] for entry in saved["files"] + saved["service"] if entry.get("stays", True)] + self.lost_files()
+        paths = [
+            entry["dest"] for entry in saved["files"] + saved["service"] if entry.get("stays", True)
+        ] + self.lost_files()
         changed = self._saved.restore_files([path for path in paths if not _was_edited_after_reboot(path, saved)])
         changed += self._remove_additions(saved)
         if back:
@@ -132,7 +146,11 @@ class ServiceState(object):
         """Remove the files that a script created in a preserved directory."""
         known = {entry["dest"] for entry in saved["files"]}
         added = [path for path in _files_in(saved["preserve"]) if path not in known and os.path.isfile(path)]
-        added = [one for one in added if not (self.node.packages.brought(saved["package"], one) or _was_edited_after_reboot(one, saved))]
+        added = [
+            one
+            for one in added
+            if not (self.node.packages.brought(saved["package"], one) or _was_edited_after_reboot(one, saved))
+        ]
         for path in added:
             self._saved.save_unknown(path)
             tools.remove_file(path)

@@ -85,7 +85,11 @@ class Swap(object):
             rollback.run()
         except Exception as error:
             second = self._reason(error)
-            reported = "{0}. The rollback failed too: {1}".format(reason, second) if reason else "The rollback failed: {0}".format(second)
+            reported = (
+                "{0}. The rollback failed too: {1}".format(reason, second)
+                if reason
+                else "The rollback failed: {0}".format(second)
+            )
             if not reason and self.context.request.roll_forward and rollback and rollback.is_reversible():
                 self._roll_forward(problem_of(reported), rollback)
             else:
@@ -100,20 +104,42 @@ class Swap(object):
             self._reinstall(rollback)
         except Exception as error:
             second = self._reason(error)
-            self._end("failed", "{0}. The new version failed too: {1}. {2}".format(reason, second, describe_state(self.context)))
+            self._end(
+                "failed",
+                "{0}. The new version failed too: {1}. {2}".format(reason, second, describe_state(self.context)),
+            )
         else:
-            self._end("swapped", "{0}. The new version serves again. What to do: remove the cause, and repeat the rollback".format(reason))
+            self._end(
+                "swapped",
+                "{0}. The new version serves again. What to do: remove the cause, and repeat the rollback".format(
+                    reason
+                ),
+            )
 
     def _reinstall(self, rollback):
         # type: (Rollback) -> None
         context, observed = self.context, self.context.observe()
-        if observed.installed == self.observed.installed and observed.state.running and context.node.probe.passes(observed.response):
+        if (
+            observed.installed == self.observed.installed
+            and observed.state.running
+            and context.node.probe.passes(observed.response)
+        ):
             return
-        context.request = context.request._replace(package=context.request.package or self._staged(self.observed.installed.version))
+        context.request = context.request._replace(
+            package=context.request.package or self._staged(self.observed.installed.version)
+        )
         check.verify_package(context, context.request.package)
         self.journal.step("redo_stop", rollback.stop)
         forward = Forward(context, self.journal, context.observe())
-        for action in (forward.install, forward.service, rollback.return_files, forward.reload, forward.start, forward.ready, forward.stay):
+        for action in (
+            forward.install,
+            forward.service,
+            rollback.return_files,
+            forward.reload,
+            forward.start,
+            forward.ready,
+            forward.stay,
+        ):
             self.journal.step("redo_" + action.__name__, action)
 
     def _staged(self, version):
@@ -121,7 +147,9 @@ class Swap(object):
         """Find a version's package beside the old one."""
         name, old = self.context.package_names()[0], self.context.request.rollback_package
         directory, suffix = (os.path.dirname(old.path), os.path.splitext(old.path)[1]) if old else ("", "")
-        for path in [os.path.join(directory, one) for one in list_dir(directory) if one.endswith(suffix)] if old else []:
+        for path in (
+            [os.path.join(directory, one) for one in list_dir(directory) if one.endswith(suffix)] if old else []
+        ):
             try:
                 if self.context.node.packages.fields(path) == Fields(name, version):
                     return Package(path, name, version, None)

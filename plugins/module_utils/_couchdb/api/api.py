@@ -162,7 +162,9 @@ class Api(object):
         # type: (str, Dict[str, Any]) -> Dict[str, Any]
         """Raise an error that the server reports in the body, after it has sent status 200."""
         if "error" in row:
-            message = "{0} failed during GET {1}: {2}".format(self.url, path, json.dumps([row["error"], row.get("reason")])[:200])
+            message = "{0} failed during GET {1}: {2}".format(
+                self.url, path, json.dumps([row["error"], row.get("reason")])[:200]
+            )
             raise FleetError(message, reason="server", http_status=500)
         return row
 

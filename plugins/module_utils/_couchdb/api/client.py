@@ -32,7 +32,12 @@ ARGUMENTS = dict(
 # For modules that are given the addresses of many nodes.
 CLUSTER_ARGUMENTS = dict(
     {name: option for name, option in ARGUMENTS.items() if name != "host"},
-    nodes={"type": "list", "elements": "dict", "required": True, "options": dict(connection.ADDRESS, name={"type": "str"})},
+    nodes={
+        "type": "list",
+        "elements": "dict",
+        "required": True,
+        "options": dict(connection.ADDRESS, name={"type": "str"}),
+    },
 )
 # For modules that also query shard replicas.
 NODE_LOCAL_ARGUMENTS = {"node_local_port": {"type": "int", "default": 5986}}
@@ -63,8 +68,12 @@ def connect_locally(params):
     """Return a client for a module that runs on the node: standard library only, basic authentication only."""
     node_local = ""
     if "node_local_port" in params:
-        node_local = connection.base_url(dict(params, ssl=False, host=params["node_local_host"], port=params["node_local_port"]))
-    return Client(Transport(dict(params, auth="basic", retries=0), stdlib=True), connection.base_url(params), node_local)
+        node_local = connection.base_url(
+            dict(params, ssl=False, host=params["node_local_host"], port=params["node_local_port"])
+        )
+    return Client(
+        Transport(dict(params, auth="basic", retries=0), stdlib=True), connection.base_url(params), node_local
+    )
 
 
 def release(welcome):
@@ -281,5 +290,6 @@ def _shards(document):
     """Return the shards in a shard map document. shard_suffix is a list of character codes."""
     name = document["_id"] + u"".join(chr(code) for code in document["shard_suffix"])
     return {
-        bounds: (u"shards/{0}/{1}".format(bounds, name), sorted(nodes)) for bounds, nodes in document["by_range"].items()
+        bounds: (u"shards/{0}/{1}".format(bounds, name), sorted(nodes))
+        for bounds, nodes in document["by_range"].items()
     }

@@ -169,7 +169,9 @@ class DatabaseApi(Api):
         """Return the design documents by id."""
         query = "?include_docs=true&startkey=%22_design/%22&endkey=%22_design0%22"
         with self._parsing("the request for design documents"):
-            return {row["id"]: row["doc"] for row in self._fetch(self.url, url_path(database, "_all_docs") + query)["rows"]}
+            return {
+                row["id"]: row["doc"] for row in self._fetch(self.url, url_path(database, "_all_docs") + query)["rows"]
+            }
 
     def unindexed(self, database, design):
         # type: (str, str) -> Optional[int]

@@ -38,6 +38,8 @@ def copy(source, target, databases):
     missing = target.unknown(databases[1], leaves)
     for name in missing:
         wanted = {"docs": [{"id": name, "rev": revision} for revision in leaves[name]]}
-        results = source.request("POST", url_path(databases[0], "_bulk_get") + "?revs=true&attachments=true", wanted)["results"]
+        results = source.request("POST", url_path(databases[0], "_bulk_get") + "?revs=true&attachments=true", wanted)[
+            "results"
+        ]
         target.write(databases[1], [one["ok"] for result in results for one in result["docs"] if "ok" in one], False)
     return len(missing)

@@ -22,7 +22,9 @@ def documents(client, database, page=2000):
     # type: (Any, str, int) -> Iterator[Dict[str, Any]]
     start = ""
     while True:
-        rows = client.request("GET", "{0}?include_docs=true&limit={1}{2}".format(url_path(database, "_all_docs"), page + 1, start))["rows"]
+        rows = client.request(
+            "GET", "{0}?include_docs=true&limit={1}{2}".format(url_path(database, "_all_docs"), page + 1, start)
+        )["rows"]
         for row in rows[:page]:
             if row.get("doc"):
                 yield row["doc"]

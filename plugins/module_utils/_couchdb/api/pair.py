@@ -89,7 +89,11 @@ def for_each(params, process, report=silent):
         raise _failure(sorted(failed), results, names)
     # Ansible displays only top-level warnings.
     warnings = [warning for name in names for warning in results[name].pop("warnings", [])]
-    return {"changed": any(found.get("changed") for found in results.values()), "databases": results, "warnings": warnings}
+    return {
+        "changed": any(found.get("changed") for found in results.values()),
+        "databases": results,
+        "warnings": warnings,
+    }
 
 
 def _run_parallel(names, parallel, work, report):

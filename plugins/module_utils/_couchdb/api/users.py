@@ -52,7 +52,9 @@ def hash_formats(client, database):
         user = row.get("doc") or {}
         if "derived_key" in user or "password_sha" in user:
             values = _format(user)
-            entry = found.setdefault(repr(values), dict(zip(("scheme", "prf", "iterations"), values), users=0, first=[]))
+            entry = found.setdefault(
+                repr(values), dict(zip(("scheme", "prf", "iterations"), values), users=0, first=[])
+            )
             entry["users"] += 1
             entry["first"] = (entry["first"] + [row["id"].partition(":")[2]])[:SHOWN]
     return [found[key] for key in sorted(found)]
@@ -87,7 +89,9 @@ def resolve_auth_conflict(source, target, source_database, database):
     own = next((rev for rev in revisions if source.unknown(source_database, {AUTH_DESIGN: [rev]})), revisions[0])
     kept = target.request("GET", url_path(database, "_design", "_auth") + "?rev=" + own)
     copied = source.document(source_database, AUTH_DESIGN) or {}
-    merged = dict(kept, **{key: value for key, value in copied.items() if not key.startswith(("_", "validate_doc_update"))})
+    merged = dict(
+        kept, **{key: value for key, value in copied.items() if not key.startswith(("_", "validate_doc_update"))}
+    )
     if merged != kept:
         target.write(database, [merged])
     target.write(database, [{"_id": AUTH_DESIGN, "_rev": rev, "_deleted": True} for rev in revisions if rev != own])

@@ -69,7 +69,11 @@ class Comparison(object):
         self._read([result["marks"][side]["documents"] for side in SIDES])
         tally = self._settle()
         different = different_content(self._sides, self._with_designs(tally.sample))
-        views = compare_views(self._sides, tally.differing, directory, self._since is not None) if self._params["views"] else None
+        views = (
+            compare_views(self._sides, tally.differing, directory, self._since is not None)
+            if self._params["views"]
+            else None
+        )
         # Applications that use the target may have replaced design documents there.
         replaced = set()  # type: Set[int]
         if self._since is not None and tally.differing:
@@ -113,7 +117,9 @@ class Comparison(object):
                     done.get()
                     reading.remove(done)
                 if reading:
-                    self._report(progress(sum(side.rows for side in self._sides), sum(documents), self._clock() - begun))
+                    self._report(
+                        progress(sum(side.rows for side in self._sides), sum(documents), self._clock() - begun)
+                    )
         finally:
             pool.terminate()
         if self._since is not None:
@@ -127,7 +133,9 @@ class Comparison(object):
             self._sleep(PAUSE)
             tally = Tally(self._sides, self._params["sample"])
         if not tally.is_moving and not tally.is_complete:
-            side, listed, counted = next(one for one in zip(self._sides, tally.documents, tally.counted) if one[1] != one[2])
+            side, listed, counted = next(
+                one for one in zip(self._sides, tally.documents, tally.counted) if one[1] != one[2]
+            )
             raise FleetError(
                 "The changes feed of {0} at {1} lists {2} documents, but the database counts {3}".format(
                     to_native(side.database), side.client.url, listed, counted
@@ -169,7 +177,9 @@ def _compare_layout(source, target, client):
     # type: (Metadata, Metadata, Any) -> Dict[str, Dict[str, int]]
     """Return the numbers of shards (q) and replicas (n) where they differ. n also has the number of the target's members."""
     old, new = layout(source.info), layout(target.info)
-    differing = {name: {"source": old[name], "target": new[name]} for name in old if name in new and old[name] != new[name]}
+    differing = {
+        name: {"source": old[name], "target": new[name]} for name in old if name in new and old[name] != new[name]
+    }
     if "n" in differing:
         differing["n"]["members"] = len(client.membership()["cluster_nodes"])
     return differing
@@ -227,6 +237,11 @@ def compare(params, connect, clock, sleep, report):
                 for database, name in zip(pair.databases(one), SIDES)
             ]
             result = Comparison(sides, one, clock, sleep, report).run(directory, probe)
-        return dict(result, changed=False, seconds=round(clock() - begun, 1), requests=sum(side.client.requests for side in sides))
+        return dict(
+            result,
+            changed=False,
+            seconds=round(clock() - begun, 1),
+            requests=sum(side.client.requests for side in sides),
+        )
 
     return pair.for_each(params, compare_one, report)

@@ -46,7 +46,10 @@ def _differs(sides, source, target):
 
 def _without_storage(document):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    return dict(document, _attachments={name: stub.get("content_type") for name, stub in document.get("_attachments", {}).items()})
+    return dict(
+        document,
+        _attachments={name: stub.get("content_type") for name, stub in document.get("_attachments", {}).items()},
+    )
 
 
 def _content(side, document, attachment):
@@ -56,6 +59,8 @@ def _content(side, document, attachment):
         body = side.client.documents(side.database, [name], "attachments").get(name, {})
         return body.get("_attachments", {}).get(attachment, {}).get("data")
     digest = hashlib.sha256()
-    for chunk in side.client.chunks(document_path(side.database, name, attachment) + "?rev=" + url_path(document["_rev"])[1:]):
+    for chunk in side.client.chunks(
+        document_path(side.database, name, attachment) + "?rev=" + url_path(document["_rev"])[1:]
+    ):
         digest.update(chunk)
     return digest.hexdigest()

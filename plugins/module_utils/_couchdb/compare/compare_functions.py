@@ -84,7 +84,9 @@ def functions(name, design):
     """Return the functions of a design document, named like _design/app/filters/mine."""
     found = [Function(VALIDATION, name + "/" + VALIDATION, design.get(VALIDATION))]
     for kind in ("filters", "updates"):
-        found += [Function(kind, u"/".join([name, kind, key]), code) for key, code in sorted(members(design, kind).items())]
+        found += [
+            Function(kind, u"/".join([name, kind, key]), code) for key, code in sorted(members(design, kind).items())
+        ]
     return [one for one in found if one.code and isinstance(one.code, type(u""))]
 
 
@@ -163,9 +165,13 @@ def _compare_design(sides, name, design, batches):
             "parameters": sorted(set(re.findall(r"""(?:query|form)(?:\.|\[\\?['"])(\w+)""", text))),
         }
         owner = [side.database for side in sides]
-        with _scratch(sides[0].client, owner + ["source"], probes) as source, _scratch(sides[1].client, owner, probes) as target:
+        with _scratch(sides[0].client, owner + ["source"], probes) as source, _scratch(
+            sides[1].client, owner, probes
+        ) as target:
             return {
-                one.name: _compare_function((source, target), number, dict(context, kind=one.kind), batches, bool(VOLATILE.search(text)))
+                one.name: _compare_function(
+                    (source, target), number, dict(context, kind=one.kind), batches, bool(VOLATILE.search(text))
+                )
                 for number, one in enumerate(listed)
             }
     except FleetError as error:

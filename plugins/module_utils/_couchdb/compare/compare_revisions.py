@@ -171,9 +171,14 @@ class Tally(object):
         self.documents[1] += len(target)
         if len(self.sample) < self._sample_size:
             # Choosing by checksum is unbiased and repeatable.
-            self.sample += map(_text, heapq.nsmallest(self._sample_size - len(self.sample), set(source) & set(target), key=checksum))
+            self.sample += map(
+                _text, heapq.nsmallest(self._sample_size - len(self.sample), set(source) & set(target), key=checksum)
+            )
         if source != target:
-            found = (self._classify(name, source.get(name, b""), target.get(name, b"")) for name in sorted(set(source) | set(target)))
+            found = (
+                self._classify(name, source.get(name, b""), target.get(name, b""))
+                for name in sorted(set(source) | set(target))
+            )
             self._count([one for one in found if one])
 
     def _classify(self, name, source, target):
@@ -189,13 +194,21 @@ class Tally(object):
             self.counts["moving"] += 1
             return None
         kind = "revisions" if old and new else "missing" if old else "extra"
-        return {"id": _text(name), "difference": kind, "source": _leaves(old), "target": _leaves(new), "recent": bool(new_tag)}
+        return {
+            "id": _text(name),
+            "difference": kind,
+            "source": _leaves(old),
+            "target": _leaves(new),
+            "recent": bool(new_tag),
+        }
 
     def _count(self, found):
         # type: (List[Dict[str, Any]]) -> None
         common = [one for one in found if one["difference"] == "revisions"]
         self._refine([one for one in common if one["source"]["revisions"] != one["target"]["revisions"]])
-        rehashed = self._rehashed([one for one in common if one["difference"] == "newer" and one["id"].startswith(users.PREFIX)])
+        rehashed = self._rehashed(
+            [one for one in common if one["difference"] == "newer" and one["id"].startswith(users.PREFIX)]
+        )
         self.rehashed["documents"] += len(rehashed)
         self.rehashed["first"] += sorted(rehashed)[: SHOWN - len(self.rehashed["first"])]
         found = [one for one in found if one["id"] not in rehashed]
@@ -239,7 +252,10 @@ class Tally(object):
 
 def _live_leaves(side, names):
     # type: (Side, List[str]) -> Dict[str, int]
-    return {name: 1 + len(body.get("_conflicts", ())) for name, body in side.client.documents(side.database, names, "conflicts").items()}
+    return {
+        name: 1 + len(body.get("_conflicts", ()))
+        for name, body in side.client.documents(side.database, names, "conflicts").items()
+    }
 
 
 def _leaves(row):

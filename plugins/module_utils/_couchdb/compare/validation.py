@@ -46,7 +46,9 @@ def exempt(source, target, databases, user):
     """Write the temporary revisions, and return whether any is needed. Functions that only the target ever had stay in force."""
     old, new = source.designs(databases[0]), target.designs(databases[1])
     present = {name: [body["_rev"]] for name, body in new.items() if FUNCTION in body}
-    names = set(present) - set(source.unknown(databases[0], present)) | {name for name, body in old.items() if FUNCTION in body}
+    names = set(present) - set(source.unknown(databases[0], present)) | {
+        name for name, body in old.items() if FUNCTION in body
+    }
     names -= set(BUILT_IN.values())
     for name in sorted(names):
         if name in new and ACTIVE in new[name]["_rev"]:
@@ -54,7 +56,10 @@ def exempt(source, target, databases, user):
         client, database = (target, databases[1]) if name in new else (source, databases[0])
         generation = LEAD + max(sequence_number(designs.get(name, {}).get("_rev")) for designs in (old, new))
         revision = "{0}-{1}{2}".format(generation, ACTIVE, uuid.uuid4().hex[:16])
-        bodies = [dict(exempted(body, user), _rev=revision) for body in client.documents(database, [name], "attachments").values()]
+        bodies = [
+            dict(exempted(body, user), _rev=revision)
+            for body in client.documents(database, [name], "attachments").values()
+        ]
         # If the target rejects this revision, it rejects the real one too, and the replication reports that.
         target.request("POST", url_path(databases[1], "_bulk_docs"), {"docs": bodies, "new_edits": False})
     return bool(names)
@@ -102,7 +107,9 @@ def restore(target, database, purge, check_mode):
         if not exempting:
             return True
     names = sorted({leaf["_id"] for leaf in exempting})
-    problem = "{0} still exempts the administrator from validation in {1}".format(target.address(database), name_list(names))
+    problem = "{0} still exempts the administrator from validation in {1}".format(
+        target.address(database), name_list(names)
+    )
     raise FleetError(problem, remedy="check the target's log, and run again", reason="server")
 
 
@@ -135,6 +142,10 @@ def _delete(target, database, leaf, purge):
     """A replicated database keeps the tombstone, without which a lagging replica could bring the revision back."""
     generation, parent = sequence_number(leaf["_rev"]) + 1, leaf["_rev"].partition("-")[2]
     child = parent.replace(ACTIVE, REMOVED)
-    target.write(database, [{"_id": leaf["_id"], "_deleted": True, "_revisions": {"start": generation, "ids": [child, parent]}}], False)
+    target.write(
+        database,
+        [{"_id": leaf["_id"], "_deleted": True, "_revisions": {"start": generation, "ids": [child, parent]}}],
+        False,
+    )
     if purge and target.api() >= CLUSTERED_PURGE and target.database(database)["cluster"]["n"] == 1:
         target.request("POST", url_path(database, "_purge"), {leaf["_id"]: ["{0}-{1}".format(generation, child)]})

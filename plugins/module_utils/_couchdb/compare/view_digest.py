@@ -56,7 +56,9 @@ def indexes(designs, partitioned):
             for name, definition in members(body, field).items():
                 # views.lib holds shared code.
                 if isinstance(definition, dict) and (endpoint != "_view" or ("map" in definition and name != "lib")):
-                    found[u"/".join([design, endpoint, name])] = Index(design, name, endpoint, definition.get("reduce"), by_partition)
+                    found[u"/".join([design, endpoint, name])] = Index(
+                        design, name, endpoint, definition.get("reduce"), by_partition
+                    )
     return found
 
 
@@ -118,7 +120,10 @@ class Reader(object):
         # Built-in reducers do not depend on the query server, so a few groups show that they accept the values.
         query = "?group=true" + ("&limit=10" if _encode(index.reduce).startswith('"_') else "")
         groups = (row for path in self.paths(index) for row in self._client.rows(path + query))
-        return {"reduce": sum(hashed([_normalized(row["key"]), _normalized(row["value"], True)]) for row in groups) % HASH_RANGE}
+        return {
+            "reduce": sum(hashed([_normalized(row["key"]), _normalized(row["value"], True)]) for row in groups)
+            % HASH_RANGE
+        }
 
     def _has_service(self, feature):
         # type: (str) -> bool
@@ -181,14 +186,25 @@ def summarize(rows, sample=0):
                 bound = sorted(sampled)[sample]
                 sampled = {name: value for name, value in sampled.items() if name < bound}
     listed = [list(item) for item in sorted(sampled.items())]
-    return {"rows": count, "content": content, "order": order & 0xFFFFFFFF, "reduce": None, "sample": listed, "bound": bound}
+    return {
+        "rows": count,
+        "content": content,
+        "order": order & 0xFFFFFFFF,
+        "reduce": None,
+        "sample": listed,
+        "bound": bound,
+    }
 
 
 def is_timeout(error):
     # type: (FleetError) -> bool
     """Return whether a query got no response in time, which says nothing about the index."""
     status = error.facts.get("http_status")
-    return error.facts["reason"] == "unreachable" or status in (502, 504) or (status == 500 and "timeout" in str(error).split(": ", 1)[-1])
+    return (
+        error.facts["reason"] == "unreachable"
+        or status in (502, 504)
+        or (status == 500 and "timeout" in str(error).split(": ", 1)[-1])
+    )
 
 
 def failure(error):

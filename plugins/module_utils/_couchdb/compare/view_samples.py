@@ -46,7 +46,12 @@ class ViewSampler(object):
         """Yield the definition, sample documents and results of each distinct design document. The node must be in service."""
         self.remove_leftovers()
         for key, (definition, places) in sorted(self._definitions().items()):
-            sample = {"key": key, "definition": definition, "places": places, "documents": self._sample(definition, places)}
+            sample = {
+                "key": key,
+                "definition": definition,
+                "places": places,
+                "documents": self._sample(definition, places),
+            }
             yield dict(sample, results=self._evaluate(sample, "before"))
 
     def compare(self, samples):
@@ -57,7 +62,11 @@ class ViewSampler(object):
             results = self._evaluate(sample, "after")
             places = sample["places"] if results == sample["results"] else self._still_used(sample)
             if not places:
-                notes.append(u"{0}/{1} was edited or deleted during the upgrade and was not compared".format(*sample["places"][0]))
+                notes.append(
+                    u"{0}/{1} was edited or deleted during the upgrade and was not compared".format(
+                        *sample["places"][0]
+                    )
+                )
                 continue
             for view, before in sorted(sample["results"].items()):
                 name = u"{0}/{1}/_view/{2}".format(places[0][0], places[0][1], view)
@@ -89,7 +98,10 @@ class ViewSampler(object):
         places = []
         for database, name in sample["places"]:
             try:
-                if database in self._shards and _definition(self._client.designs(database).get(name, {})) == sample["definition"]:
+                if (
+                    database in self._shards
+                    and _definition(self._client.designs(database).get(name, {})) == sample["definition"]
+                ):
                     places.append([database, name])
             except FleetError:  # a single node in maintenance mode serves no database
                 places.append([database, name])
@@ -100,7 +112,10 @@ class ViewSampler(object):
         """Take documents that each view has indexed, without updating the index, and documents from both ends of a shard."""
         shards = [(shard, name) for database, name in places for shard in self._shards[database]]
         sources = [
-            [([shard, "_design", name.partition("/")[2], "_view", view], "&stale=ok&reduce=false") for shard, name in shards[:SAMPLE]]
+            [
+                ([shard, "_design", name.partition("/")[2], "_view", view], "&stale=ok&reduce=false")
+                for shard, name in shards[:SAMPLE]
+            ]
             for view in _views(definition)
         ]
         sources += [[([shard, "_all_docs"], order) for shard, _name in shards] for order in ("", "&descending=true")]
@@ -113,7 +128,9 @@ class ViewSampler(object):
         # type: (List[Tuple[List[str], str]], int) -> Dict[str, Dict[str, Any]]
         found = {}  # type: Dict[str, Dict[str, Any]]
         for path, query in requests:
-            for name in sorted({row["id"] for row in self._optional(path, "?limit={0}{1}".format(SAMPLE, query)).get("rows", ())}):
+            for name in sorted(
+                {row["id"] for row in self._optional(path, "?limit={0}{1}".format(SAMPLE, query)).get("rows", ())}
+            ):
                 document = {}  # type: Dict[str, Any]
                 if not name.startswith("_design/"):
                     document = self._optional([path[0], name], "")
@@ -144,7 +161,10 @@ class ViewSampler(object):
             self._request("PUT", [database, "_security"], body={"members": {"roles": ["_admin"]}})
             self._request("POST", [database, "_bulk_docs"], body={"docs": sample["documents"], "new_edits": False})
             saved = _attempt(self._request, "PUT", [database, "_design", "sample"], "", sample["definition"])
-            return {name: saved if "error" in saved else _attempt(self._query, database, name, view) for name, view in views.items()}
+            return {
+                name: saved if "error" in saved else _attempt(self._query, database, name, view)
+                for name, view in views.items()
+            }
         finally:
             self._request("DELETE", [database])
 
@@ -157,7 +177,9 @@ class ViewSampler(object):
         if not VOLATILE.search(to_text(view["map"])):
             result["digest"] = _digest(sorted(_digest(row) for row in rows))
         if view.get("reduce"):
-            result["reduces"] = all(row.get("value") is not None for row in self._request("GET", path, "?group=true")["rows"])
+            result["reduces"] = all(
+                row.get("value") is not None for row in self._request("GET", path, "?group=true")["rows"]
+            )
         return result
 
     def remove_leftovers(self):

@@ -94,7 +94,11 @@ def merged(text, settings):
     # type: (str, Settings) -> str
     """Apply the settings to an ini file, keeping its order and comments."""
     present, repeated = parse_ini(text), ambiguous(text)
-    wanted = [name for name in settings if name not in present or name in repeated or present[name].value != settings[name].value]
+    wanted = [
+        name
+        for name in settings
+        if name not in present or name in repeated or present[name].value != settings[name].value
+    ]
     lines = []  # type: List[str]
     placed = set()  # type: Set[Name]
     for name, _first, line in _scan(text):
@@ -270,7 +274,9 @@ def _quorum(config):
     given = {key: config[("cluster", key)] for key in QUORUM if config.get(("cluster", key))}
     wrong = ["{0} = {1}".format(key, given[key]) for key in QUORUM if not given.get(key, "1").isdigit()]
     if wrong:
-        raise FleetError("The section [cluster] has {0}".format(", ".join(wrong)), "numbers", "correct local.ini", reason="config")
+        raise FleetError(
+            "The section [cluster] has {0}".format(", ".join(wrong)), "numbers", "correct local.ini", reason="config"
+        )
     return {key: int(value) for key, value in given.items()}
 
 

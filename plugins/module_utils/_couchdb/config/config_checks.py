@@ -36,7 +36,9 @@ def check(params, scripts, arguments=()):
     if version == target or not os.path.isdir(etc):
         return found + _of_kept_formats(etc, own, version)
     for path, fault in package_scripts.failures(etc, scripts):
-        message = "{0} has {1}, on which the package's script fails while the server is stopped".format(path, fault.problem)
+        message = "{0} has {1}, on which the package's script fails while the server is stopped".format(
+            path, fault.problem
+        )
         found += _finding("package-script-fails", "error", message, fault.remedy)
     if release(target) < release(version):
         backup = os.path.join(state_dir, "backup", "couchdb-{0}-{1}".format(target, version), "files", etc.lstrip("/"))
@@ -51,22 +53,32 @@ def check(params, scripts, arguments=()):
 def _of_damage(etc, state_dir):
     # type: (str, str) -> Findings
     moved, lost = damage.find(etc, state_dir)
-    administrators, others = [key for section, key in moved if section == "admins"], [name for name in moved if name[0] != "admins"]
+    administrators, others = [key for section, key in moved if section == "admins"], [
+        name for name in moved if name[0] != "admins"
+    ]
     cause = "when the marked lines of an earlier release of this collection were removed"
     found = []  # type: Findings
     if administrators:
         found += _finding(
             "administrator-stray",
             "blocker",
-            "Settings became server administrators, with their values as passwords, {0}: {1}".format(cause, name_list(administrators)),
+            "Settings became server administrators, with their values as passwords, {0}: {1}".format(
+                cause, name_list(administrators)
+            ),
             "DELETE /_node/_local/_config/admins/NAME on this node, set them again in their own section, and search the log for them",
         )
     if others:
-        message = "Settings fell into another section, where they have no effect, {0}: {1}".format(cause, ini.labels(others))
-        found += _finding("settings-misplaced", "warning", message, "move them to [chttpd_auth] or [couchdb], and restart")
+        message = "Settings fell into another section, where they have no effect, {0}: {1}".format(
+            cause, ini.labels(others)
+        )
+        found += _finding(
+            "settings-misplaced", "warning", message, "move them to [chttpd_auth] or [couchdb], and restart"
+        )
     if lost:
         message = "Settings were lost {0}: {1}".format(cause, ini.labels(sorted(lost)))
-        remedy = "set them again through /_node/_local/_config; their values are in {0}".format(name_list(sorted(set(lost.values()))))
+        remedy = "set them again through /_node/_local/_config; their values are in {0}".format(
+            name_list(sorted(set(lost.values())))
+        )
         found += _finding("settings-lost", "warning", message, remedy)
     return found
 
@@ -78,7 +90,9 @@ def _of_kept_formats(etc, own, version):
             return _finding(
                 "format-marked",
                 "warning",
-                "{0} has a block marked by dbfleet.upgrade, into and after which CouchDB writes other settings".format(path),
+                "{0} has a block marked by dbfleet.upgrade, into and after which CouchDB writes other settings".format(
+                    path
+                ),
                 "leave it to the next upgrade or rollback; by hand, delete only the lines of write_xxhash_checksums and "
                 "upgrade_hash_on_auth, never a section header",
             )
@@ -87,7 +101,11 @@ def _of_kept_formats(etc, own, version):
 
 def _format_former(own, version):
     # type: (OwnSettings, str) -> Findings
-    message = "CouchDB {0} writes the checksums and the weaker password hashes of 3.3, which cannot read the new ones".format(version)
+    message = (
+        "CouchDB {0} writes the checksums and the weaker password hashes of 3.3, which cannot read the new ones".format(
+            version
+        )
+    )
     remedy = "once no node needs a rollback to 3.3 or earlier, delete {0} and restart".format(own.formats_file)
     return _finding("format-former", "info", message, remedy)
 
@@ -102,7 +120,9 @@ def _of_formats(settings, own, target):
     return _finding(
         "format-overridden",
         "blocker",
-        "CouchDB {0} would not take {1} from {2}, and write what 3.3 cannot read".format(target, ini.labels(overridden), FORMATS_FILE),
+        "CouchDB {0} would not take {1} from {2}, and write what 3.3 cannot read".format(
+            target, ini.labels(overridden), FORMATS_FILE
+        ),
         "remove your own values until no node needs a rollback; if the server is started with -couch_ini, include default.d",
     )
 
@@ -113,10 +133,20 @@ def _of_newer_settings(etc, backup, settings, target):
     old, new = (defaults.supported(live_file.read(os.path.join(one, "default.ini"))) for one in (backup, etc))
     before = ini.effective([live_file.read(path) for path in config.ini_files(backup)], release(target))
     known = {one for name in old for one in defaults.spellings(name)}
-    newer = {one for name in new if name not in old for one in defaults.spellings(name)} - known - {config.IN_MAINTENANCE}
+    newer = (
+        {one for name in new if name not in old for one in defaults.spellings(name)} - known - {config.IN_MAINTENANCE}
+    )
     ours = {(name[1], value) for name, value in FORMATS}
-    names = sorted(name for name in newer & set(settings) if before.get(name) != settings[name] and (name[1], settings[name]) not in ours)
+    names = sorted(
+        name
+        for name in newer & set(settings)
+        if before.get(name) != settings[name] and (name[1], settings[name]) not in ours
+    )
     if not old or not names:
         return []
-    message = "CouchDB {0} does not have these settings, which were made since the upgrade: {1}".format(target, ini.labels(names))
-    return _finding("settings-unsupported", "blocker", message, "remove them, or accept that they have no effect after the rollback")
+    message = "CouchDB {0} does not have these settings, which were made since the upgrade: {1}".format(
+        target, ini.labels(names)
+    )
+    return _finding(
+        "settings-unsupported", "blocker", message, "remove them, or accept that they have no effect after the rollback"
+    )

@@ -59,8 +59,14 @@ def _names(texts):
 def _copies(etc, state_dir):
     # type: (str, str) -> List[str]
     """Return the ini files in the backups, oldest first."""
-    backups = [one for one in glob.glob(os.path.join(state_dir, "backup", "*")) if not os.path.exists(os.path.join(one, CLEAN_EDITS))]
-    found = [path for one in backups for path in config.ini_files(os.path.join(one, "files", etc.lstrip("/")), ("local",))]
+    backups = [
+        one
+        for one in glob.glob(os.path.join(state_dir, "backup", "*"))
+        if not os.path.exists(os.path.join(one, CLEAN_EDITS))
+    ]
+    found = [
+        path for one in backups for path in config.ini_files(os.path.join(one, "files", etc.lstrip("/")), ("local",))
+    ]
     return sorted(found, key=os.path.getmtime)
 
 

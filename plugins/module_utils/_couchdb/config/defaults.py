@@ -37,8 +37,14 @@ UNDOCUMENTED = (
 )
 """Changes that the files do not show, because the older one has only an example or lacks the key: version, name, before and after."""
 REFUSING = {
-    ("[chttpd_auth_lockout] mode", "enforce"): "after five failed logins, the user gets 403 at that address for five minutes",
-    ("[jwt_auth] required_claims", "exp"): "tokens without exp are rejected; CouchDB ignores an empty value, so set sig to accept them",
+    (
+        "[chttpd_auth_lockout] mode",
+        "enforce",
+    ): "after five failed logins, the user gets 403 at that address for five minutes",
+    (
+        "[jwt_auth] required_claims",
+        "exp",
+    ): "tokens without exp are rejected; CouchDB ignores an empty value, so set sig to accept them",
     ("[chttpd] admin_only_all_dbs", "true"): "only administrators can list databases",
     ("[couchdb] default_security", "admin_only"): "only administrators can use a new database",
     ("[couchdb] users_db_security_editable", "false"): "_users/_security cannot be changed",

@@ -52,7 +52,9 @@ def ini_sources(arguments):
     # type: (List[str]) -> List[str]
     """Return the files and directories of -couch_ini, which replace the usual ones."""
     rest = arguments[arguments.index("-couch_ini") + 1 :] if "-couch_ini" in arguments else []
-    return [os.path.normpath(one) for one in rest[: next((n for n, one in enumerate(rest) if one[:1] in "-+"), len(rest))]]
+    return [
+        os.path.normpath(one) for one in rest[: next((n for n, one in enumerate(rest) if one[:1] in "-+"), len(rest))]
+    ]
 
 
 def ini_files(etc, arguments):
@@ -61,5 +63,9 @@ def ini_files(etc, arguments):
     layout, found = runtime().layout, []
     home = os.path.dirname(etc.rstrip("/"))[len(layout.root) :]
     for path in [layout.root + os.path.join(home, one) for one in ini_sources(arguments)]:
-        found += [os.path.join(path, name) for name in sorted(os.listdir(path)) if name.endswith(".ini")] if os.path.isdir(path) else [path]
+        found += (
+            [os.path.join(path, name) for name in sorted(os.listdir(path)) if name.endswith(".ini")]
+            if os.path.isdir(path)
+            else [path]
+        )
     return found or config.ini_files(etc)

@@ -17,7 +17,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-MARKER = re.compile(r"; (BEGIN|END) (what the former release can read|maintenance mode|out of service), by dbfleet\.upgrade\s*$")
+MARKER = re.compile(
+    r"; (BEGIN|END) (what the former release can read|maintenance mode|out of service), by dbfleet\.upgrade\s*$"
+)
 FORMATS = (("couchdb", "write_xxhash_checksums"), ("chttpd_auth", "upgrade_hash_on_auth"))
 KEYS = FORMATS + (config.IN_MAINTENANCE,)
 

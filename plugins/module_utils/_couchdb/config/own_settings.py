@@ -82,7 +82,9 @@ class OwnSettings(object):
         self._record = os.path.join(state_dir, "maintenance_flag.json")
         packaged = os.path.join(etc, "default.ini")
         self._paths = [
-            path for path in config.ini_files(etc) if runtime().layout.resolve(path) != self.formats_file and path != packaged
+            path
+            for path in config.ini_files(etc)
+            if runtime().layout.resolve(path) != self.formats_file and path != packaged
         ]
 
     def has_formats(self):

@@ -41,7 +41,13 @@ FAULTS = (
         "more than one bind_address line in [chttpd]",
         "keep one of them",
     ),
-    Fault("grep '^-setcookie'", ("vm.args",), r"(?s)^-setcookie.*^-setcookie", "more than one -setcookie line", "keep one of them"),
+    Fault(
+        "grep '^-setcookie'",
+        ("vm.args",),
+        r"(?s)^-setcookie.*^-setcookie",
+        "more than one -setcookie line",
+        "keep one of them",
+    ),
     Fault("grep '^-name'", ("vm.args",), r"(?s)^-name.*^-name", "more than one -name line", "keep one of them"),
     Fault(
         "-setcookie ${cookie}/",

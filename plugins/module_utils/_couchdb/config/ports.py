@@ -26,7 +26,10 @@ TLS_FILES = ("cert_file", "key_file", "cacert_file")
 
 def tls_port(settings):
     # type: (Settings) -> Optional[str]
-    is_on = settings.get(("ssl", "enable")) == "true" or settings.get(("daemons", "httpsd")) == "{chttpd, start_link, [https]}"
+    is_on = (
+        settings.get(("ssl", "enable")) == "true"
+        or settings.get(("daemons", "httpsd")) == "{chttpd, start_link, [https]}"
+    )
     return name_of("TCP", settings.get(("ssl", "port"), 6984)) if is_on else None
 
 
@@ -34,7 +37,11 @@ def at_next_start(listening, settings, version, erlang):
     # type: (Dict[str, str], Settings, Tuple[int, ...], Dict[str, str]) -> Dict[str, str]
     """Return the listeners, given the current ones. erlang: the arguments and variables of the runtime, which has its own ports."""
     wanted = _configured(settings, version)
-    found = {name: address for name, address in listening.items() if name in wanted or not _is_http(name, wanted, listening, erlang)}
+    found = {
+        name: address
+        for name, address in listening.items()
+        if name in wanted or not _is_http(name, wanted, listening, erlang)
+    }
     for name, address in wanted.items():
         if not address:
             found.pop(name, None)

@@ -50,11 +50,15 @@ def read(params, connect):
         if params.get("digest_key"):
             digests = settings.hidden_digests(config, params["digest_key"])
     defaults = settings.effective({}, client.api())
-    size, authentication = ((configured or defaults)[name] for name in ("couchdb/max_document_size", "chttpd_auth/authentication_db"))
+    size, authentication = (
+        (configured or defaults)[name] for name in ("couchdb/max_document_size", "chttpd_auth/authentication_db")
+    )
     selected = [name for name in matching(infos, params["details"]) if not is_cluster_local(name)]
     details = pair.for_each(
         dict(params, databases=selected, parallel=PARALLEL),
-        lambda one, _report: _details(connect(one), one["database"], infos[one["database"]], one["since"].get(one["database"])),
+        lambda one, _report: _details(
+            connect(one), one["database"], infos[one["database"]], one["since"].get(one["database"])
+        ),
     )["databases"]
     instance = None
     if configured:
@@ -70,10 +74,16 @@ def read(params, connect):
         "features": welcome.get("features", []),
         "instance": instance,
         "clustered": settings.is_clustered(welcome),
-        "databases": {name: info["doc_count"] + info["doc_del_count"] for name, info in infos.items() if details.get(name) != {}},
+        "databases": {
+            name: info["doc_count"] + info["doc_del_count"] for name, info in infos.items() if details.get(name) != {}
+        },
         "details": {name: one for name, one in details.items() if one},
         "replications": _replications(client, sorted(filter(is_replicator, infos))),
-        "exempted": [name for name in params.get("migrated", ()) if validation.restore(client, name, purge=False, check_mode=True)],
+        "exempted": [
+            name
+            for name in params.get("migrated", ())
+            if validation.restore(client, name, purge=False, check_mode=True)
+        ],
         "max_document_size": int(size if size.isdigit() else defaults["couchdb/max_document_size"]),
         "settings": configured,
         "digests": digests,

@@ -93,7 +93,11 @@ class MetadataCopy(object):
     def run(self, check_mode):
         # type: (bool) -> Dict[str, Any]
         limits, local = self._limits(), self._local_ids()
-        security = self._baseline is None and self._old.mark()["security"] != self._new.mark()["security"] and self._is_editable()
+        security = (
+            self._baseline is None
+            and self._old.mark()["security"] != self._new.mark()["security"]
+            and self._is_editable()
+        )
         if not check_mode:
             if security:
                 self._target.set_security(self._databases[1], self._old.security)
@@ -106,12 +110,21 @@ class MetadataCopy(object):
                 differing = self._target.read_back(lambda: self._not_stored(security, limits, written))
                 if differing:
                     raise not_stored(self._target, self._databases[1], differing)
-        return {"changed": bool(limits or security or local), "limits": limits, "security": security, "local": len(local)}
+        return {
+            "changed": bool(limits or security or local),
+            "limits": limits,
+            "security": security,
+            "local": len(local),
+        }
 
     def _limits(self):
         # type: () -> List[str]
         changed_in_target = differing_properties((self._baseline or {}).get("properties", {}), self._new.properties)
-        return sorted(set(differing_properties(self._old.properties, self._new.properties)) - set(changed_in_target) - {"partitioned"})
+        return sorted(
+            set(differing_properties(self._old.properties, self._new.properties))
+            - set(changed_in_target)
+            - {"partitioned"}
+        )
 
     def _is_editable(self):
         # type: () -> bool
@@ -158,6 +171,8 @@ def copy(params, connect, check_mode):
     def copy_one(one, _report):
         # type: (Dict[str, Any], Any) -> Dict[str, Any]
         baseline = one["baselines"].get(one["database"])
-        return MetadataCopy(connect(one["source"]), connect(one["target"]), pair.databases(one), baseline).run(check_mode)
+        return MetadataCopy(connect(one["source"]), connect(one["target"]), pair.databases(one), baseline).run(
+            check_mode
+        )
 
     return pair.for_each(params, copy_one)

@@ -66,7 +66,10 @@ REFUSED_BEFORE = "refused_before"
 REMEDIES = (
     (("unauthorized", "forbidden"), "check that both users are server administrators"),
     (("tls_alert", "certificate"), "make the target's replicator trust the certificates of both servers"),
-    (("nxdomain", "conn_failed", "econnrefused", "db_not_found"), "check that the target reaches both servers at the given addresses"),
+    (
+        ("nxdomain", "conn_failed", "econnrefused", "db_not_found"),
+        "check that the target reaches both servers at the given addresses",
+    ),
     (("too_large", "too_long"), "raise the size limits of the target"),
 )
 DELETE_ATTEMPTS = 10
@@ -242,7 +245,9 @@ class Replication(object):
         status = self._run(poller, report)
         # The server reloads validation functions asynchronously, so the first batch can still have met the old ones.
         # Without an earlier document, only a second job separates new rejections from those in the checkpoint.
-        if status["doc_write_failures"] and (long_ids.copy(self._source, self._target, self._databases) or is_exempt or not found):
+        if status["doc_write_failures"] and (
+            long_ids.copy(self._source, self._target, self._databases) or is_exempt or not found
+        ):
             self._wanted.setdefault("since_seq", 0)
             status = self._run(poller, report)
         return dict(status, changed=True)
@@ -254,7 +259,9 @@ class Replication(object):
 
     def _restore_validation(self, check_mode):
         # type: (bool) -> bool
-        return validation.restore(self._target, self._databases[1], self._databases[1] not in self._params["in_use"], check_mode)
+        return validation.restore(
+            self._target, self._databases[1], self._databases[1] not in self._params["in_use"], check_mode
+        )
 
     def _find(self):
         # type: () -> Tuple[Optional[Found], Optional[Found]]
@@ -351,7 +358,9 @@ class Replication(object):
             except FleetError as error:
                 if error.facts.get("http_status") not in (404, 409):
                     raise
-        raise FleetError("The replication document {0} could not be deleted".format(name), remedy="run again", reason="job")
+        raise FleetError(
+            "The replication document {0} could not be deleted".format(name), remedy="run again", reason="job"
+        )
 
     def _start(self):
         # type: () -> None
@@ -407,7 +416,9 @@ class Replication(object):
         """Return another user's equivalent job. The server would reject a duplicate."""
         if self._target.api() < SCHEDULER:
             return None
-        return next((job for job in self._others.of(self._target) if job["state"] in ACTIVE and self._is_same(job)), None)
+        return next(
+            (job for job in self._others.of(self._target) if job["state"] in ACTIVE and self._is_same(job)), None
+        )
 
     def _is_same(self, job):
         # type: (Found) -> bool
@@ -480,7 +491,9 @@ def replicate(params, connect, check_mode, clock=monotonic, sleep=time.sleep, re
     def process(one, report):
         # type: (Found, pair.Report) -> Found
         if one["state"] == "completed" and one["continuous"]:
-            raise FleetError("A continuous job is never completed", "continuous=false", "use state=present", reason="job")
+            raise FleetError(
+                "A continuous job is never completed", "continuous=false", "use state=present", reason="job"
+            )
         job = Replication(connect(one["source"]), connect(one["target"]), one, others)
         if one["state"] == "completed":
             return job.complete(check_mode, Poller(one["limit"], clock, sleep), report)

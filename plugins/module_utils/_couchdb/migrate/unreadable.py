@@ -30,7 +30,9 @@ def find(source, target, databases):
     # type: (Any, Any, Tuple[str, str]) -> List[str]
     """Return the first ids of documents that the target lacks and of which the source cannot read a revision or an attachment."""
     lacking = itertools.islice(_lacking(source, target, databases), SEARCHED)
-    found = (name for name, leaves in lacking if not all(_is_readable(source, databases[0], name, leaf) for leaf in leaves))
+    found = (
+        name for name, leaves in lacking if not all(_is_readable(source, databases[0], name, leaf) for leaf in leaves)
+    )
     return list(itertools.islice(found, SHOWN))
 
 

@@ -33,7 +33,13 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 
 HARMLESS_TO_DATA = (
-    "service-changed", "jobs-stopped", "features-lost", "logins-lost", "container-changed", "clients-cut-off", "health-failed",
+    "service-changed",
+    "jobs-stopped",
+    "features-lost",
+    "logins-lost",
+    "container-changed",
+    "clients-cut-off",
+    "health-failed",
     ACCEPT_PARTIAL,
 )
 """The findings with which the server still gives the right answers, and only to those who may have them."""

@@ -205,7 +205,9 @@ def shard_differences(before, now, remapped=()):
         if loss:
             found.append({"id": "data-missing", "message": "{0} {1}".format(shard, loss)})
         elif _lost_security(old, now["shards"][shard]):
-            found.append({"id": "security-changed", "message": "_security of {0} changed without a client's write".format(shard)})
+            found.append(
+                {"id": "security-changed", "message": "_security of {0} changed without a client's write".format(shard)}
+            )
     return found
 
 
@@ -251,4 +253,8 @@ def counts(recording):
 def has_replicas(recording):
     # type: (Dict[str, Any]) -> bool
     """Return whether any shard of the node has a replica on another node."""
-    return any(recording["name"] in nodes and len(nodes) > 1 for ranges in recording["maps"].values() for _shard, nodes in ranges.values())
+    return any(
+        recording["name"] in nodes and len(nodes) > 1
+        for ranges in recording["maps"].values()
+        for _shard, nodes in ranges.values()
+    )

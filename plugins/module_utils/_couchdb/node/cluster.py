@@ -135,7 +135,9 @@ def _repeated(reached):
     for node in reached:
         if node["name"]:
             hosts.setdefault(node["name"], []).append("{0}:{1}".format(node["host"], node["port"]))
-    message = "{0} responds at more than one address: {1}. What to do: give each node's own address, not a load balancer's"
+    message = (
+        "{0} responds at more than one address: {1}. What to do: give each node's own address, not a load balancer's"
+    )
     return [
         _problem("name-repeated", message.format(name, _list(found)), [name])
         for name, found in sorted(hosts.items())
@@ -167,7 +169,9 @@ def _differing(reached):
         "seen from {0}, connected: {1}, members: {2}".format(_list(group), _list(view[0]), _list(view[1]))
         for view, group in sorted(views.items())
     )
-    message = "The nodes do not agree: {0}. What to do: compare their Erlang cookies and names, and the network between them"
+    message = (
+        "The nodes do not agree: {0}. What to do: compare their Erlang cookies and names, and the network between them"
+    )
     return [_problem("membership-differs", message.format(said), [_called(node) for node in reached])]
 
 
@@ -190,7 +194,13 @@ def _miscounted(nodes, reached):
         "a node that rejoined with another name counts twice"
     )
     queried = {node["name"] for node in reached}
-    return [_problem("member-count-differs", message.format(plural(len(members), "member"), _list(members), len(nodes)), members - queried)]
+    return [
+        _problem(
+            "member-count-differs",
+            message.format(plural(len(members), "member"), _list(members), len(nodes)),
+            members - queried,
+        )
+    ]
 
 
 def _changed(reached, expected):
@@ -245,7 +255,9 @@ def read_databases(client, out):
             unreadable.append(_problem("database-unreadable", str(error), _sole_holders(client, name, out), [name]))
     databases = [database for database in databases if database]
     if not databases and not unreadable and _hides_databases(client):  # an empty list would pass every check
-        unreadable.append(_problem("database-unreadable", "{0} lists no database, although its shard map has some".format(client.url)))
+        unreadable.append(
+            _problem("database-unreadable", "{0} lists no database, although its shard map has some".format(client.url))
+        )
     return databases, unreadable
 
 
@@ -307,7 +319,9 @@ def _short_of_copies(databases, there):
 def _uneven(databases):
     # type: (List[Found]) -> List[Found]
     """Report databases whose ranges have different numbers of replicas."""
-    names = {database["name"] for database, shard in _ranges(databases) if len(database["shards"][shard]) < database["n"]}
+    names = {
+        database["name"] for database, shard in _ranges(databases) if len(database["shards"][shard]) < database["n"]
+    }
     if not names:
         return []
     message = (

@@ -41,7 +41,9 @@ def named_node(client, params):
     found = node.observe()
     if node.name is None:
         raise FleetError(
-            "The node at {0} does not report its Erlang name, and no unique member has the address {1}".format(client.url, params["host"]),
+            "The node at {0} does not report its Erlang name, and no unique member has the address {1}".format(
+                client.url, params["host"]
+            ),
             "a name, which identifies its replicas",
             "set name to that of -name in vm.args of the node",
             reason="name",

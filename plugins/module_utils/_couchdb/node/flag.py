@@ -90,7 +90,11 @@ class CastFlag(object):
         if flag["cast"] == wanted:
             return []
         restore = CAST_OPTIONS[flag["cast"] or "OUT"]
-        return [Method(None, {"cast": wanted}, lambda: self._run_cast(CAST_OPTIONS[wanted]), lambda: self._run_cast(restore))]
+        return [
+            Method(
+                None, {"cast": wanted}, lambda: self._run_cast(CAST_OPTIONS[wanted]), lambda: self._run_cast(restore)
+            )
+        ]
 
     def _run_cast(self, *options):
         # type: (str) -> str

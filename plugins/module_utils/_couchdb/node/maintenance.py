@@ -89,12 +89,16 @@ class Maintenance(object):
             facts = {"changed": way is not None, "before": before, "section": section, "seen": _seen(observations)}
             raise _not_seen(state, self._wait, observations, facts)
         after = self._read()
-        return _result(way is not None, before, after, section, _seen(observations), self._clock() - start, self._flag.persistent)
+        return _result(
+            way is not None, before, after, section, _seen(observations), self._clock() - start, self._flag.persistent
+        )
 
     def _leave_balancers(self, before, deadline):
         # type: (Found, float) -> None
         """Drain the node while it still serves, and undo that if a balancer keeps it in rotation."""
-        ways = self._flag.ways("nolb", before["flag"]) if any(one.kind == "balancers" for one in self._observers) else []
+        ways = (
+            self._flag.ways("nolb", before["flag"]) if any(one.kind == "balancers" for one in self._observers) else []
+        )
         if not ways:
             return
         way = self._change("nolb", before, ways)
@@ -259,7 +263,9 @@ def _not_left(wait, observations, before):
 def _not_seen(state, wait, observations, facts):
     # type: (str, float, List[Tuple[Any, Observation]], Found) -> FleetError
     return FleetError(
-        "Maintenance mode is not {0} everywhere after {1} seconds: {2}".format(state, wait, _disagreements(observations)),
+        "Maintenance mode is not {0} everywhere after {1} seconds: {2}".format(
+            state, wait, _disagreements(observations)
+        ),
         "/_up reports {0}, peers see the same flag, and balancers show the server {1}".format(
             STATUS[state], "UP" if state == "disabled" else "out"
         ),

@@ -34,7 +34,9 @@ def own_name(client, host, resolve=resolve):
         return name
     members = client.membership()["all_nodes"]
     addresses = set([host.lower()] + resolve(host))
-    own = [member for member in members if addresses & set(_addresses(member, resolve))] if len(members) > 1 else members
+    own = (
+        [member for member in members if addresses & set(_addresses(member, resolve))] if len(members) > 1 else members
+    )
     return own[0] if len(own) == 1 else None
 
 

@@ -79,7 +79,9 @@ class Peer(object):
         flag = read_flags(self._client, self._name)
         values = [flag[name] for name in SECTIONS if section in (None, name)]
         words = "{0} sees the flag {1}".format(self._client.url, ", ".join(value or "not set" for value in values))
-        return Observation(any(self._is(state, value) for value in values), dict(self._address, flag=flag, error=None), words)
+        return Observation(
+            any(self._is(state, value) for value in values), dict(self._address, flag=flag, error=None), words
+        )
 
     def unreachable(self, error):
         # type: (FleetError) -> Found

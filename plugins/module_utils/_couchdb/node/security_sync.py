@@ -62,7 +62,8 @@ class SecuritySync(object):
             "changed": bool(self._updated),
             "updated": sorted(self._updated),
             "differences": [
-                {"id": "security-changed", "database": name, "message": u"the replicas of {0} disagree".format(name)} for name in pending
+                {"id": "security-changed", "database": name, "message": u"the replicas of {0} disagree".format(name)}
+                for name in pending
             ],
         }
 
@@ -100,7 +101,11 @@ class SecuritySync(object):
             if self._node in holders:
                 own[database] = self._own.security(database)
         else:
-            ranges = [(shard, nodes) for shard, nodes in self._maps[database].values() if self._node in nodes and len(nodes) > 1]
+            ranges = [
+                (shard, nodes)
+                for shard, nodes in self._maps[database].values()
+                if self._node in nodes and len(nodes) > 1
+            ]
             own = {shard: self._own.node_local("GET", self._node, [shard, "_security"]) for shard, _nodes in ranges}
             holders = {name for _shard, nodes in ranges for name in nodes}
         return own, [self._clients[name].security(database) for name in sorted(holders - {self._node})]

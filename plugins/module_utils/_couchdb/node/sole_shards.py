@@ -48,7 +48,9 @@ class SoleShards(object):
         # A client may have deleted a database meanwhile. Its shards would later seem lost, because the map no longer names them.
         latest = self._maps(found)
         still_held = set(held(latest["maps"], self._name, sole=True))
-        return dict(latest, name=self._name, shards={shard: copy for shard, copy in shards.items() if shard in still_held})
+        return dict(
+            latest, name=self._name, shards={shard: copy for shard, copy in shards.items() if shard in still_held}
+        )
 
     def remapped_since(self, earlier):
         # type: (Dict[str, Any]) -> Set[str]
@@ -82,8 +84,12 @@ class SoleShards(object):
             return None
         missing = [key for key in ("uuid", "update_seq", "doc_count") if key not in info]
         if missing:
-            problem = "{0} does not report {1} of its shard {2}".format(self._name, ", ".join(missing), to_native(shard))
-            raise FleetError(problem, remedy="check that port and node_local_port are those of the node", reason="server")
+            problem = "{0} does not report {1} of its shard {2}".format(
+                self._name, ", ".join(missing), to_native(shard)
+            )
+            raise FleetError(
+                problem, remedy="check that port and node_local_port are those of the node", reason="server"
+            )
         try:
             security = self._client.node_local("GET", self._name, [shard, "_security"])
         except FleetError as error:

@@ -135,7 +135,9 @@ class Node(object):
                 reason="server",
             )
         documents = sum(found.get(key) or 0 for key in ("doc_count", "doc_del_count"))
-        return Copy(self.name, found["uuid"], sequence(found["update_seq"]), documents, found.get("disk_format_version"))
+        return Copy(
+            self.name, found["uuid"], sequence(found["update_seq"]), documents, found.get("disk_format_version")
+        )
 
     def checkpoints(self, shard):
         # type: (str) -> List[Found]
@@ -265,7 +267,9 @@ class Observer(object):
         try:
             any(node.client.sync_shards(database) for node in self._observers())
         except FleetError as error:
-            if error.facts.get("reason") != "not-found" and database in self._observers()[0].maps():  # else deleted meanwhile
+            if (
+                error.facts.get("reason") != "not-found" and database in self._observers()[0].maps()
+            ):  # else deleted meanwhile
                 raise
 
     def _observers(self):
@@ -306,7 +310,10 @@ class Observer(object):
         missing = sorted(set(self._databases or []) - set(maps))
         if missing:
             raise FleetError(
-                "There is no database {0}".format(", ".join(missing)), "databases that exist", "correct databases", reason="not-found"
+                "There is no database {0}".format(", ".join(missing)),
+                "databases that exist",
+                "correct databases",
+                reason="not-found",
             )
         found = [
             Range(database, bounds, shard, nodes)
@@ -395,7 +402,8 @@ class Observer(object):
             last = responses[name, shard]
             self._last[name, shard, noted] = noted if last is None else min(noted, last)
         return [
-            pair._replace(wanted=self._last.get((pair.source, pair.part.shard, pair.wanted), pair.wanted)) for pair in pairs
+            pair._replace(wanted=self._last.get((pair.source, pair.part.shard, pair.wanted), pair.wanted))
+            for pair in pairs
         ]
 
 
@@ -456,7 +464,11 @@ def compare(params, connect, check_mode, clock, sleep):
     pool = ThreadPool(min(len(nodes), THREADS))
     try:
         observer = Observer(nodes, pool.map, params["node"], params["all_pairs"], params["databases"])
-        limit = 0 if check_mode else min(params["wait"], params["stall_timeout"] if params["limit"] is None else params["limit"])
+        limit = (
+            0
+            if check_mode
+            else min(params["wait"], params["stall_timeout"] if params["limit"] is None else params["limit"])
+        )
         found = watch(observer, limit, params["interval"], clock, sleep)
     finally:
         pool.terminate()

@@ -15,7 +15,16 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-PATHS = ("/", "/_up", "/_all_dbs", "/_membership", "/_active_tasks", "/_node/_local/_config", "/_users/_all_docs", "/_replicator/_all_docs")
+PATHS = (
+    "/",
+    "/_up",
+    "/_all_dbs",
+    "/_membership",
+    "/_active_tasks",
+    "/_node/_local/_config",
+    "/_users/_all_docs",
+    "/_replicator/_all_docs",
+)
 
 
 def observe(client, settings):

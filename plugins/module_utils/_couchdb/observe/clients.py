@@ -35,7 +35,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-LINE = re.compile(r"(?:\[\w+\] )?(2\d{3})-(0[1-9]|1[0-2])-(\d\d)T(\d\d):(\d\d):(\d\d)\S* (?:\S+ \S+: )?\S+ <[\d.]+> \S+ (.*)")
+LINE = re.compile(
+    r"(?:\[\w+\] )?(2\d{3})-(0[1-9]|1[0-2])-(\d\d)T(\d\d):(\d\d):(\d\d)\S* (?:\S+ \S+: )?\S+ <[\d.]+> \S+ (.*)"
+)
 """The time is CouchDB's, or else the journal's. Both are UTC."""
 REQUEST = re.compile(r"\S* (\S+) (\S+) ([A-Z]+) (/\S*) (\d{3}) \w+ \d+$")
 NODE_REQUEST = re.compile(r"(\S+) - - [A-Z]+ (/\S*) [23]\d\d$")
@@ -52,11 +54,14 @@ OWN_NODE_LOCAL = re.compile(r"/(_all_dbs$|_?dbs($|/_all_docs\?include_docs=true$
 OWN_AUTHENTICATED = re.compile(
     r"/(_all_dbs(\?limit=\d+)?$|_membership|_scheduler/)"
     r"|/_node/[^/]+($|/(_config(?!/_reload)|_system|_versions|_stats/couchdb|_all_dbs|_dbs|shards|dbfleet_))"
-    r"|/[^/]+/(_shards$|_security$|_sync_shards|_all_docs($|\?))|.*"
-    + re.escape(search.QUERY)
+    r"|/[^/]+/(_shards$|_security$|_sync_shards|_all_docs($|\?))|.*" + re.escape(search.QUERY)
 )
 """The requests that the collection sends too, and health checks. The log cannot tell who sent them."""
-COUNTERS = {"/DB/_purge": "purge_requests", "/DB/_partition": r"partition_\w+_requests", "/DB/_changes": "clients_requesting_changes"}
+COUNTERS = {
+    "/DB/_purge": "purge_requests",
+    "/DB/_partition": r"partition_\w+_requests",
+    "/DB/_changes": "clients_requesting_changes",
+}
 """Those of _stats that the collection's requests leave alone."""
 
 
@@ -154,7 +159,9 @@ class CouchdbReader(Reader):
         has_node_port = self._client.api() < (3, 0)
         is_filtered = bool(LEVELS_WITHOUT_REQUESTS.match(self._settings.get(("log", "level"), "info")))
         self._client.find("/")  # the request that the log must show
-        log = self.read_log(lambda: self._tail(since), lambda tail: parse(tail, since, self._own_user, has_node_port), is_filtered)
+        log = self.read_log(
+            lambda: self._tail(since), lambda tail: parse(tail, since, self._own_user, has_node_port), is_filtered
+        )
         if not log:
             return new_usage(self.counters(), [self.counter_source()], ["the log is in no readable file or journal"])
 
@@ -227,7 +234,10 @@ class CouchdbReader(Reader):
 
     def _existing(self, names):
         # type: (List[str]) -> List[str]
-        path = url_path(self._settings.get(("chttpd_auth", "authentication_db"), "_users"), "_all_docs") + "?include_docs=true"
+        path = (
+            url_path(self._settings.get(("chttpd_auth", "authentication_db"), "_users"), "_all_docs")
+            + "?include_docs=true"
+        )
         try:
             rows = self._client.request("POST", path, {"keys": ["org.couchdb.user:" + name for name in names]})["rows"]
         except FleetError as error:

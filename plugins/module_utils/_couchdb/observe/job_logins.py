@@ -33,7 +33,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-URL = re.compile(r"(?P<scheme>https?)://(?:(?P<login>[^/\s]*)@)?(?P<host>\[[^]]+\]|[^:/\s]+)(?::(?P<port>\d+))?(?P<path>/[^\s?]*)")
+URL = re.compile(
+    r"(?P<scheme>https?)://(?:(?P<login>[^/\s]*)@)?(?P<host>\[[^]]+\]|[^:/\s]+)(?::(?P<port>\d+))?(?P<path>/[^\s?]*)"
+)
 DEFAULT_PORTS = {"http": 80, "https": 443}
 WILDCARDS = ("0.0.0.0", "::")
 
@@ -72,7 +74,11 @@ class JobLogins(object):
 
     def _is_this(self, server):
         # type: (Server) -> bool
-        bound = {listener.address for listener in self._sockets if listener.protocol == "TCP" and listener.port == server.port}
+        bound = {
+            listener.address
+            for listener in self._sockets
+            if listener.protocol == "TCP" and listener.port == server.port
+        }
         if not bound:
             return False
         try:

@@ -32,8 +32,14 @@ def reads_fewer(version, other):
 def of_administrators(settings, version):
     # type: (Dict[Tuple[str, str], str], Tuple[int, ...]) -> Dict[str, str]
     """An old version takes such a hash for the password itself. The rollback respells those of SHA-1."""
-    found = {key: re.match(r"-pbkdf2:(sha\d+)-", value) for (section, key), value in settings.items() if section == "admins"}
-    return {name: UNREADABLE.format(match.group(1), READS_BOTH) for name, match in found.items() if match and version < READS_BOTH}
+    found = {
+        key: re.match(r"-pbkdf2:(sha\d+)-", value) for (section, key), value in settings.items() if section == "admins"
+    }
+    return {
+        name: UNREADABLE.format(match.group(1), READS_BOTH)
+        for name, match in found.items()
+        if match and version < READS_BOTH
+    }
 
 
 def of_users(client, database, version):
@@ -42,7 +48,11 @@ def of_users(client, database, version):
         return {}
     found = {}
     for user in documents(client, database):
-        name, scheme, function = user["_id"].partition(":")[2], user.get("password_scheme"), user.get("pbkdf2_prf", "sha")
+        name, scheme, function = (
+            user["_id"].partition(":")[2],
+            user.get("password_scheme"),
+            user.get("pbkdf2_prf", "sha"),
+        )
         if scheme == "simple+pbkdf2" and version < WRAPPED_SINCE:
             found[name] = UNREADABLE.format(scheme, WRAPPED_SINCE)
         elif scheme == "pbkdf2" and function != "sha" and version < READS_BOTH:

@@ -92,10 +92,14 @@ class CloudantObserver(Observer):
 
     def _configuration(self):
         # type: () -> Found
-        found = ini.effective([live_file.read(path) for path in config.ini_files(self.etc, ("local",))], self.client.api())
+        found = ini.effective(
+            [live_file.read(path) for path in config.ini_files(self.etc, ("local",))], self.client.api()
+        )
         if not found:
             raise FleetError("No settings were found in the ini files of {0}".format(self.etc))
-        settings = {name: value for name, value in _labelled(found).items() if name in self.baseline.get("settings", [name])}
+        settings = {
+            name: value for name, value in _labelled(found).items() if name in self.baseline.get("settings", [name])
+        }
         return {"settings": settings, "administrators": _administrators(found)}
 
     def _anonymous(self):
@@ -203,7 +207,9 @@ class CouchdbObserver(CloudantObserver):
         configured = ini.effective(texts, config.LAST_KEY_WINS)
         observed["configured"] = {label(name): digest(value) for name, value in configured.items()}
         observed["keys_by_file"] = _keys_by_file(erlang.ini_files(self.etc, arguments))
-        observed["unsaved"] = [label(name) for name in set(saved) | set(self._live) if saved.get(name) != self._live.get(name)]
+        observed["unsaved"] = [
+            label(name) for name in set(saved) | set(self._live) if saved.get(name) != self._live.get(name)
+        ]
         return observed
 
     def _reported(self):
@@ -254,7 +260,11 @@ class CouchdbObserver(CloudantObserver):
     def _unreadable(self, version):
         # type: (Version) -> Found
         database = self._live.get(("chttpd_auth", "authentication_db"), "_users")
-        return {"logins": dict(native(logins.of_users(self.client, database, version)), **logins.of_administrators(self._live, version))}
+        return {
+            "logins": dict(
+                native(logins.of_users(self.client, database, version)), **logins.of_administrators(self._live, version)
+            )
+        }
 
     def predict(self, now):
         # type: (Found) -> Found
@@ -279,7 +289,9 @@ class CouchdbObserver(CloudantObserver):
         if "jobs" in now:
             found["jobs"] = jobs.after_restart(now)
         if target != version and not target_defaults:
-            cause = "its default.ini is not on the node yet, so the comparison after the start will name any that changed"
+            cause = (
+                "its default.ini is not on the node yet, so the comparison after the start will name any that changed"
+            )
             found["findings"] = found.get("findings", []) + [not_checked("the defaults of the other version", cause)]
         if logins.reads_fewer(target, version):
             found.update(self._unreadable(target))
@@ -305,7 +317,9 @@ class CouchdbObserver(CloudantObserver):
         """Return the arguments and variables of the next start, with pending edits of vm.args."""
         found = {name: value for name, value in now["settings"].items() if not name.startswith("[")}
         if self.processes:
-            if restart.is_newer(self.config_files()[0], self.processes[0]["started"]):  # otherwise a launcher adds what it lacks
+            if restart.is_newer(
+                self.config_files()[0], self.processes[0]["started"]
+            ):  # otherwise a launcher adds what it lacks
                 found = {name: value for name, value in found.items() if not name.startswith("vm.args ")}
             flags = procfs.environment(self.processes[0]["pid"], "ERL_") or {}
             found.update(erlang.settings(erlang.next_arguments(live_file.read(self.config_files()[0]), flags)))
@@ -355,7 +369,11 @@ class CouchdbObserver(CloudantObserver):
         # type: (str, Found) -> bool
         """Return whether an operator edited a setting that governs a kind."""
         for difference in rule.differences(self.baseline, after):
-            if difference.kind == "settings" and re.search(CAUSES[kind], difference.name) and self.is_edit(difference, after):
+            if (
+                difference.kind == "settings"
+                and re.search(CAUSES[kind], difference.name)
+                and self.is_edit(difference, after)
+            ):
                 return True
         return False
 
@@ -373,7 +391,11 @@ def _keys_by_file(paths):
 
 def _administrators(settings):
     # type: (Settings) -> Dict[str, str]
-    return {key: rule.ADMINISTRATOR for (section, key), value in settings.items() if section == "admins" and value != DELETED}
+    return {
+        key: rule.ADMINISTRATOR
+        for (section, key), value in settings.items()
+        if section == "admins" and value != DELETED
+    }
 
 
 def _labelled(settings):
@@ -396,7 +418,9 @@ def _described(settings, default_ini, version):
     # type: (Settings, str, Version) -> Found
     """Return settings, defaults and administrators. The former formats are left out, because findings of their own cover them."""
     ours = [name for name, value in FORMATS if settings.get(name) == value]
-    applying = {name: value for name, value in defaults.applying(default_ini, version, settings).items() if name not in ours}
+    applying = {
+        name: value for name, value in defaults.applying(default_ini, version, settings).items() if name not in ours
+    }
     return {
         "settings": _labelled({name: value for name, value in settings.items() if name not in ours}),
         "defaults": _labelled(applying),

@@ -57,7 +57,9 @@ class CouchdbReads(answers.Source):
                 failure = error
                 continue
             if ids:
-                yield answers.Read('documents of "{0}"'.format(database), "document", {"database": database, "ids": ids})
+                yield answers.Read(
+                    'documents of "{0}"'.format(database), "document", {"database": database, "ids": ids}
+                )
         if failure:
             raise failure
 
@@ -150,7 +152,9 @@ class CouchdbReads(answers.Source):
         """Return DELETED or the suffix of its shards, which holds its creation time, for each database that the shard map knows."""
         if self._client.api() < NODE_PROXY:
             return {}
-        listing = self._client.node_local("POST", "_local", ["_dbs", "_all_docs"], "?include_docs=true", {"keys": databases})
+        listing = self._client.node_local(
+            "POST", "_local", ["_dbs", "_all_docs"], "?include_docs=true", {"keys": databases}
+        )
         incarnations = {}
         for row in self._rows(listing):
             if row.get("doc"):

@@ -22,7 +22,13 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 Route = collections.namedtuple("Route", ["since", "until", "restricted", "instead"])
 """The versions that add it, remove it and reserve it for administrators, and what a client can use in the others."""
-DATABASE, DOCUMENT, WRITE, NODE_PORT, NODE_DATABASE = "/DB", "/DB/DOC", "/DB/DOC (writes)", "the node-local port", "/_node/NODE/DB"
+DATABASE, DOCUMENT, WRITE, NODE_PORT, NODE_DATABASE = (
+    "/DB",
+    "/DB/DOC",
+    "/DB/DOC (writes)",
+    "the node-local port",
+    "/_node/NODE/DB",
+)
 DESIGN = "/DB/_design/DDOC/"
 LISTINGS = ("/_all_dbs", "/_dbs_info")
 """Restricted only with [chttpd] admin_only_all_dbs."""
@@ -172,7 +178,9 @@ def endpoint(method, path):
     parts = [part for part in path.replace("_design%2F", "_design/").split("/") if part] or [""]
     first = "/" + parts[0]
     if first == "/_node":
-        return _first_known(["/_node/NODE/" + "/".join(parts[2:4]), "/_node/NODE/" + "/".join(parts[2:3]), NODE_DATABASE])
+        return _first_known(
+            ["/_node/NODE/" + "/".join(parts[2:4]), "/_node/NODE/" + "/".join(parts[2:3]), NODE_DATABASE]
+        )
     if first in ROUTES:
         return _first_known(["{0} {1}".format(method, first), first])
     if parts[1:2] == ["_partition"] and parts[5:6] == ["_nouveau"]:

@@ -123,7 +123,11 @@ def _status(client, path):
 def predict(now, target):
     # type: (Dict[str, Any], Tuple[int, ...]) -> Dict[str, str]
     """Return the features without the indexes whose service a rollback's version lacks."""
-    lost = [name for name, index in now["search_indexes"].items() if target < SINCE[index["feature"]] <= tuple(now["version"])]
+    lost = [
+        name
+        for name, index in now["search_indexes"].items()
+        if target < SINCE[index["feature"]] <= tuple(now["version"])
+    ]
     return {name: state for name, state in now["features"].items() if name not in lost}
 
 
@@ -132,7 +136,9 @@ def left_behind(before, version):
     """Announce that an older version may list fewer features, apart from the search services that it supports."""
     if version >= tuple(before.get("version", ())):
         return []
-    kept = [FEATURE.format(name) for name, since in SINCE.items() if since <= version] + list(before.get("search_indexes", ()))
+    kept = [FEATURE.format(name) for name, since in SINCE.items() if since <= version] + list(
+        before.get("search_indexes", ())
+    )
     return [{"kind": "features", "name": name} for name in before.get("features", ()) if name not in kept]
 
 
@@ -143,7 +149,9 @@ def findings(indexes, features):
         names = sorted(name for name, index in indexes.items() if index["feature"] == feature)
         if names:
             works = any(features.get(name) == rule.RUNS for name in names)
-            state = "which this run neither upgrades nor restarts" if works else "which does not answer their queries now"
+            state = (
+                "which this run neither upgrades nor restarts" if works else "which does not answer their queries now"
+            )
             message = "Design documents use {0}, {1}: {2}".format(service, state, name_list(names, 5))
             remedy = "check that {0} runs, in a version that works with both versions of CouchDB".format(service)
             found.append({"id": "search-used", "severity": "warning", "message": message, "remedy": remedy})

@@ -138,7 +138,9 @@ def effective(config, version):
         values = [config.get(candidate, {}).get(key) for candidate in sections]
         values += [later[since] for since in sorted(later, reverse=True) if version >= since]
         value = next((text for text in values if text or text == default), default)
-        found[name] = ", ".join(re.findall(r"(\w+)_authentication_handler", value)) or EQUIVALENT.get(key, {}).get(value, value)
+        found[name] = ", ".join(re.findall(r"(\w+)_authentication_handler", value)) or EQUIVALENT.get(key, {}).get(
+            value, value
+        )
     if "erlang" in config.get("native_query_servers", {}):
         found["native_query_servers/enable_erlang_query_server"] = "true"
     if "jwt" not in found["chttpd/authentication_handlers"]:
@@ -176,7 +178,11 @@ def _config_path(client):
     # type: (Any) -> str
     if client.api() >= LOCAL_ALIAS:
         return "/_node/_local/_config"
-    return url_path("_node", client.membership()["all_nodes"][0], "_config") if is_clustered(client.welcome()) else "/_config"
+    return (
+        url_path("_node", client.membership()["all_nodes"][0], "_config")
+        if is_clustered(client.welcome())
+        else "/_config"
+    )
 
 
 def _engine(client):

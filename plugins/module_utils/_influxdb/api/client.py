@@ -45,7 +45,9 @@ def connect(params):
     # type: (Dict[str, Any]) -> Client
     """Build a client from the module's parameters, without sending a request."""
     _check_library()
-    return Client(_transport(params, params["username"]), connection.base_url(params), _transport(params, None), params["timeout"])
+    return Client(
+        _transport(params, params["username"]), connection.base_url(params), _transport(params, None), params["timeout"]
+    )
 
 
 def _check_library():
@@ -157,7 +159,11 @@ class Client(query.QueryReader):
     def execute(self, text, shown):
         # type: (str, str) -> None
         """Execute a statement that may contain a password. It is sent in the body, and errors quote ``shown`` instead."""
-        request = {"method": "POST", "data": query.encode_form({"q": text}), "headers": dict(query.FORM, Accept="application/json")}
+        request = {
+            "method": "POST",
+            "data": query.encode_form({"q": text}),
+            "headers": dict(query.FORM, Accept="application/json"),
+        }
         query.retried(lambda: list(query.parse_series(self._request(**request), shown)), self._patience)
 
     def tables(self, text, database, **options):
@@ -210,5 +216,8 @@ def _status_error(url, code, text):
     if "HTTPS server" in text:
         return FleetError("{0} uses HTTPS".format(url), "plain HTTP", "set ssl to true", reason="tls")
     return FleetError(
-        "{0} responded with {1}: {2}".format(url, code, text), "a successful response", "check the server's log", reason="server"
+        "{0} responded with {1}: {2}".format(url, code, text),
+        "a successful response",
+        "check the server's log",
+        reason="server",
     )

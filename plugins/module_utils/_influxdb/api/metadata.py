@@ -63,7 +63,9 @@ def _complete(info, client, gather, has_user):
             info["members_error"] = problem_of(error)
     if "measurements" in gather:
         names = [row["name"] for row in client.query(u"SHOW DATABASES") if row["name"] != INTERNAL]
-        info["measurements"] = {name: [row["name"] for row in client.query(u"SHOW MEASUREMENTS", database=name)] for name in names}
+        info["measurements"] = {
+            name: [row["name"] for row in client.query(u"SHOW MEASUREMENTS", database=name)] for name in names
+        }
     return info
 
 

@@ -40,7 +40,11 @@ ARGUMENTS = {
     "token": {"type": "str", "no_log": True},
     "timeout": {"type": "int", "default": 30},
 }  # type: Dict[str, Dict[str, Any]]
-SIZES = {"cache": ("tsm1_cache", "memBytes"), "files": ("tsm1_filestore", "diskBytes"), "series": ("shard", "seriesCreate")}
+SIZES = {
+    "cache": ("tsm1_cache", "memBytes"),
+    "files": ("tsm1_filestore", "diskBytes"),
+    "series": ("shard", "seriesCreate"),
+}
 
 
 class Api(QueryReader):
@@ -57,7 +61,9 @@ class Api(QueryReader):
         self._headers.update(basic_auth(params["username"], params["password"]))
         ping = self._probe.request(self._timeout)
         if ping.error.startswith(OTHER_CERTIFICATE):
-            remedy = "if the file was renewed since the start, restart the service so that it serves the new certificate"
+            remedy = (
+                "if the file was renewed since the start, restart the service so that it serves the new certificate"
+            )
             raise FleetError("At {0}, {1}".format(self._url, ping.error), remedy=remedy, reason="api-tls")
         if not self._probe.passes(ping):
             raise self._unreachable(describe(ping))
@@ -79,7 +85,11 @@ class Api(QueryReader):
             rows = self.query(u"SHOW STATS FOR '{0}'".format(module)) if self.version >= [1, 0] else []
         except QueryFailed:
             return {}
-        return {to_native((row["_tags"] or {}).get("path", "")).rpartition("/")[2]: row[column] for row in rows if column in row}
+        return {
+            to_native((row["_tags"] or {}).get("path", "")).rpartition("/")[2]: row[column]
+            for row in rows
+            if column in row
+        }
 
     def started(self):
         # type: () -> List[Any]
@@ -93,7 +103,9 @@ class Api(QueryReader):
         # type: (Dict[str, str]) -> Iterator[bytes]
         """Versions before 0.13 accept only GET."""
         form = encode_form(params)
-        method, path, body = ("GET", "/query?" + to_native(form), None) if self.version < [0, 13] else ("POST", "/query", form)
+        method, path, body = (
+            ("GET", "/query?" + to_native(form), None) if self.version < [0, 13] else ("POST", "/query", form)
+        )
         return self._request(method, path, body)
 
     def _request(self, method, path, body=None):
@@ -110,4 +122,8 @@ class Api(QueryReader):
 
     def _unreachable(self, cause):
         # type: (str) -> FleetError
-        return FleetError("InfluxDB does not respond at {0}: {1}".format(self._url, cause), remedy="check its log", reason="unreachable")
+        return FleetError(
+            "InfluxDB does not respond at {0}: {1}".format(self._url, cause),
+            remedy="check its log",
+            reason="unreachable",
+        )

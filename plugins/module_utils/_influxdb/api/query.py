@@ -24,7 +24,17 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native, to_
 from ..._errors import FleetError
 
 try:
-    from typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
+    from typing import (  # noqa: F401 (read by type comments)
+        Any,
+        Callable,
+        Dict,
+        Iterable,
+        Iterator,
+        List,
+        Optional,
+        Sequence,
+        Tuple,
+    )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -34,7 +44,9 @@ READ_SIZE = 1 << 16
 
 LIMIT = re.compile(r"limit exceed|max.select|timeout|timed out|too large|query interrupted", re.IGNORECASE)
 BUSY = re.compile(r"max.concurrent.queries")
-DENIED = re.compile(r"error authorizing|not authorized|(authorization|authentication) (failed|credentials)|requires admin")
+DENIED = re.compile(
+    r"error authorizing|not authorized|(authorization|authentication) (failed|credentials)|requires admin"
+)
 UNQUOTABLE = re.compile(u"[\r\0\ufffd]")
 """What InfluxQL cannot express: its scanner changes the first two, and the third stands for invalid UTF-8."""
 LISTING = re.compile(r"SHOW |SELECT ")
@@ -64,7 +76,9 @@ class QueryFailed(FleetError):
 def credentials_error(error, server="The server"):
     # type: (str, str) -> FleetError
     remedy = "set username and password to those of a user created WITH ALL PRIVILEGES"
-    return FleetError("{0} refuses the credentials: {1}".format(server, error), "an administrator", remedy, reason="credentials")
+    return FleetError(
+        "{0} refuses the credentials: {1}".format(server, error), "an administrator", remedy, reason="credentials"
+    )
 
 
 class Row(dict):  # type: ignore[type-arg]
@@ -259,7 +273,11 @@ def _raise_first_error(document, results, statement):
 
 def rows_of(series):
     # type: (Iterable[Dict[str, Any]]) -> Iterator[Row]
-    return (Row(zip(one["columns"], values), _name=one.get("name"), _tags=one.get("tags")) for one in series for values in one["values"])
+    return (
+        Row(zip(one["columns"], values), _name=one.get("name"), _tags=one.get("tags"))
+        for one in series
+        for values in one["values"]
+    )
 
 
 def quote(*names):

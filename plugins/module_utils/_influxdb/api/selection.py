@@ -21,7 +21,16 @@ from .metadata import version_tuple
 from .query import UNQUOTABLE, quote, read_in_parts
 
 try:
-    from typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import (  # noqa: F401 (read by type comments)
+        Any,
+        Callable,
+        Dict,
+        Iterable,
+        Iterator,
+        List,
+        Optional,
+        Tuple,
+    )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -32,7 +41,9 @@ SHORTEST = 10**6
 SERIES_LIMIT = "max-select-series"
 
 
-class Selection(collections.namedtuple("Selection", "database policy measurement start end tests sample is_exact casts")):
+class Selection(
+    collections.namedtuple("Selection", "database policy measurement start end tests sample is_exact casts")
+):
     """start, and the exclusive end: nanoseconds. tests: tuples (tag, position, characters, is_in). sample: the tags of some series.
 
     is_exact: times are sent in nanoseconds. casts: tags are told from fields of the same name. Both need InfluxDB 1.0.
@@ -76,7 +87,10 @@ class Selection(collections.namedtuple("Selection", "database policy measurement
         """Return two selections that together equal this one and share the sample; none if its series are all alike."""
         test = _divider(sample)
         return [
-            self._replace(tests=self.tests + (test + (is_in,),), sample=tuple(tags for tags in sample if _has(tags, *test) == is_in))
+            self._replace(
+                tests=self.tests + (test + (is_in,),),
+                sample=tuple(tags for tags in sample if _has(tags, *test) == is_in),
+            )
             for is_in in ((True, False) if test[2] else ())
         ]
 
@@ -161,7 +175,9 @@ def pattern(tests):
         required = [set(characters) for position, characters, is_in in tests if position == at and is_in]
         excluded = set(u"".join(characters for position, characters, is_in in tests if position == at and not is_in))
         listed = set.intersection(*required) - excluded if required else excluded
-        escaped = u"".join(one if one.isalnum() or one > u"\x7f" else u"\\x{0:02x}".format(ord(one)) for one in sorted(listed))
+        escaped = u"".join(
+            one if one.isalnum() or one > u"\x7f" else u"\\x{0:02x}".format(ord(one)) for one in sorted(listed)
+        )
         rest = u".{{{0}}}[{1}{2}]{3}".format(at - before - 1, u"" if required else u"^", escaped, rest)
         may_end = may_end and not required
         if may_end:

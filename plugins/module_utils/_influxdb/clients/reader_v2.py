@@ -48,7 +48,9 @@ class V2Reader(Reader):
         # type: (float) -> Dict[str, Any]
         horizons = []
         if self.started > since:
-            horizons.append(new_horizon(self.started, "2.x has no request log, and its counters begin with the server's start"))
+            horizons.append(
+                new_horizon(self.started, "2.x has no request log, and its counters begin with the server's start")
+            )
         return new_usage(self.counters(), [self.counter_source()], horizons=horizons)
 
     def counters(self):

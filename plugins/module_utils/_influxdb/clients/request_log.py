@@ -74,7 +74,9 @@ def _request(start, parts):
             last_part, status, agent = end.groups()
             hosts, user, method, uri = start.group("hosts", "user", "method", "uri")
             form = "\n".join(parts[:index] + [last_part])
-            return Request(_seconds(start.group("time")), hosts, _given(user), method, uri, form, int(status), _given(agent))
+            return Request(
+                _seconds(start.group("time")), hosts, _given(user), method, uri, form, int(status), _given(agent)
+            )
     return None
 
 

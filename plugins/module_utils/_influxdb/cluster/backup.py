@@ -98,7 +98,11 @@ def _take_backup(dest, program, meta, written, now):
     # type: (str, InfluxdCtl, Any, List[Found], int) -> Found
     """Take the backup and return the marker's content."""
     make_empty(dest)
-    result = program.run(dest, "a backup of the whole cluster", "check that every data node is up and the disk is not full, and run again")
+    result = program.run(
+        dest,
+        "a backup of the whole cluster",
+        "check that every data node is up and the disk is not full, and run again",
+    )
     if not any(name.endswith(".manifest") for name in list_dir(dest)):
         raise FleetError(
             "influxd-ctl ended without an error and left no backup: {0}".format(failure_text(result)),
@@ -113,7 +117,9 @@ def _take_backup(dest, program, meta, written, now):
     if missing:
         raise broken(dest, "it lacks the points of shards that the cluster has: {0}".format(name_list(missing)))
     # Early versions of InfluxDB Enterprise report no sizes, so only the backup shows which shards have points.
-    unsized = [one for one in shards if one["database"] != INTERNAL and all(owner["size"] is None for owner in one["owners"])]
+    unsized = [
+        one for one in shards if one["database"] != INTERNAL and all(owner["size"] is None for owner in one["owners"])
+    ]
     written += [shard for shard in unsized if shard["id"] in found["numbers"] and shard not in written]
     found["unconfirmed"] = [shard["id"] for shard in unsized if shard["id"] not in found["numbers"]]
     places = [{key: shard[key] for key in ("database", "retention_policy", "start", "expires")} for shard in written]
@@ -130,7 +136,9 @@ def written_shards(meta):
 def _is_written(owners, silent):
     # type: (List[Found], Set[str]) -> bool
     """Return whether a shard may have points. A data node that is down reports no size."""
-    return any(owner["size"] for owner in owners) or (bool(owners) and all(owner["address"] in silent for owner in owners))
+    return any(owner["size"] for owner in owners) or (
+        bool(owners) and all(owner["address"] in silent for owner in owners)
+    )
 
 
 def verify(dest):

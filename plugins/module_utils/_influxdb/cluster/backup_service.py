@@ -117,4 +117,8 @@ def connect(target):
     # type: (Found) -> Any
     """Return a socket, through SSH if the controller needs that."""
     host, port = target["host"].strip("[]"), target["port"]
-    return routing.connect(host, port, CONNECT_TIMEOUT) if routing.current() else socket.create_connection((host, port), CONNECT_TIMEOUT)
+    return (
+        routing.connect(host, port, CONNECT_TIMEOUT)
+        if routing.current()
+        else socket.create_connection((host, port), CONNECT_TIMEOUT)
+    )

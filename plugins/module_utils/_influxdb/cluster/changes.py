@@ -48,7 +48,9 @@ class AdminMetaNode(meta.MetaNode):
         """Remove a member. force: although it is down. Without force, a meta node can only remove itself."""
         address, raft = member["address"], member["tcp_address"]
         if member["kind"] == "data":
-            self._change(["remove-data"] + ["-force"] * force + [address], "/remove-data", addr=address, force=str(force).lower())
+            self._change(
+                ["remove-data"] + ["-force"] * force + [address], "/remove-data", addr=address, force=str(force).lower()
+            )
         elif force:
             arguments = ["remove-meta", "-force", "-tcpAddr", raft, "-y", address]
             self._change(arguments, "/remove", httpAddr=address, tcpAddr=raft, force="true")
@@ -59,7 +61,13 @@ class AdminMetaNode(meta.MetaNode):
         # type: (int, str, str) -> None
         """Copy a shard between data nodes, and return when the copy has ended."""
         try:
-            self._change(["copy-shard", source, destination, str(shard)], "/copy-shard", src=source, dest=destination, shard=str(shard))
+            self._change(
+                ["copy-shard", source, destination, str(shard)],
+                "/copy-shard",
+                src=source,
+                dest=destination,
+                shard=str(shard),
+            )
         except FleetError as error:
             if "opening shard previously failed" not in str(error):
                 raise
@@ -86,7 +94,9 @@ class AdminMetaNode(meta.MetaNode):
             return
         if not os.access(self._params["program"], os.X_OK):
             raise FleetError(
-                "Changing this cluster needs influxd-ctl, but {0} is not executable on this host".format(self._params["program"]),
+                "Changing this cluster needs influxd-ctl, but {0} is not executable on this host".format(
+                    self._params["program"]
+                ),
                 remedy="delegate to a meta node, or set program",
                 reason="no-command",
             )
@@ -106,7 +116,9 @@ class AdminMetaNode(meta.MetaNode):
         if self._params["method"] != "auto":
             return bool(self._params["method"] == "http")
         own = self.status()["version"]
-        return any(is_open_cluster(version or "") for version in ([own] if own else [one["version"] for one in self.members()]))
+        return any(
+            is_open_cluster(version or "") for version in ([own] if own else [one["version"] for one in self.members()])
+        )
 
     def _change(self, arguments, path, **form):
         # type: (List[str], str, str) -> None
@@ -116,6 +128,12 @@ class AdminMetaNode(meta.MetaNode):
         environ = {"SSL_CERT_FILE": self._params["ca_path"]} if self._params["ca_path"] else {}
         argv = command_line(self._params) + arguments
         try:
-            execute(argv, self._params["timeout"], lambda line: run_command(line, environ), "", "see the logs of the meta nodes")
+            execute(
+                argv,
+                self._params["timeout"],
+                lambda line: run_command(line, environ),
+                "",
+                "see the logs of the meta nodes",
+            )
         except FleetError as error:
             raise FleetError(str(error), reason="server")

@@ -53,7 +53,9 @@ def read_cluster(params, connect, clock=time.time, sleep=time.sleep, data_nodes=
             _confirm_versions(members, nodes, direct, named)
             problems = _member_problems(nodes, leader, members)
             history.append(_versions(members))
-            is_unsettled = any(problem["id"] != "meta-unreached" for problem in problems) or not _is_stable(history, leader)
+            is_unsettled = any(problem["id"] != "meta-unreached" for problem in problems) or not _is_stable(
+                history, leader
+            )
             if not is_unsettled or clock() >= end:
                 break
         sleep(PAUSE)
@@ -98,7 +100,9 @@ def _membership_problems(checked, responding):
         problems.append(_problem("member-detached", message, [address], databases))
     for address, cause in sorted(checked.unknown.items()):
         if address in responding:
-            message = "Could not check whether {0} has joined its cluster: {1}. What to do: wait a minute, then see its log"
+            message = (
+                "Could not check whether {0} has joined its cluster: {1}. What to do: wait a minute, then see its log"
+            )
             problems.append(_problem("member-unchecked", message.format(address, cause.rstrip(".")), [address]))
     return problems
 
@@ -176,7 +180,9 @@ def _select_leader(nodes):
     queried = ", ".join("{0}:{1}".format(node["host"], node["port"]) for node in nodes)
     known = sorted({node["leader"] for node in reached if node["leader"]})
     if known:
-        found = "The leader of the meta nodes, {0}, is not among those that respond ({1})".format(" or ".join(known), queried)
+        found = "The leader of the meta nodes, {0}, is not among those that respond ({1})".format(
+            " or ".join(known), queried
+        )
         remedy = "list every meta node in meta_nodes; if the leader is listed, start it or wait for an election"
     else:
         found = "The meta nodes have no leader (queried: {0})".format(queried)
@@ -195,7 +201,12 @@ def _versions(members):
 
 def _problem(name, message, members=(), databases=()):
     # type: (str, str, Iterable[str], Iterable[str]) -> Found
-    return {"id": name, "message": message.rstrip(".") + ".", "members": sorted(members), "databases": sorted(databases)}
+    return {
+        "id": name,
+        "message": message.rstrip(".") + ".",
+        "members": sorted(members),
+        "databases": sorted(databases),
+    }
 
 
 def _member_problems(nodes, leader, members):
@@ -232,7 +243,9 @@ def _member_problems(nodes, leader, members):
             "Members that report no version: {0}. They are down, or have been up for less than a minute. "
             "What to do: start them, or wait. If a data node runs and stays silent, {1}"
         )
-        problems.append(_problem("member-silent", message.format(name_list(sorted(silent)), membership.REATTACH), silent))
+        problems.append(
+            _problem("member-silent", message.format(name_list(sorted(silent)), membership.REATTACH), silent)
+        )
     return problems
 
 
@@ -255,10 +268,14 @@ def _shard_problems(shards, lost, data_node_count):
     problems = []
     if incomplete:
         lacking = sorted({address for _number, address in lost})
-        words = "are missing on their owner {0}, which returns incomplete results. {1}".format(name_list(lacking), REBALANCE)
+        words = "are missing on their owner {0}, which returns incomplete results. {1}".format(
+            name_list(lacking), REBALANCE
+        )
         problems.append(dict(_shard_problem("shard-copy-lost", incomplete, shards, words), members=lacking))
     if under_replicated:
-        problems.append(_shard_problem("shard-copies-missing", under_replicated, shards, "are under-replicated. " + REBALANCE))
+        problems.append(
+            _shard_problem("shard-copies-missing", under_replicated, shards, "are under-replicated. " + REBALANCE)
+        )
     if unreplicated:
         words = "have one replica and are unavailable while its data node is down. What to do: accept that, or copy them first"
         problems.append(_shard_problem("shard-copy-single", unreplicated, shards, words))

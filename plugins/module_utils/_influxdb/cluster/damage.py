@@ -30,7 +30,9 @@ def confirmed_losses(nodes, shards):
     """Return the lost replicas that their owners confirm, because a copy overwrites the files of a replica that exists."""
     lost = lost_replicas(shards)
     addresses = {address for _number, address in lost}
-    return lost - {(int(row["tags"]["id"]), address) for address in addresses for row in nodes.statistics(address, "shard")}
+    return lost - {
+        (int(row["tags"]["id"]), address) for address in addresses for row in nodes.statistics(address, "shard")
+    }
 
 
 def damaged_replicas(nodes, shards, sleep, now):
@@ -49,7 +51,9 @@ def damaged_replicas(nodes, shards, sleep, now):
     }
     found = Comparison(nodes, shards, sleep).run([pair for some in pairs.values() for pair in some])
     if found.unread:
-        raise FleetError(min(found.unread.values()), remedy="check data_nodes and data_password", reason="replica-unread")
+        raise FleetError(
+            min(found.unread.values()), remedy="check data_nodes and data_password", reason="replica-unread"
+        )
     return lost.union(replica for replica, some in pairs.items() if some and all(pair in found.lacks for pair in some))
 
 

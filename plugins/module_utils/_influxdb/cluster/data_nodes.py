@@ -75,7 +75,9 @@ class DataNodes(object):
                 return []
             return None
         if response.status_code != 200 or not response.content.strip():
-            raise FleetError("{0} returned status {1} and no result".format(self.url(address), response.status_code), reason="server")
+            raise FleetError(
+                "{0} returned status {1} and no result".format(self.url(address), response.status_code), reason="server"
+            )
         # SHOW DATABASES alone would succeed for a user who is no administrator, and leave out databases.
         tables = query.parse_series([response.content], "SHOW DATABASES")
         return [row["name"] for row in query.rows_of(tables) if row["_name"] == "databases"]

@@ -69,7 +69,9 @@ class InfluxdCtl(object):
         if params.get("database"):
             # The vendor's migration guide has -portable, its command reference does not.
             replicas = ["-newrf", str(params["replication"])] if params["replication"] else []
-            self.options = (["-portable"] if "portable" in options else []) + ["-db", os_path(params["database"])] + replicas
+            self.options = (
+                (["-portable"] if "portable" in options else []) + ["-db", os_path(params["database"])] + replicas
+            )
         self._command = [command] + self.options
 
     def require_usable(self, meta, path):
@@ -80,11 +82,15 @@ class InfluxdCtl(object):
         except FleetError as error:
             if error.facts["reason"] != "credentials":
                 raise
-            by_hand = self._program + ["-auth-type", "basic", "-user", "USER", "-pwd", "PASSWORD"] + self._command + [path]
+            by_hand = (
+                self._program + ["-auth-type", "basic", "-user", "USER", "-pwd", "PASSWORD"] + self._command + [path]
+            )
             raise FleetError(
                 "The meta nodes require authentication, and influxd-ctl would show the password to every user of this host",
                 "meta nodes with auth-enabled = false in [meta]",
-                "to accept that, run it manually (the backup directory must exist): {0}".format(path_text(" ".join(by_hand))),
+                "to accept that, run it manually (the backup directory must exist): {0}".format(
+                    path_text(" ".join(by_hand))
+                ),
                 reason="credentials",
             )
         if not status["leader"]:
@@ -98,4 +104,6 @@ class InfluxdCtl(object):
     def run(self, path, expected, remedy):
         # type: (str, str, str) -> Any
         """Run the command. The caller must verify its effect."""
-        return execute(self._program + self._command + [path], self._timeout, self._run_command, expected, remedy, STALL_TIMEOUT)
+        return execute(
+            self._program + self._command + [path], self._timeout, self._run_command, expected, remedy, STALL_TIMEOUT
+        )

@@ -50,7 +50,9 @@ class LocalReader(object):
         if key not in self._columns:
             found = {}  # type: Dict[str, Set[str]]
             for table in self._tables(u"SHOW FIELD KEYS FROM {0}./.*/".format(quote(key[1])), key[0]):
-                found.setdefault(table["name"], set()).update(quote(name) + u"::" + kind for name, kind in table["values"])
+                found.setdefault(table["name"], set()).update(
+                    quote(name) + u"::" + kind for name, kind in table["values"]
+                )
             self._columns[key] = found
         return self._columns[key]
 

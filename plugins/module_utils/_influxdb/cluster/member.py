@@ -67,7 +67,9 @@ def _require_cluster_address(params, nodes):
     # type: (Found, Any) -> None
     """The meta nodes report these mistakes as "max message size exceeded", if at all."""
     host, _colon, port = params["address"].rpartition(":")
-    if not (host and port.isdigit()) or (params["kind"] == "data" and nodes.url(params["address"]).endswith(":" + port)):
+    if not (host and port.isdigit()) or (
+        params["kind"] == "data" and nodes.url(params["address"]).endswith(":" + port)
+    ):
         raise FleetError(
             "address is {0}".format(params["address"]),
             "HOST:PORT with the bind-address of a data node (8088, not its HTTP port) or the HTTP port of a meta node (8091)",
@@ -118,7 +120,9 @@ def _find(leader, params):
     # type: (Any, Found) -> Optional[Found]
     members = leader.members()
     if not members:
-        raise FleetError("The meta node shows no members, so it has lost its quorum", remedy="run again", reason="no-leader")
+        raise FleetError(
+            "The meta node shows no members, so it has lost its quorum", remedy="run again", reason="no-leader"
+        )
     named = [member for member in members if member["kind"] == params["kind"]]
     return next((member for member in named if member["address"].lower() == params["address"].lower()), None)
 
@@ -182,9 +186,12 @@ def _require_majority(leader, nodes, leaving):
             reason="last-meta",
         )
     if not has_majority(nodes, leader["raft_address"], leaving["tcp_address"] if leaving else "", True):
-        silent = set(leader["peers"]).difference(node["raft_address"] for node in nodes if node.get("leader") == leader["leader"])
+        silent = set(leader["peers"]).difference(
+            node["raft_address"] for node in nodes if node.get("leader") == leader["leader"]
+        )
         raise FleetError(
-            "The meta nodes would have no majority, because these do not respond or follow the leader: " + name_list(sorted(silent)),
+            "The meta nodes would have no majority, because these do not respond or follow the leader: "
+            + name_list(sorted(silent)),
             remedy="start them and list them in meta_nodes; remove those that are gone permanently first, with force",
             reason="meta-majority",
         )
@@ -199,8 +206,12 @@ def _require_joined(leader, nodes, address):
         return
     if known == [] and leader.shards():
         raise FleetError(
-            "{0} is listed as a member, but the server at {1} does not know the cluster's databases".format(address, nodes.url(address)),
-            remedy="check data_nodes. If this is the member and it has its data, {0}. Otherwise replace it".format(REATTACH),
+            "{0} is listed as a member, but the server at {1} does not know the cluster's databases".format(
+                address, nodes.url(address)
+            ),
+            remedy="check data_nodes. If this is the member and it has its data, {0}. Otherwise replace it".format(
+                REATTACH
+            ),
             reason="node-not-joined",
         )
 
@@ -217,7 +228,11 @@ def _require_empty(nodes, address, force, check_mode):
         if force:
             return []
         if check_mode and error.facts["reason"] == "unreachable":
-            return ["{0} does not respond. Check mode assumes that an earlier task starts it, without shards".format(address)]
+            return [
+                "{0} does not respond. Check mode assumes that an earlier task starts it, without shards".format(
+                    address
+                )
+            ]
         raise FleetError(
             "Cannot check that {0} has no shards. List its HTTP API in data_nodes, or set force if its data and wal directories "
             "are empty. {1}".format(address, error),
@@ -226,7 +241,9 @@ def _require_empty(nodes, address, force, check_mode):
     if shards:
         databases = sorted({shard["tags"]["database"] for shard in shards})
         raise FleetError(
-            "{0} already has {1}, in {2}".format(nodes.url(address), plural(len(shards), "shard"), name_list(databases)),
+            "{0} already has {1}, in {2}".format(
+                nodes.url(address), plural(len(shards), "shard"), name_list(databases)
+            ),
             "an empty node, because its shard ids would collide with the cluster's and mix databases",
             "check address and data_nodes, which may lead to a member under another name. A standalone server joins with its data "
             "through the playbook influxdb_to_enterprise",
@@ -238,7 +255,9 @@ def _require_empty(nodes, address, force, check_mode):
 def _require_running(member, meta_nodes, nodes):
     # type: (Found, List[Found], Any) -> None
     """Gossip forgets running members for seconds, so a member without a version is queried directly."""
-    if member["version"] or (nodes.version(member["address"]) if member["kind"] == "data" else _endpoints(member, meta_nodes)):
+    if member["version"] or (
+        nodes.version(member["address"]) if member["kind"] == "data" else _endpoints(member, meta_nodes)
+    ):
         return
     raise FleetError(
         "{0} reports no version and does not respond".format(member["address"]),

@@ -93,7 +93,9 @@ class MetaNode(object):
         # type: () -> List[Found]
         """Return all shards by id, with the state of each replica."""
         with self._understood("/show-shards"):
-            return sorted([_shard(row) for row in self._get("/show-shards?verbose=true") or []], key=lambda row: row["id"])
+            return sorted(
+                [_shard(row) for row in self._get("/show-shards?verbose=true") or []], key=lambda row: row["id"]
+            )
 
     def _get(self, path):
         # type: (str) -> Any
@@ -112,7 +114,12 @@ class MetaNode(object):
         """Return the status and body of the response."""
         with http_session.request_errors(self.url, SERVER):
             response = self._session.request(
-                method, self.url + path, data=form, headers=self._token(), timeout=self._params["timeout"], allow_redirects=False
+                method,
+                self.url + path,
+                data=form,
+                headers=self._token(),
+                timeout=self._params["timeout"],
+                allow_redirects=False,
             )
         self._version = response.headers.get("X-Influxdb-Version")
         return response.status_code, to_text(response.content, errors="surrogate_or_replace")

@@ -42,7 +42,9 @@ def is_quiet(shard, now):
     # type: (Found, str) -> bool
     """Return whether a shard is closed and idle. It may have deletions that a copy undoes, so the copy must be compared by value."""
     latest = parse_time(now) - QUIET * BILLION
-    return is_closed(shard, now) and all(copy["modified"] and parse_time(copy["modified"]) <= latest for copy in readable(shard))
+    return is_closed(shard, now) and all(
+        copy["modified"] and parse_time(copy["modified"]) <= latest for copy in readable(shard)
+    )
 
 
 class Placement(object):
@@ -61,7 +63,9 @@ class Placement(object):
         self._now = now
         self._owners = {}  # type: Dict[int, List[str]]
         # Shards with the fewest replicas come first.
-        self._shards = sorted(shards, key=lambda shard: (len(readable(shard)), -readable(shard)[0]["size"], shard["id"]))
+        self._shards = sorted(
+            shards, key=lambda shard: (len(readable(shard)), -readable(shard)[0]["size"], shard["id"])
+        )
         for shard in shards:
             self._owners[shard["id"]] = [owner["address"] for owner in shard["owners"]]
             for owner in readable(shard):

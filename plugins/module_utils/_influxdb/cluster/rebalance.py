@@ -76,7 +76,9 @@ class Rebalance(object):
         """Return the result of influxdb_cluster_rebalance."""
         cluster = self._assess()
         truncated = self._truncate(cluster, check_mode)
-        end = max(self._started + self._params["wait"], self._clock() + self._params["delay"] + 2 * QUIET if truncated else 0)
+        end = max(
+            self._started + self._params["wait"], self._clock() + self._params["delay"] + 2 * QUIET if truncated else 0
+        )
         placement = self._place(cluster)
         plan = placement.steps
         self._changed = bool(truncated)
@@ -141,7 +143,9 @@ class Rebalance(object):
         # type: (Found, bool) -> List[int]
         """Truncate the current shards if new ones would have more intact replicas, or would include an empty data node."""
         data_nodes = _data_nodes(cluster)
-        idle = set(data_nodes).difference(owner["address"] for shard in _user_shards(cluster) for owner in shard["owners"])
+        idle = set(data_nodes).difference(
+            owner["address"] for shard in _user_shards(cluster) for owner in shard["owners"]
+        )
         damaged = {number for number, _address in self._damaged}
         outgrown = [
             shard
@@ -159,8 +163,15 @@ class Rebalance(object):
         data_nodes = _data_nodes(cluster)
         unknown = [node for node in data_nodes if self._free_space and node not in self._free_space]
         if unknown:
-            raise FleetError("The option room lacks {0}".format(name_list(unknown)), "all data nodes, or none", "add them", reason="room")
-        placement = Placement([shard for shard in _user_shards(cluster) if readable(shard)], data_nodes, self._free_space, self._now())
+            raise FleetError(
+                "The option room lacks {0}".format(name_list(unknown)),
+                "all data nodes, or none",
+                "add them",
+                reason="room",
+            )
+        placement = Placement(
+            [shard for shard in _user_shards(cluster) if readable(shard)], data_nodes, self._free_space, self._now()
+        )
         placement.restore(self._damaged)
         placement.complete()
         if self._params["remove"]:
@@ -174,12 +185,18 @@ class Rebalance(object):
         """Return the steps that can be done now. Incomplete replicas go first, because they serve queries."""
         removals = [step for step in placement.steps if not step["destination"]]
         urgent = [step for step in removals if (step["shard"]["id"], step["source"]["address"]) in self._damaged]
-        return urgent or [step for step in placement.steps if is_cold(step["shard"], self._now()) or self._copies_early(step)]
+        return urgent or [
+            step for step in placement.steps if is_cold(step["shard"], self._now()) or self._copies_early(step)
+        ]
 
     def _copies_early(self, step):
         # type: (Found) -> bool
         """A missing replica does not wait hours for its shard to become cold, unless an early copy has failed."""
-        return step["action"] == COPY and not self._failed_copies[step["shard"]["id"]] and is_quiet(step["shard"], self._now())
+        return (
+            step["action"] == COPY
+            and not self._failed_copies[step["shard"]["id"]]
+            and is_quiet(step["shard"], self._now())
+        )
 
     def _run_round(self, steps):
         # type: (List[Found]) -> None
@@ -200,14 +217,23 @@ class Rebalance(object):
             elif step["action"] == MOVE:
                 removals.append(step)
         for address in sorted({step["source"]["address"] for step in removals}):
-            self._remove(leader, nodes, address, [step["shard"]["id"] for step in removals if step["source"]["address"] == address])
+            self._remove(
+                leader,
+                nodes,
+                address,
+                [step["shard"]["id"] for step in removals if step["source"]["address"] == address],
+            )
         if errors:
             raise errors[0]
 
     def _remove(self, leader, nodes, address, planned):
         # type: (Any, Any, str, List[int]) -> None
         """Remove a node's replicas of the planned shards, unless somebody else has removed them or all others meanwhile."""
-        numbers = [one["id"] for one in leader.shards() if one["id"] in planned and copy_of(one, address) and len(one["owners"]) > 1]
+        numbers = [
+            one["id"]
+            for one in leader.shards()
+            if one["id"] in planned and copy_of(one, address) and len(one["owners"]) > 1
+        ]
         self._warnings.update(require_redundant(leader, nodes, address, numbers))
         for number in numbers:
             remove_replica(leader, number, address)
@@ -237,7 +263,12 @@ class Rebalance(object):
             if errors or self._clock() > end:
                 return
             size = step["source"]["size"]
-            params = dict(self._params, host=leader["host"], port=leader["port"], timeout=self._params["timeout"] + size // SLOWEST)
+            params = dict(
+                self._params,
+                host=leader["host"],
+                port=leader["port"],
+                timeout=self._params["timeout"] + size // SLOWEST,
+            )
             try:
                 self._connect(params).copy_shard(step["shard"]["id"], step["source"]["address"], step["destination"])
             except FleetError as error:
@@ -293,7 +324,11 @@ def _health_problem(cluster, damaged):
     if len(cluster["versions"]) > 1:
         message = "The members of the cluster have several versions: {0}".format(name_list(sorted(cluster["versions"])))
         return FleetError(message, "one", "finish the upgrade of the cluster first", reason="cluster")
-    lost = [] if damaged is None else ["{0} of {1}".format(*one) for one in sorted(lost_replicas(cluster["shards"]) - damaged)]
+    lost = (
+        []
+        if damaged is None
+        else ["{0} of {1}".format(*one) for one in sorted(lost_replicas(cluster["shards"]) - damaged)]
+    )
     if lost:
         return FleetError(
             "The meta nodes cannot read these shards: {0}".format(name_list(lost)),
@@ -308,7 +343,11 @@ def _unread(shards):
     # type: (List[Found]) -> List[int]
     """Return the shards whose owners report no shard at all. Other unreadable shards were never written."""
     awake = {owner["address"] for shard in shards for owner in readable(shard)}
-    return [shard["id"] for shard in shards if shard["owners"] and not awake.intersection(owner["address"] for owner in shard["owners"])]
+    return [
+        shard["id"]
+        for shard in shards
+        if shard["owners"] and not awake.intersection(owner["address"] for owner in shard["owners"])
+    ]
 
 
 def _step_result(step):

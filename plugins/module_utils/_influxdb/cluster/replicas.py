@@ -41,7 +41,9 @@ RECHECKS = (0.5, 2.0)
 """Seconds before a difference is read again: a write does not reach all replicas at the same moment."""
 
 ACCEPT_DIFFERENT = "replica-differs"
-MISSED_DELETION = "if the values were deleted while the node that has them was down, repeat the DELETE or DROP statement"
+MISSED_DELETION = (
+    "if the values were deleted while the node that has them was down, repeat the DELETE or DROP statement"
+)
 REPAIR = MISSED_DELETION + (
     ". Otherwise wait for hinted handoff; if the difference stays, remove the incomplete replica (influxdb_cluster_shard, state absent) "
     "and run the playbook dbfleet.upgrade.influxdb_rebalance"
@@ -104,7 +106,9 @@ class Comparison(object):
         digests = self._read(pairs, scan.digests)
         for number, address in {(pair.shard, address) for pair in pairs for address in pair[1:] if address in digests}:
             self.values[number, address] += digests[address][number, "values"]
-        suspect = [pair for pair in self._undecided(pairs) if not _same(digests[pair.holder], digests[pair.other], pair.shard)]
+        suspect = [
+            pair for pair in self._undecided(pairs) if not _same(digests[pair.holder], digests[pair.other], pair.shard)
+        ]
         windows = [scan]
         while windows and self._undecided(suspect):
             window = windows.pop()
@@ -142,7 +146,11 @@ class Comparison(object):
 
     def _undecided(self, pairs):
         # type: (List[Pair]) -> List[Pair]
-        return [pair for pair in pairs if pair not in self.lacks and pair.holder not in self.unread and pair.other not in self.unread]
+        return [
+            pair
+            for pair in pairs
+            if pair not in self.lacks and pair.holder not in self.unread and pair.other not in self.unread
+        ]
 
     def _read(self, pairs, read):
         # type: (List[Pair], Callable[[str, Any], Any]) -> Found
@@ -188,7 +196,11 @@ class _Scan(collections.namedtuple("_Scan", ["part", "columns", "routing"])):
         def read(part):
             # type: (Any) -> None
             for number, key, row in self._rows(address, reader, part):
-                found.update(((row[0], key, column, value), number) for column, value in zip(self.columns, row[1:]) if value is not None)
+                found.update(
+                    ((row[0], key, column, value), number)
+                    for column, value in zip(self.columns, row[1:])
+                    if value is not None
+                )
                 if len(found) > WINDOW and self.part.end - self.part.start > SHORTEST:
                     raise _WindowFullError()
 
@@ -229,7 +241,11 @@ def require_equal(nodes, shards, accept, sleep, since=None):
     # type: (Any, List[Found], List[str], Callable[[float], Any], Optional[float]) -> Found
     """Compare the replicas after hinted handoff, and return the record. since: only what was written from this time (epoch) on."""
     if since is not None and since - LATENESS > time.time():
-        raise FleetError("compare_since is in the future, so nothing would be compared", "seconds since 1970", "correct it, or the clocks")
+        raise FleetError(
+            "compare_since is in the future, so nothing would be compared",
+            "seconds since 1970",
+            "correct it, or the clocks",
+        )
     await_delivery(nodes, shards, sleep)
     period = None if since is None else (int(since - LATENESS) * BILLION, int(time.time() + 1) * BILLION)
     record = compare_all(nodes, shards, sleep, period)
@@ -261,5 +277,7 @@ def compare_all(nodes, shards, sleep=time.sleep, period=None):
         "after": dict(counts),
         "differences": [found.lacks[pair] for pair in sorted(found.lacks)],
         "skipped": sorted(found.unread.values()),
-        "sentence": "Compared {0} in the replicas of {1}".format(plural(counts["values"], "value"), plural(counts["shards"], "shard")),
+        "sentence": "Compared {0} in the replicas of {1}".format(
+            plural(counts["values"], "value"), plural(counts["shards"], "shard")
+        ),
     }

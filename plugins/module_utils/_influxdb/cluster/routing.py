@@ -75,7 +75,9 @@ class Routing(object):
         found = []
         for start, end, group in self._spans:
             shard = group[(hashed or 0) % len(group)]
-            if (hashed is not None or len(group) == 1) and any(owner["address"] == address for owner in shard["owners"]):
+            if (hashed is not None or len(group) == 1) and any(
+                owner["address"] == address for owner in shard["owners"]
+            ):
                 found.append((start, end, shard["id"]))
         return found
 
@@ -83,4 +85,6 @@ class Routing(object):
 def _overlap(one, other):
     # type: (Found, Found) -> bool
     same_policy = (one["database"], one["retention_policy"]) == (other["database"], other["retention_policy"])
-    return one["group"] == other["group"] or (same_policy and one["start"] < other["end"] and other["start"] < one["end"])
+    return one["group"] == other["group"] or (
+        same_policy and one["start"] < other["end"] and other["start"] < one["end"]
+    )

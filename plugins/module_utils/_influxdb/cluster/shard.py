@@ -45,7 +45,9 @@ def set_copy(params, connect, check_mode, now, data_nodes=DataNodes):
         source = _source(shard, params["source"], now)
         if not check_mode:
             leader.copy_shard(shard["id"], source["address"], params["address"])
-            why = reject_bad_copy(leader, nodes, nodes.with_sizes(leader.shards()), (shard["id"], source, params["address"]))
+            why = reject_bad_copy(
+                leader, nodes, nodes.with_sizes(leader.shards()), (shard["id"], source, params["address"])
+            )
             if why:
                 raise FleetError(why, "a replica equal to its source", "run again", reason="copy-differs")
     return {"changed": True, "shard": _find(leader.shards(), params["shard"]), "warnings": warnings}
@@ -70,7 +72,9 @@ def reject_bad_copy(leader, nodes, shards, copy):
         pairs = [Pair(number, origin["address"], new["address"]), Pair(number, new["address"], origin["address"])]
         found = Comparison(nodes, shards).run(pairs)
         if found.unread:
-            return "The new replica of shard {0} on {1} is unverified: {2}".format(number, address, min(found.unread.values()))
+            return "The new replica of shard {0} on {1} is unverified: {2}".format(
+                number, address, min(found.unread.values())
+            )
         why = min(found.lacks.values()) if found.lacks else None
     if why:
         remove_replica(leader, number, new["address"])
@@ -81,7 +85,9 @@ def _find(shards, number):
     # type: (List[Found], int) -> Found
     found = next((shard for shard in shards if shard["id"] == number), None)
     if found is None:
-        raise _refusal("no-shard", "There is no shard {0}".format(number), "an existing shard id", "see influxdb_cluster_info")
+        raise _refusal(
+            "no-shard", "There is no shard {0}".format(number), "an existing shard id", "see influxdb_cluster_info"
+        )
     return found
 
 
@@ -122,7 +128,9 @@ def _file_difference(number, before, source, copy):
     if (source["state"], source["modified"]) != (before["state"], before["modified"]):
         return "{0} lacks changes made on {1} during the copy".format(what, source["address"])
     if copy["size"] != before["size"]:
-        return "{0} has {1} bytes, but its source on {2} has {3}".format(what, copy["size"], source["address"], before["size"])
+        return "{0} has {1} bytes, but its source on {2} has {3}".format(
+            what, copy["size"], source["address"], before["size"]
+        )
     return None
 
 

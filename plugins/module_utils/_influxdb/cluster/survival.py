@@ -36,7 +36,9 @@ def has_majority(meta_nodes, leader, without, leaves):
 def readable(shard):
     # type: (Found) -> List[Found]
     """Return the readable replicas, largest first. A shard that was never written has none."""
-    return sorted((owner for owner in shard["owners"] if not owner.get("error")), key=lambda owner: -(owner.get("size") or 0))
+    return sorted(
+        (owner for owner in shard["owners"] if not owner.get("error")), key=lambda owner: -(owner.get("size") or 0)
+    )
 
 
 def lost(shard):

@@ -43,7 +43,9 @@ def truncate(params, connect, check_mode, now, data_nodes=DataNodes):
         left = [shard["id"] for shard in leader.shards() if shard["id"] in numbers and not shard["truncated"]]
         if left:
             raise FleetError(
-                "Shards {0} were not truncated".format(name_list(left)), remedy="see the logs of the meta nodes", reason="server"
+                "Shards {0} were not truncated".format(name_list(left)),
+                remedy="see the logs of the meta nodes",
+                reason="server",
             )
     return {"changed": bool(current), "shards": numbers}
 
@@ -55,7 +57,9 @@ def _refuse_future_points(nodes, shards, cut):
         raise FleetError(
             "There are points dated after the truncation time {0}, in {1}".format(format_time(cut), name_list(sources)),
             "none, because rewriting such a point after the truncation stores a second value for the same time",
-            "do not truncate (influxdb_rebalance_truncate: false), or accept {0} if they are never rewritten".format(ACCEPT_FUTURE),
+            "do not truncate (influxdb_rebalance_truncate: false), or accept {0} if they are never rewritten".format(
+                ACCEPT_FUTURE
+            ),
             reason=ACCEPT_FUTURE,
         )
 

@@ -54,7 +54,11 @@ class UserApi(MetaNode):
     def takes_hashes(self):
         # type: () -> bool
         versions = [member["version"] for member in self.members() if member["version"]]
-        return bool(versions) and all(OPEN_VERSION.match(one) for one in versions) and self._exchange("GET", "/user", None)[0] != 404
+        return (
+            bool(versions)
+            and all(OPEN_VERSION.match(one) for one in versions)
+            and self._exchange("GET", "/user", None)[0] != 404
+        )
 
     def users(self):
         # type: () -> Dict[str, bytes]
@@ -65,8 +69,14 @@ class UserApi(MetaNode):
 
     def create(self, name, hashed, is_admin):
         # type: (str, str, bool) -> None
-        user = metastore.encode(1, to_bytes(name)) + metastore.encode(2, to_bytes(hashed)) + metastore.encode(3, int(is_admin))
-        self._exchange("POST", "/execute", metastore.encode(1, CREATE_USER) + metastore.encode(CREATE_USER_EXTENSION, user))
+        user = (
+            metastore.encode(1, to_bytes(name))
+            + metastore.encode(2, to_bytes(hashed))
+            + metastore.encode(3, int(is_admin))
+        )
+        self._exchange(
+            "POST", "/execute", metastore.encode(1, CREATE_USER) + metastore.encode(CREATE_USER_EXTENSION, user)
+        )
 
 
 def copy_users(params, check_mode, connect=UserApi):
@@ -77,7 +87,9 @@ def copy_users(params, check_mode, connect=UserApi):
     wanted = set(stored if params["users"] is None else params["users"])
     if wanted - set(stored):
         raise FleetError(
-            "The server has no user {0}".format(name_list(sorted(wanted - set(stored)))), remedy="correct users", reason="source"
+            "The server has no user {0}".format(name_list(sorted(wanted - set(stored)))),
+            remedy="correct users",
+            reason="source",
         )
     leader = find_leader(params, connect)[0]
     if not leader.takes_hashes():

@@ -44,7 +44,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 RECORD = "conversion.json"
 FORMAT = 1
-PLACEHOLDER = b"The data of InfluxDB 1.x is not converted yet. This file keeps 2.x from starting empty. Run the upgrade again.\n"
+PLACEHOLDER = (
+    b"The data of InfluxDB 1.x is not converted yet. This file keeps 2.x from starting empty. Run the upgrade again.\n"
+)
 BEGUN, CONVERTED, RETURNED = "begun", "converted", "returned"
 RETURNING, CARRIED, MOVED = UNDOING = "returning", "carried", "moved"
 
@@ -71,7 +73,11 @@ def is_placeholder(path):
 def obstacle(old, new):
     # type: (Dict[str, str], Dict[str, str]) -> str
     """Return why the parts of 2.x cannot receive the data, or "". What a server has left that was never set up is no obstacle."""
-    enclosing = [top for top in (old["data"], old["wal"]) if os.path.realpath(new["bolt"]).startswith(os.path.realpath(top) + os.sep)]
+    enclosing = [
+        top
+        for top in (old["data"], old["wal"])
+        if os.path.realpath(new["bolt"]).startswith(os.path.realpath(top) + os.sep)
+    ]
     if enclosing:
         return "{0} is inside {1}".format(path_text(os.path.dirname(new["bolt"])), path_text(enclosing[0]))
     has_bolt = os.path.exists(new["bolt"]) and not is_placeholder(new["bolt"])
@@ -115,7 +121,11 @@ class Conversion(DataChange):
         # type: (str, Any) -> None
         sides = ("old", self.old), ("new", queues.with_queues(self.new))
         parts = {side: {part: path_text(path) for part, path in dirs.items()} for side, dirs in sides}
-        write_json(os.path.join(self._backup_dir, RECORD), dict(self.record, format=FORMAT, phase=phase, **dict(parts, **facts)), True)
+        write_json(
+            os.path.join(self._backup_dir, RECORD),
+            dict(self.record, format=FORMAT, phase=phase, **dict(parts, **facts)),
+            True,
+        )
 
     def has_data(self):
         # type: () -> bool
@@ -126,7 +136,9 @@ class Conversion(DataChange):
     def names(self):
         # type: () -> Dict[str, str]
         """Return BUCKET/autogen for each DATABASE/POLICY."""
-        return {os.path.join(*names): os.path.join(bucket, store.POLICY) for bucket, names in self.record["buckets"].items()}
+        return {
+            os.path.join(*names): os.path.join(bucket, store.POLICY) for bucket, names in self.record["buckets"].items()
+        }
 
     def needs_undo(self):
         # type: () -> bool
@@ -149,7 +161,9 @@ class Conversion(DataChange):
             return
         space = disk_space(self.old, self.new)
         if not self.needs_undo() and space["needed"] > space["free"]:
-            raise FleetError("{needed} bytes must be copied, and {free} are free".format(**space), remedy="free some disk space")
+            raise FleetError(
+                "{needed} bytes must be copied, and {free} are free".format(**space), remedy="free some disk space"
+            )
         self._refuse_foreign_data()
 
     def refuse_undo(self):
@@ -174,7 +188,9 @@ class Conversion(DataChange):
         # type: () -> None
         if self.record["phase"] == CONVERTED and old_copy_was_written(self.record):
             raise FleetError(
-                "1.x has written to {0} since the conversion, so the two versions differ".format(path_text(self.old["data"])),
+                "1.x has written to {0} since the conversion, so the two versions differ".format(
+                    path_text(self.old["data"])
+                ),
                 remedy="roll back with influxdb_rollback_data=snapshot, which keeps the data of 1.x and moves that of 2.x aside",
             )
 
@@ -185,7 +201,10 @@ class Conversion(DataChange):
             policies = [(os_path(old), os_path(new)) for old, new in self.names().items()]
             needed = RESERVE + sum(shards.missing_bytes(self.new, new, self.old, old) for old, new in policies)
             if needed > free_space(self.old["data"])["free"]:
-                raise FleetError("The rollback needs {0} free bytes in {1}".format(needed, path_text(self.old["data"])), remedy="free some")
+                raise FleetError(
+                    "The rollback needs {0} free bytes in {1}".format(needed, path_text(self.old["data"])),
+                    remedy="free some",
+                )
 
     def before_install(self):
         # type: () -> None
@@ -295,7 +314,11 @@ class Conversion(DataChange):
         queues.align(self.new, None, note)
         self._end()
         left = "; later writes, deletes and metadata changes are only there" if self.record["discarded"] else ""
-        note("the files of 2.x were moved to {0}{1}".format(", ".join(sorted(map(path_text, self.aside().values()))), left))
+        note(
+            "the files of 2.x were moved to {0}{1}".format(
+                ", ".join(sorted(map(path_text, self.aside().values()))), left
+            )
+        )
         return True
 
     def _note_losses(self, note):
@@ -319,7 +342,9 @@ class Conversion(DataChange):
         # type: () -> None
         engine = os.path.dirname(self._work)
         for path in (self.new["data"], self.new["wal"], os.path.join(engine, queues.PART), engine):
-            if os.path.isdir(path) and not (list_dir(path) or os.path.islink(path) or os.path.realpath(path) in procfs.mounts()):
+            if os.path.isdir(path) and not (
+                list_dir(path) or os.path.islink(path) or os.path.realpath(path) in procfs.mounts()
+            ):
                 files.remove_entry(path)
         guard.remove(self.old["meta"])
         self._save(RETURNED)
@@ -348,5 +373,9 @@ class Conversion(DataChange):
             files.write_file(io.BytesIO(merged), path, (owner["uid"], owner["gid"], owner["mode"]))
         if count:
             aside = path_text(self.old["data"]) + ".dbfleet-aside"
-            note("the changes of {0} under 2.x were carried back; the replaced files are in {1}".format(plural(count, "shard"), aside))
+            note(
+                "the changes of {0} under 2.x were carried back; the replaced files are in {1}".format(
+                    plural(count, "shard"), aside
+                )
+            )
         return bool(self.record["changed"])

@@ -61,7 +61,9 @@ def _read_servers(path):
     # type: (str) -> Dict[str, Any]
     servers = read_json(path)
     if "old" not in servers or "new" not in servers:
-        remedy = "restore the file from a backup, or move the directory away, which gives up the rollback of that change"
+        remedy = (
+            "restore the file from a backup, or move the directory away, which gives up the rollback of that change"
+        )
         raise FleetError("{0} cannot be read".format(path_text(path)), remedy=remedy)
     return servers
 
@@ -93,7 +95,9 @@ def describe_server(params, service):
         "config_path": config_path,
         "has_config": bool(present and os.path.getsize(config_path)),
         "other_bolt": other_bolt,
-        "storage_error": shards.get("msg", "") if opened else "the open files of the service's process cannot be listed",
+        "storage_error": (
+            shards.get("msg", "") if opened else "the open files of the service's process cannot be listed"
+        ),
         "shards": shards,
         "server": server,
         "wrote": last_writer(server, summary["bolt_path"], runtime().layout.root),
@@ -184,11 +188,15 @@ def before_conversion(params):
     old, new = snapshot.directories(params["source"]), snapshot.directories(params)
     stored = meta_file.load(os.path.join(old["meta"], "meta.db"))
     try:
-        obstacle = conversion.obstacle(old, new) or _unwritable(new, account_for(params["source"]["program"], observer.service))
+        obstacle = conversion.obstacle(old, new) or _unwritable(
+            new, account_for(params["source"]["program"], observer.service)
+        )
     except FleetError as error:
         obstacle = problem_of(error)
     return {
-        "observation": {kind: observed[kind] for kind in ("settings", "defaults", "anonymous", "administrators", "jobs")},
+        "observation": {
+            kind: observed[kind] for kind in ("settings", "defaults", "anonymous", "administrators", "jobs")
+        },
         "buckets": metastore.buckets_by_name(stored),
         "grants": metastore.grants(stored),
         "without_policy": _databases_without_policy(stored),

@@ -48,7 +48,9 @@ def _data_of_1x(root):
     # type: (str) -> Optional[List[str]]
     text = next((one for one in (read_text(root + path) for path in V1_CONFIGS) if one), "")
     sections = dict(tables(re.sub(r"(?m)\s+#[^\"\n]*$", "", text)))
-    meta, data = (sections.get(part, {}).get("dir", root + "/var/lib/influxdb/" + part).strip("'") for part in ("meta", "data"))
+    meta, data = (
+        sections.get(part, {}).get("dir", root + "/var/lib/influxdb/" + part).strip("'") for part in ("meta", "data")
+    )
     is_current = os.path.isfile(os.path.join(meta, "meta.db")) and not os.path.isdir(os.path.join(meta, guard.NAME))
     return ["1.x", path_text(data)] if is_current and matches(data, os.path.join("*", "*", "*")) else None
 

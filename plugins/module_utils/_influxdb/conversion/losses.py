@@ -137,7 +137,10 @@ def _edited(first, found):
     for bucket in NAMED:
         for key, then in first.each(bucket):
             now = found.record(bucket, key)
-            if now.get("name") == then["name"] and len({store.digest(dict(one, retentionPeriod=0)) for one in (then, now)}) > 1:
+            if (
+                now.get("name") == then["name"]
+                and len({store.digest(dict(one, retentionPeriod=0)) for one in (then, now)}) > 1
+            ):
                 yield store.name_of(store.LISTED[bucket], key, then)
 
 
@@ -147,7 +150,9 @@ def _accounts(first, found, users):
     for key, then in first.each(store.USERS):
         name, now = then["name"], found.record(store.USERS, key)
         roles = [(id_, one) for id_, one in first.each(store.MEMBERSHIPS) if one["userID"] == key]
-        if store.digest(then) != store.digest(now) or any(found.record(store.MEMBERSHIPS, id_) != one for id_, one in roles):
+        if store.digest(then) != store.digest(now) or any(
+            found.record(store.MEMBERSHIPS, id_) != one for id_, one in roles
+        ):
             yield 'The account of user "{0}"'.format(name), name in users
         if now and _differs(first, found, store.PASSWORDS, key):
             yield catalog.PASSWORD.format(name), name in users

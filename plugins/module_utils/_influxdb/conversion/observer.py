@@ -122,7 +122,10 @@ class Influxdb2Observer(Observer):
             timeout=self.params["timeout"],
         )
         target_version = version_tuple(self.params["target"].get("version") or "")
-        if target_settings.get("hardening-enabled") == "true" and server.version < hardening.STRICTER_SINCE <= target_version:
+        if (
+            target_settings.get("hardening-enabled") == "true"
+            and server.version < hardening.STRICTER_SINCE <= target_version
+        ):
             for task in server.tasks():
                 refusal = hardening.refusal(task.flux)
                 if refusal and not task.last_run_failed:
@@ -172,7 +175,9 @@ class Influxdb2Observer(Observer):
         before = self.baseline
         api_port = listeners.name_of("TCP", before["settings"]["[http] bind-address"].rpartition(":")[2])
         gone = [{"kind": kind, "name": name} for kind in ABSENT for name in before.get(kind, ())]
-        closed = [{"kind": "anonymous", "name": name} for name in (v1_settings.QUERY, v1_settings.WRITE, v1_settings.PROFILE)]
+        closed = [
+            {"kind": "anonymous", "name": name} for name in (v1_settings.QUERY, v1_settings.WRITE, v1_settings.PROFILE)
+        ]
         other_ports = [{"kind": "listeners", "name": name} for name in before.get("listeners", ()) if name != api_port]
         return gone + closed + other_ports
 

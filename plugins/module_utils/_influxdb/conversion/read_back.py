@@ -41,7 +41,9 @@ def of_conversion(params):
     if not record:
         raise FleetError("{0} has no record of a conversion".format(path_text(backup_dir)))
     source = meta_file.load(os.path.join(os_path(record["old"]["meta"]), "meta.db"))
-    api = Api2(dict(params["read_back"], token=params["token"], bolt_path=params["bolt_path"], username=None, password=None))
+    api = Api2(
+        dict(params["read_back"], token=params["token"], bolt_path=params["bolt_path"], username=None, password=None)
+    )
     expected = defined(source)
     shown = served(*[api.objects(kind) for kind in KINDS])
     names = differing(expected, shown)

@@ -34,7 +34,11 @@ def is_derived(path):
     The server rebuilds all indexes. Without fields.idx, it also repeats a rebuild that was interrupted.
     """
     parts = path.split(os.sep)
-    return parts[0] == INTERNAL or parts[1:2] == [SERIES] or (len(parts) > mirror.SHARD_DEPTH and not parts[-1].endswith(STORED))
+    return (
+        parts[0] == INTERNAL
+        or parts[1:2] == [SERIES]
+        or (len(parts) > mirror.SHARD_DEPTH and not parts[-1].endswith(STORED))
+    )
 
 
 def make_owned(path, owner):
@@ -48,7 +52,9 @@ def make_owned(path, owner):
 
 def _stored(dirs, shard):
     # type: (Dict[str, str], str) -> Dict[str, os.stat_result]
-    names = [name for part in ("data", "wal") for name in list_dir(os.path.join(dirs[part], shard)) if name.endswith(STORED)]
+    names = [
+        name for part in ("data", "wal") for name in list_dir(os.path.join(dirs[part], shard)) if name.endswith(STORED)
+    ]
     found = {name: os.stat(file_path(dirs, shard, name)) for name in names}
     return {name: info for name, info in found.items() if info.st_size}
 
@@ -59,7 +65,9 @@ def missing_bytes(new, source, old, target):
     total = 0
     for number in list_dir(os.path.join(new["data"], source)):
         present = _stored(old, os.path.join(target, number))
-        total += sum(info.st_size for name, info in _stored(new, os.path.join(source, number)).items() if name not in present)
+        total += sum(
+            info.st_size for name, info in _stored(new, os.path.join(source, number)).items() if name not in present
+        )
     return total
 
 
@@ -85,7 +93,9 @@ def carry_back(new, source, old, target, is_verified, uses_tsi1):
     if os.path.isdir(os.path.join(directory, reindex.INDEX)) or (uses_tsi1 and not present):
         reindex.empty_index(directory, old["data"])
     reindex.remove_field_index(directory, old["data"])
-    for name in sorted(removed - added) + sorted(added):  # after an interruption, only a missing file marks the shard as unfinished
+    for name in sorted(removed - added) + sorted(
+        added
+    ):  # after an interruption, only a missing file marks the shard as unfinished
         path = file_path(old, target, name)
         if os.path.lexists(path):
             move_aside(path, old["wal" if name.endswith(wal.SUFFIX) else "data"])

@@ -52,7 +52,9 @@ class ConvertedSnapshots(SwapSnapshots):
             return snapshot.Builder(conversion.old, self._backup_dir, shards.is_derived)
         if self._warn and not has_started and conversion.record.get("changed"):
             moved = conversion.aside()
-            moved.update((part, os.path.join(moved[part], os.path.basename(conversion.new[part]))) for part in snapshot.FILES)
+            moved.update(
+                (part, os.path.join(moved[part], os.path.basename(conversion.new[part]))) for part in snapshot.FILES
+            )
             return snapshot.Builder(moved, self._backup_dir, shards.is_derived)
         return snapshot.Builder(self._starting(), self._backup_dir)
 
@@ -62,7 +64,9 @@ class ConvertedSnapshots(SwapSnapshots):
         if self._warn:
             names = {new: old for old, new in names.items()}
             self._return_first_snapshot(names)
-        return builder.finish(self._purpose(), converted=None if builder.dirs == self._starting() else (self._starting(), names))
+        return builder.finish(
+            self._purpose(), converted=None if builder.dirs == self._starting() else (self._starting(), names)
+        )
 
     def _return_first_snapshot(self, names):
         # type: (Dict[str, str]) -> None

@@ -23,7 +23,14 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-OUTPUTS = ("bolt-path", "engine-path", "v2-config-path", "influx-configs-path", "continuous-query-export-path", "log-path")
+OUTPUTS = (
+    "bolt-path",
+    "engine-path",
+    "v2-config-path",
+    "influx-configs-path",
+    "continuous-query-export-path",
+    "log-path",
+)
 
 
 def run_upgrade(program, content, params):

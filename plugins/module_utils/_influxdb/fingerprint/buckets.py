@@ -45,7 +45,9 @@ def expired(bucket, now):
 def describe(place, field):
     # type: (Tuple[str, ...], str) -> str
     """Describe a field for a message. place: a bucket's key and a measurement."""
-    return u'Database "{0}", policy "{1}", measurement "{4}", field "{field}", from {2} to {3}'.format(*place, field=field)
+    return u'Database "{0}", policy "{1}", measurement "{4}", field "{field}", from {2} to {3}'.format(
+        *place, field=field
+    )
 
 
 def selection_of(bucket, measurement, ends, earliest=FIRST_TIME):
@@ -63,7 +65,9 @@ def tag_condition(tags):
 def first_rows(client, selection, limits):
     # type: (Any, Selection, str) -> Iterator[Dict[str, Any]]
     """Yield the first rows of each series. limits: the LIMIT and SLIMIT clauses."""
-    results = within_limits(client, selection, lambda part: client.query(part.select(u"*") + u" GROUP BY * " + limits, part.database))
+    results = within_limits(
+        client, selection, lambda part: client.query(part.select(u"*") + u" GROUP BY * " + limits, part.database)
+    )
     return (row for rows in results for row in rows)
 
 

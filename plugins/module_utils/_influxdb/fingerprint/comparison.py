@@ -85,7 +85,9 @@ class Comparison(object):
             self.differences.append(u"{0}: values were changed or replaced".format(where))
         else:
             text = u"{0}: {1} compared by count only, because of writes to the same time range"
-            (self.skipped if outcome.kind == SETTLED else self.notes).append(text.format(where, plural(outcome.values, "value")))
+            (self.skipped if outcome.kind == SETTLED else self.notes).append(
+                text.format(where, plural(outcome.values, "value"))
+            )
 
     def result(self, most):
         # type: (int) -> Dict[str, Any]

@@ -114,7 +114,9 @@ class Digests(object):
             cells, sketches = json.loads(to_text(zlib.decompress(base64.b64decode(to_bytes(packed)))))
         except (TypeError, ValueError, zlib.error):
             raise FleetError("The value digests of the baseline are damaged", remedy="pass the fingerprint unchanged")
-        digests.cells = {(tuple(cell[0]), cell[1], cell[2]): _Cell(number, *cell[3:]) for number, cell in enumerate(cells)}
+        digests.cells = {
+            (tuple(cell[0]), cell[1], cell[2]): _Cell(number, *cell[3:]) for number, cell in enumerate(cells)
+        }
         digests.sketches.update(sketches)
         return digests
 

@@ -51,7 +51,9 @@ def fingerprint(params, client, clock):
         check_baseline(baseline)
         taken = take_again(client, baseline, started)
         if "samples" in baseline:
-            taken["samples"] = [sampled(client, one, baseline["until"]) for one in baseline["samples"] if not expired(one, started)]
+            taken["samples"] = [
+                sampled(client, one, baseline["until"]) for one in baseline["samples"] if not expired(one, started)
+            ]
         result = compare(params, taken, clock(), tuple(version_tuple(client.ping()["version"])) < NAMES_KEPT_SINCE)
     return dict(result, fingerprint=taken, seconds=round(clock() - started, 3))
 
@@ -71,7 +73,9 @@ def take(client, params, now):
         found["series"], found["skipped"] = take_series(client, metadata["databases"], params["row_budget"] or None)
         found["expiring"] = expiring_series(client, shard_groups(read_shards(client), LAST_TIME), found["series"], now)
     missing = set(wanted or []) - {database["name"] for database in metadata["databases"]}
-    found["skipped"] += [u'Database "{0}": the server has no such user database'.format(name) for name in sorted(missing)]
+    found["skipped"] += [
+        u'Database "{0}": the server has no such user database'.format(name) for name in sorted(missing)
+    ]
     return _finished(found, level, now, parts)
 
 
@@ -79,7 +83,9 @@ def _take_points(client, params, found):
     # type: (Any, Dict[str, Any], Dict[str, Any]) -> int
     """Add counts and digests to found, and return the number of shard groups."""
     found["all_times"] = bool(params.get("values")) and not params["until"]
-    shards = [shard for shard in read_shards(client) if not params["databases"] or shard["database"] in params["databases"]]
+    shards = [
+        shard for shard in read_shards(client) if not params["databases"] or shard["database"] in params["databases"]
+    ]
     contents, ends = Contents(client), _ends(found)
     found["buckets"], found["skipped"] = take_counts(client, contents, shards, ends, params["row_budget"] or None)
     if params.get("values"):
@@ -105,12 +111,16 @@ def take_again(client, baseline, now):
     metadata = read_user_metadata(client)
     policies = {(db["name"], policy["name"]) for db in metadata["databases"] for policy in db["retention_policies"]}
     contents, ends = Contents(client), _ends(baseline)
-    found = {key: baseline[key] for key in ("until", "all_times", "skipped", "expiring") if key in baseline}  # type: Dict[str, Any]
+    found = {
+        key: baseline[key] for key in ("until", "all_times", "skipped", "expiring") if key in baseline
+    }  # type: Dict[str, Any]
     found.update(metadata=metadata, buckets=[])
     for bucket in baseline["buckets"]:
         exists = (bucket["database"], bucket["policy"]) in policies and not expired(bucket, now)
         found["buckets"].append(dict(bucket, counts=recount_bucket(client, contents, bucket, ends) if exists else {}))
-    found["series"] = {db["name"]: count_series(client, db) for db in metadata["databases"] if db["name"] in baseline["series"]}
+    found["series"] = {
+        db["name"]: count_series(client, db) for db in metadata["databases"] if db["name"] in baseline["series"]
+    }
     if digests is not None:
         read_values(client, digests, found["buckets"], baseline, (contents.earliest, ends))
         found["digests"] = digests.pack()
@@ -122,7 +132,9 @@ def compare(params, after, now, blanks_hidden):
     """Compare the baseline in params with the fingerprint that take_again() returned for it."""
     before = params["baseline"]
     totals, part = before["totals"], "database" if before["level"] == "series" else "shard group"
-    comparison = Comparison(before.get("skipped") or uncovered(totals.get("covered", 0), totals.get("buckets", 0), part))
+    comparison = Comparison(
+        before.get("skipped") or uncovered(totals.get("covered", 0), totals.get("buckets", 0), part)
+    )
     comparison.additions = metadata_additions(before["metadata"], after["metadata"])
     if params["compare_metadata"]:
         comparison.differences = metadata_differences(before["metadata"], after["metadata"])
@@ -188,7 +200,9 @@ def _counted(found, level, parts):
     # type: (Dict[str, Any], str, int) -> Dict[str, int]
     """Return the totals that the level covers."""
     if level == "points":
-        counts = [(b["database"], name, sum(b["counts"][name].values())) for b in found["buckets"] for name in b["counts"]]
+        counts = [
+            (b["database"], name, sum(b["counts"][name].values())) for b in found["buckets"] for name in b["counts"]
+        ]
         objects, covered = "values", found["buckets"]
     elif level == "series":
         counts = [(database, name, one[name]) for database, one in found["series"].items() for name in one]

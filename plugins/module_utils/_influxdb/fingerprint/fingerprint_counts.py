@@ -65,7 +65,11 @@ def take_counts(client, contents, shards, ends, budget):
         if budget is not None:
             budget -= sum(len(fields) for fields in counts.values())
             if budget < 0:
-                skipped.append(u"{0} of {1}: row_budget is used up".format(len(visible) - len(buckets), plural(len(groups), "shard group")))
+                skipped.append(
+                    u"{0} of {1}: row_budget is used up".format(
+                        len(visible) - len(buckets), plural(len(groups), "shard group")
+                    )
+                )
                 break
         buckets.append(dict(group, counts=counts))
     return buckets, skipped
@@ -75,12 +79,16 @@ def _unreadable(contents, shards, groups):
     # type: (Contents, List[Dict[str, Any]], List[Dict[str, Any]]) -> Iterator[str]
     for shard in shards:
         if not _in_range(shard):
-            yield u'Database "{database}", policy "{policy}": queries are unreliable in the shard group of September 1677'.format(**shard)
+            yield u'Database "{database}", policy "{policy}": queries are unreliable in the shard group of September 1677'.format(
+                **shard
+            )
     for group in groups:
         if contents.hidden(group["database"]):
             yield u'Database "{database}": this version lists none of its fields'.format(**group)
         elif parse_time(group["start"]) < contents.earliest:
-            yield u'Database "{database}", policy "{policy}": this version cannot query times before 1970'.format(**group)
+            yield u'Database "{database}", policy "{policy}": this version cannot query times before 1970'.format(
+                **group
+            )
 
 
 class Contents(object):
@@ -140,7 +148,9 @@ class Contents(object):
             this = (row["_name"], row["_tags"], row["time"])
             if this == last:
                 series = tag_condition(row["_tags"] or {})
-                text = u"SELECT * FROM {0}.{1} WHERE time = {2}{3}".format(source, quote(row["_name"]), parse_time(row["time"]), series)
+                text = u"SELECT * FROM {0}.{1} WHERE time = {2}{3}".format(
+                    source, quote(row["_name"]), parse_time(row["time"]), series
+                )
                 yield row["_name"], series, len(self._client.query(text, database=database))
             last = this
 
@@ -151,7 +161,9 @@ class Contents(object):
         except QueryFailed as failure:
             if not failure.is_limit:
                 raise
-            selections = [Selection.of((database, policy), name, 0, LAST_TIME, is_current=False) for name in self.of(database)]
+            selections = [
+                Selection.of((database, policy), name, 0, LAST_TIME, is_current=False) for name in self.of(database)
+            ]
             return (row for one in selections for row in first_rows(self._client, one, u"LIMIT 2"))
 
     def _measurements(self, database):
@@ -206,7 +218,9 @@ def recount_bucket(client, contents, bucket, ends):
 def _count(client, selection, fields, whole_rows=False):
     # type: (Any, Selection, Optional[List[str]], bool) -> Dict[str, int]
     total = collections.Counter()  # type: Any
-    for rows in within_limits(client, selection, lambda part: client.query(_statement(part, fields, whole_rows), part.database)):
+    for rows in within_limits(
+        client, selection, lambda part: client.query(_statement(part, fields, whole_rows), part.database)
+    ):
         for row in rows:
             total.update(_numbers(fields, row))
     return dict(total)
@@ -215,10 +229,14 @@ def _count(client, selection, fields, whole_rows=False):
 def _statement(part, fields, whole_rows=False):
     # type: (Selection, Optional[List[str]], bool) -> str
     if fields is not None:
-        return part.select(u", ".join(u"count({0}) AS n{1}".format(quote(field), index) for index, field in enumerate(fields)))
+        return part.select(
+            u", ".join(u"count({0}) AS n{1}".format(quote(field), index) for index, field in enumerate(fields))
+        )
     times = u"time >= '{0}' AND time < '{1}'".format(format_time(part.start), format_time(part.end))
     if whole_rows:
-        return u"SELECT count(*) FROM (SELECT * FROM {0}{1}) WHERE {2}".format(part.source, part.condition(u"WHERE"), times)
+        return u"SELECT count(*) FROM (SELECT * FROM {0}{1}) WHERE {2}".format(
+            part.source, part.condition(u"WHERE"), times
+        )
     return u"SELECT count(*) FROM {0} WHERE {1}{2}".format(part.source, times, part.condition())
 
 
@@ -246,15 +264,23 @@ def compare_counts(comparison, before, after, now, blanks_hidden):
             what = u'Database "{0}", measurement "{1}"'.format(bucket["database"], name)
             if expired(bucket, now):
                 comparison.expired_values += sum(fields.values())
-            elif blanks_hidden and u" " in name and any(present.get(name, {}).get(field, 0) < fields[field] for field in fields):
+            elif (
+                blanks_hidden
+                and u" " in name
+                and any(present.get(name, {}).get(field, 0) < fields[field] for field in fields)
+            ):
                 skipped.add(what + u": this version cannot read a name with a space after a restart")
             else:
                 for field in sorted(fields):
-                    comparison.counts(describe(place, field), fields[field], sum(present[one].get(field, 0) for one in names))
+                    comparison.counts(
+                        describe(place, field), fields[field], sum(present[one].get(field, 0) for one in names)
+                    )
                 if name in present:
                     comparable.add(place)
                 elif names and "digests" in before:
-                    skipped.add(what + u": compared by count only, because versions before 0.13 misread a name with a comma")
+                    skipped.add(
+                        what + u": compared by count only, because versions before 0.13 misread a name with a comma"
+                    )
     comparison.skipped.extend(sorted(skipped))
     return comparable
 

@@ -31,7 +31,9 @@ def take_samples(client, buckets, most, until):
     """Sample series evenly from the counted measurements and time ranges."""
     found = [(bucket, measurement) for bucket in buckets for measurement in sorted(bucket["counts"])]
     for bucket, measurement in found[:: -(-len(found) // most)] if found else []:
-        sample = dict({key: bucket[key] for key in BUCKET + ("expiry",)}, measurement=measurement, tags={})  # type: Dict[str, Any]
+        sample = dict(
+            {key: bucket[key] for key in BUCKET + ("expiry",)}, measurement=measurement, tags={}
+        )  # type: Dict[str, Any]
         rows = first_rows(client, selection_of(bucket, measurement, parse_time(until)), u"LIMIT 1 SLIMIT 1")
         for row in itertools.islice(rows, 1):
             yield sampled(client, dict(sample, tags=row["_tags"] or {}), until)

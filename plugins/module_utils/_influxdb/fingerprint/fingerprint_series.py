@@ -51,7 +51,9 @@ def count_series(client, database):
         except QueryFailed as failure:
             if not failure.is_limit:
                 raise
-            most |= _listed(client, name, [text + quote(row["name"]) for row in client.query(u"SHOW MEASUREMENTS", name)])
+            most |= _listed(
+                client, name, [text + quote(row["name"]) for row in client.query(u"SHOW MEASUREMENTS", name)]
+            )
     return dict(most)
 
 
@@ -87,12 +89,18 @@ def compare_series(comparison, before, after, now):
     # type: (Any, Dict[str, Any], Dict[str, Any], float) -> None
     """A measurement may lose as many series as its expired shard groups held."""
     for database, counts in sorted(before["series"].items()):
-        gone = [group["series"] for group in before.get("expiring", []) if group["database"] == database and expired(group, now)]
+        gone = [
+            group["series"]
+            for group in before.get("expiring", [])
+            if group["database"] == database and expired(group, now)
+        ]
         for name, number in sorted(counts.items()):
             left = after["series"].get(database, {}).get(name, 0)
             if left >= number:
                 continue
-            text = u'Database "{0}", measurement "{1}": {2} series before, {3} after'.format(database, name, number, left)
+            text = u'Database "{0}", measurement "{1}": {2} series before, {3} after'.format(
+                database, name, number, left
+            )
             if number - left <= sum(group[name] for group in gone if group):
                 comparison.notes.append(text + u"; shard groups with at least as many series as are gone have expired")
             elif None in gone:

@@ -42,7 +42,9 @@ def read_values(client, digests, buckets, baseline, span):
         expiring = bucket["expiry"] is not None and parse_time(bucket["expiry"]) < until + DAY
         for name in sorted(bucket["counts"]):
             selection = selection_of(bucket, name, span[1], span[0])
-            windows = [window for target, window in targets if all(one in (u"", mine) for one, mine in zip(target, selection))]
+            windows = [
+                window for target, window in targets if all(one in (u"", mine) for one, mine in zip(target, selection))
+            ]
             kinds = (ACTIVE if expiring else SETTLED, REWRITTEN if windows else ACTIVE)
             reader = _Reader(client, digests, bucket_key(bucket) + (name,), recent - max(windows + [0]), kinds)
             for columns in [quote(field) for field in sorted(bucket["counts"][name])] if by_field else [u"*"]:
@@ -68,7 +70,9 @@ def resampled(metadata):
         for query in database["continuous_queries"]:
             match = RESAMPLING.search(query["query"])
             if match:
-                into, policy, name = (re.sub(r'\\(.)|"', lambda one: one.group(1) or u"", part or u"") for part in match.group(2, 3, 4))
+                into, policy, name = (
+                    re.sub(r'\\(.)|"', lambda one: one.group(1) or u"", part or u"") for part in match.group(2, 3, 4)
+                )
                 durations = re.findall(r"(\d+)([smhdw])(?!s)", u" ".join(match.group(1, 5)))
                 seconds = sum(int(number) * SECONDS[unit] for number, unit in durations)
                 yield (into or database["name"], policy, u"" if name == u":MEASUREMENT" else name), seconds * BILLION
@@ -99,7 +103,12 @@ class _Reader(object):
             series = json.dumps(sorted((tag, value) for tag, value in (table.get("tags") or {}).items() if value))
             for kind, rows in zip(self._kinds, self._new_rows(series, table["values"])):
                 for index, field in enumerate(table["columns"][1:] if rows else (), 1):
-                    self._digests.add(self._place, field, kind, [(row[0], series, row[index]) for row in rows if row[index] is not None])
+                    self._digests.add(
+                        self._place,
+                        field,
+                        kind,
+                        [(row[0], series, row[index]) for row in rows if row[index] is not None],
+                    )
 
     def _new_rows(self, series, rows):
         # type: (str, List[List[Any]]) -> Tuple[List[Any], List[Any]]
@@ -119,8 +128,11 @@ def unreadable_measurements(client, buckets):
         return []
     counted = {(bucket["database"], name) for bucket in buckets for name in bucket["counts"]}
     return [
-        u'Database "{0}", measurement "{1}": this version cannot read a name with a space or a comma'.format(database, row["name"])
+        u'Database "{0}", measurement "{1}": this version cannot read a name with a space or a comma'.format(
+            database, row["name"]
+        )
         for database in sorted({bucket["database"] for bucket in buckets})
         for row in client.query(u"SHOW MEASUREMENTS", database)
-        if re.search(r"[ ,]|\\$", row["name"]) and not {(database, row["name"]), (database, row["name"].replace("\\ ", " "))} & counted
+        if re.search(r"[ ,]|\\$", row["name"])
+        and not {(database, row["name"]), (database, row["name"].replace("\\ ", " "))} & counted
     ]

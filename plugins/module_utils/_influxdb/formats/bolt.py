@@ -19,7 +19,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 MAGIC, VERSION = 0xED0CDAED, 2
 PAGE = struct.Struct("<QHHI")  # id, flags, number of elements, number of further pages
-META = struct.Struct("<IIIIQQQQQ")  # magic, version, page size, flags, root page, sequence, free list, pages, transaction
+META = struct.Struct(
+    "<IIIIQQQQQ"
+)  # magic, version, page size, flags, root page, sequence, free list, pages, transaction
 CHECKSUM = struct.Struct("<Q")  # follows META
 LEAF = struct.Struct("<IIII")  # flags, position of the key, length of the key, length of the value
 BRANCH = struct.Struct("<IIQ")  # position of the key, length of the key, page
@@ -57,7 +59,10 @@ def _meta_at(stream, offset):
     """The versions of bolt in InfluxDB take a checksum of 0 for none."""
     stream.seek(offset + PAGE.size)
     stored = stream.read(META.size + CHECKSUM.size)
-    if len(stored) < META.size + CHECKSUM.size or CHECKSUM.unpack_from(stored, META.size)[0] not in (0, _fnv1a(stored[: META.size])):
+    if len(stored) < META.size + CHECKSUM.size or CHECKSUM.unpack_from(stored, META.size)[0] not in (
+        0,
+        _fnv1a(stored[: META.size]),
+    ):
         return None
     meta = META.unpack_from(stored)
     return (meta[2], meta[4], meta[8]) if meta[:2] == (MAGIC, VERSION) and meta[2] in PAGE_SIZES else None
@@ -261,7 +266,11 @@ class _Writer(object):
         # type: (Bucket) -> int
         """Write a bucket, and return its root page. An item is a key, a value, and a leaf's flags or a branch's page."""
         items = [
-            (key, BUCKET.pack(self.bucket(value), value.sequence), IS_BUCKET) if isinstance(value, Bucket) else (key, value, 0)
+            (
+                (key, BUCKET.pack(self.bucket(value), value.sequence), IS_BUCKET)
+                if isinstance(value, Bucket)
+                else (key, value, 0)
+            )
             for key, value in sorted(bucket.items())
         ]
         kind = IS_LEAF
@@ -275,11 +284,17 @@ class _Writer(object):
         headers, position = [], len(items) * LEAF.size
         for key, value, number in items:
             is_leaf = kind == IS_LEAF
-            headers.append(LEAF.pack(number, position, len(key), len(value)) if is_leaf else BRANCH.pack(position, len(key), number))
+            headers.append(
+                LEAF.pack(number, position, len(key), len(value))
+                if is_leaf
+                else BRANCH.pack(position, len(key), number)
+            )
             position += len(key) + len(value) - LEAF.size
         body = b"".join(headers + [key + value for key, value, _number in items])
         first, overflow = self.next_page, (PAGE.size + len(body) - 1) // PAGE_SIZE
-        self._stream.write((PAGE.pack(first, kind, len(items), overflow) + body).ljust((overflow + 1) * PAGE_SIZE, b"\0"))
+        self._stream.write(
+            (PAGE.pack(first, kind, len(items), overflow) + body).ljust((overflow + 1) * PAGE_SIZE, b"\0")
+        )
         self.next_page += overflow + 1
         return first
 

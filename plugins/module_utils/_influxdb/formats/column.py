@@ -21,7 +21,16 @@ from .index import ENTRY
 from .tombstones import RANGE
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
+    from typing import (  # noqa: F401 (read by type comments)
+        Any,
+        Callable,
+        Dict,
+        Iterator,
+        List,
+        Optional,
+        Sequence,
+        Tuple,
+    )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -60,7 +69,9 @@ class Block(object):
         low, high = bisect.bisect_left(times, start), bisect.bisect_right(times, end)
         found = dict(zip(times[low:high], values[low:high]))
         for first, last in self.deleted:
-            for time in times[bisect.bisect_left(times, first, low, high) : bisect.bisect_right(times, last, low, high)]:
+            for time in times[
+                bisect.bisect_left(times, first, low, high) : bisect.bisect_right(times, last, low, high)
+            ]:
                 found.pop(time, None)
         return found
 
@@ -71,7 +82,9 @@ class FileBlock(Block):
     def __init__(self, source, entry, deleted):
         # type: (Any, Tuple[int, ...], List[Any]) -> None
         self.first, self.last, self._offset, self._size = entry
-        self.deleted = deleted and [(first, last) for first, last in deleted if first <= self.last and last >= self.first]
+        self.deleted = deleted and [
+            (first, last) for first, last in deleted if first <= self.last and last >= self.first
+        ]
         self._source = source
         self._decoded = None  # type: Any
 
@@ -83,7 +96,9 @@ class FileBlock(Block):
         # type: () -> Tuple[List[int], List[Any]]
         self._decoded = self._decoded or self._parse(encoding.decode)
         if self._decoded[0][0] < self.first or self._decoded[0][-1] > self.last:
-            raise Damaged(self._source.path, "its index has the wrong time range for the block at byte {0}".format(self._offset))
+            raise Damaged(
+                self._source.path, "its index has the wrong time range for the block at byte {0}".format(self._offset)
+            )
         return self._decoded
 
     def is_unsigned(self):

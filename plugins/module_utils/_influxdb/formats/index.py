@@ -52,8 +52,12 @@ class Layout(object):
         self.pairs = _format("2x{0}s{1}s".format(key, RECORD.size + entries) for key, entries in sizes)
         self.first = _format(["2x{0}s{1}x{2}s".format(sizes[0][0], RECORD.size, sizes[0][1])])
         self.entries = _format("{0}x{1}s".format(2 + key + RECORD.size, entries) for key, entries in sizes)
-        self.tails = _format("H{0}x{1}s{2}x".format(prefix_length, len(tail), size[1]) for tail, size in zip(tails, sizes))
-        self.prefixes = _format("2x{0}s{1}x".format(prefix_length, len(tail) + size[1]) for tail, size in zip(tails, sizes))
+        self.tails = _format(
+            "H{0}x{1}s{2}x".format(prefix_length, len(tail), size[1]) for tail, size in zip(tails, sizes)
+        )
+        self.prefixes = _format(
+            "2x{0}s{1}x".format(prefix_length, len(tail) + size[1]) for tail, size in zip(tails, sizes)
+        )
         self.expected = tuple(item for tail, size in zip(tails, sizes) for item in (size[0], tail))
         self.names = tuple(tail[:-2] for tail in tails)
         self.size, self.count = self.pairs.size, len(tails)
@@ -80,7 +84,12 @@ class Parser(object):
 
         The first series may be the rest of an earlier one. Raises ValueError.
         """
-        found, at, size, previous = [], 0, len(data), self._previous  # type: List[Tuple[int, bytes, Layout]], int, int, Any
+        found, at, size, previous = (
+            [],
+            0,
+            len(data),
+            self._previous,
+        )  # type: List[Tuple[int, bytes, Layout]], int, int, Any
         while at + 2 <= size:
             middle = at + 2 + KEY_LENGTH.unpack_from(data, at)[0]
             if middle + RECORD.size > size:
@@ -107,7 +116,11 @@ class Parser(object):
         tails = []  # type: List[bytes]
         while at + 2 + len(prefix) > len(data) or data.startswith(prefix, at + 2):
             middle = at + 2 + KEY_LENGTH.unpack_from(data, at)[0] if at + 2 <= len(data) else len(data)
-            end = middle + RECORD.size + (ENTRY.size * RECORD.unpack_from(data, middle)[1] if middle + RECORD.size <= len(data) else 0)
+            end = (
+                middle
+                + RECORD.size
+                + (ENTRY.size * RECORD.unpack_from(data, middle)[1] if middle + RECORD.size <= len(data) else 0)
+            )
             if end > len(data):
                 tails = tails if is_first else []
                 break

@@ -46,7 +46,12 @@ def examine(source, whole, state=None, step=tsm_file.unobserved):
         raise Damaged(source.path, "its owner may not read it")
     state = {} if state is None else state
     values = source.check(state, step) if whole else None
-    return {"size": source.status.st_size, "mtime": source.status.st_mtime, "digest": source.digest(whole, state, step), "values": values}
+    return {
+        "size": source.status.st_size,
+        "mtime": source.status.st_mtime,
+        "digest": source.digest(whole, state, step),
+        "values": values,
+    }
 
 
 def examine_path(path, whole):
@@ -139,12 +144,17 @@ def _readers(shard_dir):
 
 def removed_while_open(dirs):
     # type: (Dict[str, str]) -> List[str]
-    return ["{0} was deleted while the server has it open, and a restart loses it".format(path_text(path)) for path in _removed(dirs)]
+    return [
+        "{0} was deleted while the server has it open, and a restart loses it".format(path_text(path))
+        for path in _removed(dirs)
+    ]
 
 
 def shards_with_removed_files(dirs):
     # type: (Dict[str, str]) -> List[str]
-    return sorted({path_text(os.path.join(*path.split(os.sep)[-4:-1])) for path in _removed(dirs) if not path.endswith(".tsi")})
+    return sorted(
+        {path_text(os.path.join(*path.split(os.sep)[-4:-1])) for path in _removed(dirs) if not path.endswith(".tsi")}
+    )
 
 
 def _removed(dirs):
@@ -153,7 +163,9 @@ def _removed(dirs):
     roots = tuple(os.path.realpath(dirs[part]) + os.sep for part in ("data", "wal"))
     data_files = []  # type: List[str]
     for paths in _open_files_by_server():
-        data_files += [path for path in paths if path.startswith(roots) and path.endswith((tsm_file.SUFFIX, ".tsi", wal.SUFFIX))]
+        data_files += [
+            path for path in paths if path.startswith(roots) and path.endswith((tsm_file.SUFFIX, ".tsi", wal.SUFFIX))
+        ]
     return [path for path in sorted(data_files) if not os.path.exists(path)]
 
 

@@ -123,8 +123,14 @@ def only_database(message, name):
         return b"".join(encode(number, value) for number, _kind, value in fields(content) if number not in numbers)
 
     reduced = without((5,) + users, message)
-    for database in [value for number, _kind, value in fields(message) if number == 5 and DATABASE[1](value)["name"] == name]:
-        policies = [encode(3, without(subscriptions_and_write_limits, value)) for number, _kind, value in fields(database) if number == 3]
+    for database in [
+        value for number, _kind, value in fields(message) if number == 5 and DATABASE[1](value)["name"] == name
+    ]:
+        policies = [
+            encode(3, without(subscriptions_and_write_limits, value))
+            for number, _kind, value in fields(database)
+            if number == 3
+        ]
         reduced += encode(5, without((3,) + continuous_queries, database) + b"".join(policies))
     return reduced
 
@@ -205,7 +211,10 @@ def _shape(data, node):
         "users": [_user(user) for user in _unique(data["users"], "users")],
         "node": node,
     }  # type: Dict[str, Any]
-    shaped.update((name, data[name]) for name in ("cluster_id", "index", "max_shard_id", "max_shard_group_id", "data_nodes", "meta_nodes"))
+    shaped.update(
+        (name, data[name])
+        for name in ("cluster_id", "index", "max_shard_id", "max_shard_group_id", "data_nodes", "meta_nodes")
+    )
     groups = [group for database in data["databases"] for policy in database["policies"] for group in policy["groups"]]
     _check_ids("shard groups", [group["id"] for group in groups], data["max_shard_group_id"])
     _check_ids("shards", [shard["id"] for group in groups for shard in group["shards"]], data["max_shard_id"])
@@ -363,7 +372,11 @@ def encode(number, value):
 
 def _encode_varint(number):
     # type: (int) -> bytes
-    return bytes(bytearray([number])) if number < 128 else bytes(bytearray([number & 127 | 128])) + _encode_varint(number >> 7)
+    return (
+        bytes(bytearray([number]))
+        if number < 128
+        else bytes(bytearray([number & 127 | 128])) + _encode_varint(number >> 7)
+    )
 
 
 def _signed(value):
@@ -402,7 +415,9 @@ GROUP = _message(
     (5, "shards", SHARD, MANY),
     (6, "truncated_ns", SIGNED, MAYBE),
 )
-SUBSCRIPTION = _message("SubscriptionInfo", (1, "name", TEXT, ONE), (2, "mode", TEXT, ONE), (3, "destinations", TEXT, MANY))
+SUBSCRIPTION = _message(
+    "SubscriptionInfo", (1, "name", TEXT, ONE), (2, "mode", TEXT, ONE), (3, "destinations", TEXT, MANY)
+)
 POLICY = _message(
     "RetentionPolicyInfo",
     (1, "name", TEXT, ONE),

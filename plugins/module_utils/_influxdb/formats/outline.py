@@ -107,7 +107,9 @@ class Outline(Shard):
         if fields is not None and name in fields:
             return
         self._log.add(key, operation)
-        if len(self._logged_series) > REMEMBERED or operation[:1] not in WAL_TYPES:  # after a delete, any write may be the only one left
+        if (
+            len(self._logged_series) > REMEMBERED or operation[:1] not in WAL_TYPES
+        ):  # after a delete, any write may be the only one left
             self._logged_series, self._logged_fields = {}, {}
         if operation[:1] in WAL_TYPES:
             measurement = keys.measurement_of(series)

@@ -105,7 +105,11 @@ class Cutter(object):
                     seen, current = set(), keys.measurement_of(series)
                 if (shard, field) not in seen:
                     seen.add((shard, field))
-                    self.add(source, [key], [record[:1] + struct.pack(">H", 1) + record[RECORD.size : RECORD.size + ENTRY.size]])
+                    self.add(
+                        source,
+                        [key],
+                        [record[:1] + struct.pack(">H", 1) + record[RECORD.size : RECORD.size + ENTRY.size]],
+                    )
 
     def shards(self, names):
         # type: (List[bytes]) -> List[int]

@@ -138,7 +138,10 @@ class Shard(object):
                 if found == names(self.data_dir, tsm_file.SUFFIX):
                     return
             self._close_files()
-        raise FleetError("The TSM files in {0} keep changing or cannot be opened".format(path_text(self.data_dir)), remedy="run again")
+        raise FleetError(
+            "The TSM files in {0} keep changing or cannot be opened".format(path_text(self.data_dir)),
+            remedy="run again",
+        )
 
     def _open(self, name):
         # type: (str) -> None

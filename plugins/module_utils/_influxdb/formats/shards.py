@@ -70,7 +70,11 @@ def survey(params):
         "formats": {name: sum(shard["format"] == name for shard in shards) for name in FORMATS},
         "b1": [shard["path"] for shard in shards if shard["format"] in ("b1", "bz1")],
         "tsi1": [shard["path"] for shard in shards if shard["index"] == "tsi1"],
-        "compacted": [path_text(name) for name in list_dir(directories["data"]) if is_compacted(os.path.join(directories["data"], name))],
+        "compacted": [
+            path_text(name)
+            for name in list_dir(directories["data"])
+            if is_compacted(os.path.join(directories["data"], name))
+        ],
         "others": others,
         "metastore": metastore(trees["meta"].path),
         "misread": [path_text(os.path.join(trees["wal"].path, name)) for name in trees["wal"].series],
@@ -103,8 +107,14 @@ def detached_shards(pid, trees, proc="/proc"):
     """Return the open shard directories that a restart would not find: removed, moved, mounted over or no longer configured."""
     found = {os.path.realpath(os.path.join(tree.path, top)) for tree in trees for top, _is_directory in tree.tops}
     below = tuple(os.path.realpath(tree.path) + os.sep for tree in trees)  # covers files created after the scan
-    known = {os.path.dirname(path) for path in runtime().open_files(pid, proc) if os.path.splitext(path)[1] in (".tsm", ".wal")}
-    return sorted(path_text(one) for one in known if not os.path.isdir(one) or not (one in found or one.startswith(below)))
+    known = {
+        os.path.dirname(path)
+        for path in runtime().open_files(pid, proc)
+        if os.path.splitext(path)[1] in (".tsm", ".wal")
+    }
+    return sorted(
+        path_text(one) for one in known if not os.path.isdir(one) or not (one in found or one.startswith(below))
+    )
 
 
 def owner_ids(user, group):

@@ -64,7 +64,9 @@ def read(path, add, after=0):
                     PARSERS[kind](decompress(bytearray(content)), add)
                 done = end
         except MALFORMED:
-            raise Damaged(path, "the entry at byte {0} is malformed, and a restart discards everything from there on".format(done))
+            raise Damaged(
+                path, "the entry at byte {0} is malformed, and a restart discards everything from there on".format(done)
+            )
     return done if done < size else None
 
 

@@ -41,14 +41,28 @@ def describe(binary, package, run):
     # type: (str, str, Callable[..., Any]) -> Dict[str, Any]
     """Return the binaries to replace, and the other files and directories of the package. package is "" for an archive install."""
     if package:
-        listed = [path for _packed, path in staging.wanted_here(package, "", run=run)[0].files(package) if not path.startswith(DISPENSABLE)]
-        named = {os.path.basename(path): path for path in listed if installation.architecture(path) and not os.path.islink(path)}
+        listed = [
+            path
+            for _packed, path in staging.wanted_here(package, "", run=run)[0].files(package)
+            if not path.startswith(DISPENSABLE)
+        ]
+        named = {
+            os.path.basename(path): path
+            for path in listed
+            if installation.architecture(path) and not os.path.islink(path)
+        }
     else:
         listed, named = [], installation.binaries(binary, run)
     if os.path.basename(binary) != SERVER or named.get(SERVER) != (binary if package else os.path.realpath(binary)):
-        raise FleetError("{0} is not the installed influxd binary".format(binary), remedy="set influxdb_program to it", reason="input")
+        raise FleetError(
+            "{0} is not the installed influxd binary".format(binary),
+            remedy="set influxdb_program to it",
+            reason="input",
+        )
     return {
-        "binaries": {name: files.ownership(path) for name, path in named.items() if name in (SERVER,) + tar_file.TOOLS[SERVER]},
+        "binaries": {
+            name: files.ownership(path) for name, path in named.items() if name in (SERVER,) + tar_file.TOOLS[SERVER]
+        },
         "files": [path for path in listed if os.path.isfile(path) and not installation.architecture(path)],
         "directories": [path for path in listed if os.path.isdir(path) and "influx" in path],
     }
@@ -70,7 +84,9 @@ class Binaries(object):
                 _write_placeholder(one)
         self._manager.install(archive, self._paths)
         for path in self._paths.values():
-            if os.path.getsize(path) == len(PLACEHOLDER) and read_bytes(path) == PLACEHOLDER:  # a tool that the archive lacks
+            if (
+                os.path.getsize(path) == len(PLACEHOLDER) and read_bytes(path) == PLACEHOLDER
+            ):  # a tool that the archive lacks
                 files.remove_file(path)
 
     def disable(self):

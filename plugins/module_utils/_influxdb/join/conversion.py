@@ -50,14 +50,18 @@ def converge(params, check_mode, make_node=node_from):
         if not check_mode:
             make_dir(params["state_dir"])
             if not store.lock.take({"id": "join", "state": params["state"], "pid": os.getpid()}):
-                raise FleetError("Another package change is running on this host", remedy="wait for it to end", reason="running")
+                raise FleetError(
+                    "Another package change is running on this host", remedy="wait for it to end", reason="running"
+                )
         known = record.load(params["state_dir"])
         if not known and params["state"] != "data_node":
             return {"changed": False, "phase": None, "seconds": None}
         known = known or _validated(params["plan"], params["state_dir"])
         old = known["old_packages"][0]
         binary = known["binary"] if archive_install.is_archive(old) else None
-        node = make_node(dict(known, package=old, rollback_package=None, binary=binary, state_dir=params["state_dir"]), store.log)
+        node = make_node(
+            dict(known, package=old, rollback_package=None, binary=binary, state_dir=params["state_dir"]), store.log
+        )
         conversion = Conversion(params["state_dir"], known, node)
         if params["state"] == "prepared":
             return conversion.prepare(params["rollback"], check_mode)
@@ -79,8 +83,14 @@ def _validated(plan, state_dir):
     found = directories.describe(plan)
     problems = directories.obstacles(found, [state_dir, plan["config_path"]])
     packages = [plan["package"]] + plan["old_packages"]
-    problems += ["{0} has another SHA-256".format(one["path"]) for one in packages if files.digest_of(one["path"]) != one["sha256"]]
-    if any(map(archive_install.is_archive, packages)) and not (plan["binary"] and archive_install.is_archive(plan["package"])):
+    problems += [
+        "{0} has another SHA-256".format(one["path"])
+        for one in packages
+        if files.digest_of(one["path"]) != one["sha256"]
+    ]
+    if any(map(archive_install.is_archive, packages)) and not (
+        plan["binary"] and archive_install.is_archive(plan["package"])
+    ):
         problems.append("an archive needs the option binary, and only an archive can replace one")
     if problems:
         raise FleetError("The server cannot be converted: {0}".format("; ".join(problems)), reason="input")
@@ -104,7 +114,11 @@ def _create_first_administrator(known, params):
     except FleetError as error:
         if error.facts.get("reason") != "credentials":
             raise
-        api.query(u"CREATE USER {0} WITH PASSWORD {1} WITH ALL PRIVILEGES".format(quote(params["username"]), literal(params["password"])))
+        api.query(
+            u"CREATE USER {0} WITH PASSWORD {1} WITH ALL PRIVILEGES".format(
+                quote(params["username"]), literal(params["password"])
+            )
+        )
         return True
     return False
 
@@ -117,7 +131,9 @@ class Conversion(object):
         self._state_dir, self._known, self._node = state_dir, known, node
         self._backup = record.backup_dir(state_dir, known)
         self._old_names = [one["name"] for one in known["old_packages"]]
-        self._to_archive, self._from_archive = map(archive_install.is_archive, (known["package"], known["old_packages"][0]))
+        self._to_archive, self._from_archive = map(
+            archive_install.is_archive, (known["package"], known["old_packages"][0])
+        )
         self._guard = CompactionGuard(node.service.name)
         self._conffiles = ConffileGuard(node.packages, os.path.join(self._backup, "packages"))
 
@@ -132,7 +148,11 @@ class Conversion(object):
             if state == "data_node":
                 self._end_transfer()
         began = self._known["began"]
-        return {"changed": bool(steps), "phase": self._known["phase"], "seconds": began and round(self._node.now() - began, 3)}
+        return {
+            "changed": bool(steps),
+            "phase": self._known["phase"],
+            "seconds": began and round(self._node.now() - began, 3),
+        }
 
     def _perform(self, steps):
         # type: (List[Callable[[], None]]) -> None
@@ -156,13 +176,20 @@ class Conversion(object):
         text = rollback["config"] and to_bytes(rollback["config"])
         changes = {"ready": rollback["ready"], "rollback_ready": rollback["rollback_ready"]}
         changes.update(context=dict(known["context"], **rollback["context"]), carried=bool(text))
-        changed = any(known.get(key) != value for key, value in changes.items()) or bool(text and read_bytes(path) != text)
+        changed = any(known.get(key) != value for key, value in changes.items()) or bool(
+            text and read_bytes(path) != text
+        )
         if changed and not check_mode:
             if text:
                 # It can hold secrets that the saved file did not.
                 files.write_file(io.BytesIO(text), path, (os.geteuid(), known["gid"], 0o640))
             self._record(**changes)
-        return {"changed": changed, "phase": known["phase"], "seconds": None, "config": path if text else record.saved_config(known)}
+        return {
+            "changed": changed,
+            "phase": known["phase"],
+            "seconds": None,
+            "config": path if text else record.saved_config(known),
+        }
 
     def _steps(self, state):
         # type: (str) -> List[Callable[[], None]]
@@ -182,21 +209,30 @@ class Conversion(object):
                 record.JOINED: [self._leave, self._stop],
                 record.LEAVING: [self._stop] if running else [],
             },
-            "standalone": {record.REPLACING: back, record.LEAVING: back, record.RESTORING: back, record.RESTORED: start},
+            "standalone": {
+                record.REPLACING: back,
+                record.LEAVING: back,
+                record.RESTORING: back,
+                record.RESTORED: start,
+            },
             "verified": {record.STARTED: [self._finish], record.RESTORED: [self._finish], record.JOINED: []},
         }  # type: Dict[str, Dict[Any, Any]]
         if phase not in steps[state]:
             raise FleetError("The state {0} cannot follow the phase {1}".format(state, phase), reason="phase")
         damaged = record.damaged(self._known) if state in ("stopped", "standalone") else []
         if damaged:
-            raise FleetError("Rollback is unavailable. Missing or changed: {0}".format(name_list(damaged)), reason="rollback-removed")
+            raise FleetError(
+                "Rollback is unavailable. Missing or changed: {0}".format(name_list(damaged)), reason="rollback-removed"
+            )
         return list(steps[state][phase])
 
     def _end_transfer(self):
         # type: () -> None
         """The transfer of a killed run must not outlive a rollback: it would write to the restored server."""
         if not State({"state_dir": self._state_dir, "data_nodes": []}, False).cancel(TRANSFER_WAIT):
-            raise FleetError("An earlier transfer is still running", remedy="run again when it has ended", reason="running")
+            raise FleetError(
+                "An earlier transfer is still running", remedy="run again when it has ended", reason="running"
+            )
 
     def _record(self, **changes):
         # type: (Any) -> None
@@ -228,9 +264,13 @@ class Conversion(object):
     def _describe_installation(self):
         # type: () -> Dict[str, Any]
         """Record the binaries that an archive replaces, and return the files and directories that the data node adopts."""
-        found = archive_install.describe(self._known["binary"], "" if self._from_archive else self._old_names[0], self._node.run_command)
+        found = archive_install.describe(
+            self._known["binary"], "" if self._from_archive else self._old_names[0], self._node.run_command
+        )
         compacts = any(b"-compact-series-file" in read_bytes(path) for path in found["files"])
-        self._known.update(binaries=found["binaries"], adds_guard=compacts and not self._guard.is_loaded_by(self._guard.loader))
+        self._known.update(
+            binaries=found["binaries"], adds_guard=compacts and not self._guard.is_loaded_by(self._guard.loader)
+        )
         return dict(found, files=found["files"] + service_files.runlevel_links(self._node.service.name))
 
     def _binaries(self):
@@ -265,13 +305,17 @@ class Conversion(object):
         if known.get("adds_guard"):
             self._guard.install()
         service_files.make_parent(known["config_path"])
-        files.replace_file(os.path.join(self._backup, record.NODE_CONFIG), known["config_path"], os.geteuid(), known["gid"], 0o640)
+        files.replace_file(
+            os.path.join(self._backup, record.NODE_CONFIG), known["config_path"], os.geteuid(), known["gid"], 0o640
+        )
 
     def _leave(self):
         # type: () -> None
         known = self._known
         if os.path.isfile(known["config_path"]):
-            files.mirror_entry(os.path.realpath(known["config_path"]), os.path.join(self._backup, "last_" + record.NODE_CONFIG))
+            files.mirror_entry(
+                os.path.realpath(known["config_path"]), os.path.join(self._backup, "last_" + record.NODE_CONFIG)
+            )
         began = self._node.now() if known["phase"] == record.JOINED else known["began"]
         self._record(phase=record.LEAVING, previous=known["phase"], began=began)
 
@@ -300,7 +344,9 @@ class Conversion(object):
         known = self._known
         skipped = [known["config_path"], known["config_file"]]
         package = "" if self._to_archive else known["package"]["name"]
-        found = service_files.current(self._node, package, known["files"], skipped, os.path.join(self._backup, "current"))
+        found = service_files.current(
+            self._node, package, known["files"], skipped, os.path.join(self._backup, "current")
+        )
         carried = {"copy": os.path.join(self._backup, SERVER_CONFIG)} if known.get("carried") else {}
         files.sync_tree(self._backup)
         return [dict(one, **carried) if one["path"] == known["config_file"] else one for one in found]
@@ -373,7 +419,9 @@ class Conversion(object):
             node.service.stop()
         process = node.processes.serving(node.old_probe.port) or node.processes.serving(node.probe.port)
         if process:
-            found = "The service {0} is stopped, but process {1} still listens on its port".format(node.service.name, process.pid)
+            found = "The service {0} is stopped, but process {1} still listens on its port".format(
+                node.service.name, process.pid
+            )
             raise FleetError(found, remedy="stop that process and run again")
 
     def _probe(self):

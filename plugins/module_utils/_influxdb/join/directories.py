@@ -33,7 +33,9 @@ def describe(params):
     for part in PARTS:
         path = links.resolve(params[part])
         existed = os.path.isdir(path)
-        found[part] = dict(files.ownership(path if existed else params["meta_dir"]), path=path, existed=existed, below=True)
+        found[part] = dict(
+            files.ownership(path if existed else params["meta_dir"]), path=path, existed=existed, below=True
+        )
     return found
 
 

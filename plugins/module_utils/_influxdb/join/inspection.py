@@ -39,7 +39,9 @@ def inspect(params):
         checks = params["check"] and _check(params["check"], params["state_dir"])
         return {"changed": False, "join": known and _progress(known, params["state_dir"]), "checks": checks or {}}
     except EnvironmentError as error:
-        raise FleetError("The server's directories cannot be read: {0}".format(error), remedy="check the paths and run as root")
+        raise FleetError(
+            "The server's directories cannot be read: {0}".format(error), remedy="check the paths and run as root"
+        )
 
 
 def _progress(known, state_dir):
@@ -79,7 +81,9 @@ def _package_obstacle(names, binary, run):
     """Return why the packages cannot be removed or an archive cannot replace the binary, or ""."""
     if names:
         is_rpm = installed.package(names[0], run)["manager"] == "rpm"
-        removal = run((["rpm", "-e", "--test"] if is_rpm else ["dpkg", "--dry-run", "--log=/dev/null", "--remove"]) + names)
+        removal = run(
+            (["rpm", "-e", "--test"] if is_rpm else ["dpkg", "--dry-run", "--log=/dev/null", "--remove"]) + names
+        )
         if removal.rc:
             return "{0} cannot be removed: {1}".format(names[0], " ".join(removal.err.split()))
     try:
@@ -100,7 +104,10 @@ def _needed_bytes(found):
             if name.endswith((".tsm", ".wal")):
                 total += size
                 shard_directories.add(os.path.dirname(name))
-    return {data: int(total * COMPACTION_FACTOR), wal: min(total * WAL_FACTOR, len(shard_directories) * WAL_BYTES_PER_SHARD)}
+    return {
+        data: int(total * COMPACTION_FACTOR),
+        wal: min(total * WAL_FACTOR, len(shard_directories) * WAL_BYTES_PER_SHARD),
+    }
 
 
 def _disks(needed):
@@ -139,7 +146,9 @@ def _is_local(address):
     # type: (str) -> bool
     """Only an address of this host can be bound. Nothing is sent."""
     try:
-        with contextlib.closing(socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET, socket.SOCK_DGRAM)) as probe:
+        with contextlib.closing(
+            socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET, socket.SOCK_DGRAM)
+        ) as probe:
             probe.bind((address, 0))
     except socket.error:
         return False

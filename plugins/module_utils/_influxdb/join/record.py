@@ -35,7 +35,9 @@ def load(state_dir):
     path = os.path.join(state_dir, NAME)
     record = read_json(path)
     if os.path.exists(path) and "phase" not in record:
-        raise FleetError("{0} is damaged".format(path), remedy="restore it from its copy in {0}/backup".format(state_dir))
+        raise FleetError(
+            "{0} is damaged".format(path), remedy="restore it from its copy in {0}/backup".format(state_dir)
+        )
     return {} if record.get("phase") == ROLLED_BACK else record
 
 
@@ -43,7 +45,9 @@ def save(state_dir, record):
     # type: (str, Dict[str, Any]) -> None
     """The copy in the backup directory tells the cleanup playbook where the saved directories are."""
     for directory in (backup_dir(state_dir, record), state_dir):
-        write_json(os.path.join(directory, NAME), dict(record, finished=record["phase"] in (JOINED, ROLLED_BACK)), durable=True)
+        write_json(
+            os.path.join(directory, NAME), dict(record, finished=record["phase"] in (JOINED, ROLLED_BACK)), durable=True
+        )
         sync_path(directory)
 
 

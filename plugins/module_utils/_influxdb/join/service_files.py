@@ -30,7 +30,12 @@ def save(node, package, others, backup):
 
 def _copies(named, directory):
     # type: (List[str], str) -> List[Dict[str, Any]]
-    paths = {path for one in named for path in (one, os.path.realpath(one)) if os.path.isfile(path) and not path.startswith("/run/")}
+    paths = {
+        path
+        for one in named
+        for path in (one, os.path.realpath(one))
+        if os.path.isfile(path) and not path.startswith("/run/")
+    }
     entries = []
     for number, path in enumerate(sorted(paths)):
         copy = os.path.join(directory, "{0}-{1}".format(number, os.path.basename(path)))
@@ -48,7 +53,9 @@ def current(node, package, saved, skipped, directory):
     """
     files.remove_entry(directory)
     os.mkdir(directory, 0o700)
-    known = {one["path"]: one for one in saved if one["path"] in skipped or os.path.lexists(one["path"]) or not one["edited"]}
+    known = {
+        one["path"]: one for one in saved if one["path"] in skipped or os.path.lexists(one["path"]) or not one["edited"]
+    }
     listed = node.packages.conffiles().listed(package) if package else []
     shipped = [one.location for one in listed if has_digest(one.location, one.digest)]
     for entry in _copies(node.service.files() + list(known), directory):

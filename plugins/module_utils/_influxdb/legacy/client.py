@@ -207,7 +207,9 @@ class Client(object):
         """Return whether results may exceed a query's time range. 0.7 sends a query to another member without it, and gets whole shards."""
         if self._ignores_time is None:
             terms = self.shards().values() if self.version().startswith("0.7.") else []
-            self._ignores_time = len({server for shards in terms for shard in shards or () for server in shard["serverIds"]}) > 1
+            self._ignores_time = (
+                len({server for shards in terms for shard in shards or () for server in shard["serverIds"]}) > 1
+            )
         return self._ignores_time
 
     def is_in_sync(self):

@@ -71,12 +71,18 @@ def _take_points(client, params, content):
     spans, length, ends = shard_spans(client), bucket_length(params["bucket"]), content["until"]
     if params.get("values") and not params["until"]:
         ends = max([ends] + [span[2] for span in spans])
-    buckets, series_spaces = bucket_list(content["metadata"]["databases"], spans, length, content["since"], ends), spaces_by_series(client)
+    buckets, series_spaces = bucket_list(
+        content["metadata"]["databases"], spans, length, content["since"], ends
+    ), spaces_by_series(client)
     counted = count_within(client, alternating(buckets), spans, series_spaces, params["row_budget"])
-    content.update(parts=len(buckets), covered=len(counted), buckets=[bucket for bucket in counted if bucket["counts"]], skipped=[])
+    content.update(
+        parts=len(buckets), covered=len(counted), buckets=[bucket for bucket in counted if bucket["counts"]], skipped=[]
+    )
     add_expiry(client, content["buckets"])
     if len(counted) < len(buckets):
-        content["skipped"].append(u"{0} of {1}: row_budget is used up".format(len(buckets) - len(counted), plural(len(buckets), "bucket")))
+        content["skipped"].append(
+            u"{0} of {1}: row_budget is used up".format(len(buckets) - len(counted), plural(len(buckets), "bucket"))
+        )
     if params.get("values"):
         digests = Digests()
         read_values(client, digests, content, spans, series_spaces)
@@ -93,7 +99,10 @@ def take_again(client, before):
     present = metadata["databases"]
     series_spaces = spaces_by_series(client) if before["buckets"] else {}
     buckets = [
-        dict(bucket, counts=count(client, bucket, bucket["counts"], series_spaces) if bucket["database"] in present else {})
+        dict(
+            bucket,
+            counts=count(client, bucket, bucket["counts"], series_spaces) if bucket["database"] in present else {},
+        )
         for bucket in before["buckets"]
     ]
     content = dict(before, metadata=metadata, buckets=buckets)
@@ -236,8 +245,12 @@ def compare(before, after, most, now=0):
     old, new = metadata_objects(before["metadata"]), metadata_objects(after["metadata"])
     comparison.differences = [u"{0} is gone".format(label) for label in sorted(old - new)]
     comparison.additions = sorted(new - old)
-    present = {_place(bucket, series): counts for bucket in after["buckets"] for series, counts in bucket["counts"].items()}
-    retained = dict(before, buckets=[_retained(comparison, bucket, present, now * SECOND) for bucket in before["buckets"]])
+    present = {
+        _place(bucket, series): counts for bucket in after["buckets"] for series, counts in bucket["counts"].items()
+    }
+    retained = dict(
+        before, buckets=[_retained(comparison, bucket, present, now * SECOND) for bucket in before["buckets"]]
+    )
     if comparison.expired_values:
         comparison.notes.append(u"{0} expired by retention policy".format(plural(comparison.expired_values, "value")))
     comparable = _compare_counts(comparison, retained, present)
@@ -257,7 +270,9 @@ def metadata_objects(metadata):
     found.update(u'Cluster administrator "{0}"'.format(name) for name in metadata["cluster_admins"])
     for kind, key in ((u"User", "users"), (u"Continuous query", "continuous_queries")):
         for database in metadata[key]:
-            found.update(u'{0} "{1}" of database "{2}"'.format(kind, name, database) for name in metadata[key][database])
+            found.update(
+                u'{0} "{1}" of database "{2}"'.format(kind, name, database) for name in metadata[key][database]
+            )
     return found
 
 
@@ -272,7 +287,9 @@ def _retained(comparison, bucket, present, now):
             if last <= now:
                 comparison.expired_values += sum(columns.values())
             else:
-                comparison.skipped += [_describe(place, column) + u": some of its shards have expired" for column in sorted(columns)]
+                comparison.skipped += [
+                    _describe(place, column) + u": some of its shards have expired" for column in sorted(columns)
+                ]
     return dict(bucket, counts=counts)
 
 
@@ -280,7 +297,9 @@ def _compare_counts(comparison, before, present):
     # type: (Comparison, Dict[str, Any], Dict[Any, Dict[str, int]]) -> Any
     """Report a lost series once and other losses by column, and return the places of the series that remain."""
     rows = rows_of(before)
-    gone = {(database, series) for database in rows for series in rows[database]} - {(place[0], place[3]) for place in present}
+    gone = {(database, series) for database in rows for series in rows[database]} - {
+        (place[0], place[3]) for place in present
+    }
     for database, series in sorted(gone):
         text = u'Database "{0}", series "{1}": {2} before, none after'
         comparison.differences.append(text.format(database, series, plural(rows[database][series], "row")))
@@ -297,7 +316,9 @@ def _describe(place, column):
     # type: (Tuple[str, Optional[int], int, str], str) -> str
     database, start, end, series = place
     since = u"" if start is None else u"times from {0} and ".format(_time(start))
-    return u'Database "{0}", series "{1}", column "{2}", {3}before {4}'.format(database, series, column, since, _time(end))
+    return u'Database "{0}", series "{1}", column "{2}", {3}before {4}'.format(
+        database, series, column, since, _time(end)
+    )
 
 
 def _place(bucket, series):

@@ -45,9 +45,7 @@ REGEX_LENGTH = 3000
 def shard_spans(client):
     # type: (Any) -> List[Tuple[Optional[str], int, int]]
     """Return database (None for all), start and end of each shard."""
-    return [
-        (shard["database"], shard["start"] * SECOND, shard["end"] * SECOND) for shard in shards_of(client.shards())
-    ]
+    return [(shard["database"], shard["start"] * SECOND, shard["end"] * SECOND) for shard in shards_of(client.shards())]
 
 
 def spaces_by_series(client):
@@ -65,7 +63,11 @@ def spaces_by_series(client):
 def space_of_series(client, database, spaces):
     # type: (Any, str, List[Dict[str, Any]]) -> Dict[str, str]
     """Return {series: name of the first of the database's spaces that matches it}."""
-    return {name: space["name"] for space in reversed(spaces) for name in client.series(database, query_regex(space["regex"]))}
+    return {
+        name: space["name"]
+        for space in reversed(spaces)
+        for name in client.series(database, query_regex(space["regex"]))
+    }
 
 
 def group_by_space(names, series_spaces):
@@ -184,7 +186,11 @@ def _counted(client, bucket, column, names, regex):
         statement = u'select count("{0}") from {1} {2}'.format(column, regex, within(bucket["start"], bucket["end"]))
         try:
             tables = client.query(bucket["database"], statement)
-            return [(table["name"], row[table["columns"].index("count")] or 0) for table in tables for row in table["points"]]
+            return [
+                (table["name"], row[table["columns"].index("count")] or 0)
+                for table in tables
+                for row in table["points"]
+            ]
         except FleetError as error:
             if error.facts.get("reason") != "column":
                 raise
@@ -202,7 +208,9 @@ def _count_rows(client, bucket, series):
     statement = u"select * from {0} {1}".format(one_of([series]), within(bucket["start"], bucket["end"]))
     for table in client.query(bucket["database"], statement):
         for row in [row for row in table["points"] if is_within(row, bucket["start"], bucket["end"])]:
-            counts.update(column for column, value in zip(table["columns"], row) if value is not None and column not in KEYS)
+            counts.update(
+                column for column, value in zip(table["columns"], row) if value is not None and column not in KEYS
+            )
     return dict(counts)
 
 

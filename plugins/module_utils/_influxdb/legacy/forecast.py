@@ -44,7 +44,11 @@ def forecast(client, old_shards, shards, now):
     contents, unmigratable = read_indexes(old_shards, databases)
     return {
         "contents": contents,
-        "unmigratable": [{"database": database, "series": name} for database, name in unmigratable if _has_points(client, database, name)],
+        "unmigratable": [
+            {"database": database, "series": name}
+            for database, name in unmigratable
+            if _has_points(client, database, name)
+        ],
         "future": _future_points(client, databases, int(now) + LEAD, max([0] + [shard["end"] for shard in shards])),
     }
 
@@ -73,7 +77,9 @@ def expected_errors(unmigratable):
 def _names(keys, prefix):
     # type: (List[bytes], bytes) -> List[Tuple[str, str]]
     """Return the database and the rest of each key."""
-    return [to_text(key[len(prefix) :], errors="replace").partition(u"~")[::2] for key in keys if key.startswith(prefix)]
+    return [
+        to_text(key[len(prefix) :], errors="replace").partition(u"~")[::2] for key in keys if key.startswith(prefix)
+    ]
 
 
 def _with_tilde_columns(columns, series):
@@ -85,7 +91,9 @@ def _has_points(client, database, name):
     # type: (Any, str, str) -> bool
     """A series with a backslash cannot be dropped, only emptied. A tilde hides a series from regular expressions."""
     is_hidden = u"~" in name or not UNMIGRATABLE.search(name)
-    return is_hidden or any(table["points"] for table in client.query(database, u"select * from {0} limit 1".format(one_of([name]))))
+    return is_hidden or any(
+        table["points"] for table in client.query(database, u"select * from {0} limit 1".format(one_of([name])))
+    )
 
 
 def _future_points(client, databases, start, end):
@@ -93,7 +101,11 @@ def _future_points(client, databases, start, end):
     """The migration's query ends at the present time. start and end are in seconds. Other members return past points instead."""
     statement = u"select * from /.*/ where time > {0}s and time < {1}s limit {2}".format(start, end, MOST)
     found = [
-        {"database": database, "series": table["name"], "points": sum(row[0] >= start * SECOND for row in table["points"])}
+        {
+            "database": database,
+            "series": table["name"],
+            "points": sum(row[0] >= start * SECOND for row in table["points"]),
+        }
         for database in (databases if start < end else ())
         for table in client.query(database, statement)
     ]

@@ -29,7 +29,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 LINE = re.compile(r"^\[[^\]]+\] \[(?P<level>[A-Z]+)\] \((?P<source>\S+)\) (?P<text>.*)$")
 MIGRATOR = "migration.(*DataMigrator)"
-DATA_PATH = re.compile(r"migration\.|cluster\.\(\*WriteBuffer\)|datastore\.\(\*ShardDatastore\)|\bwal\.|\)\.(AddShards|CreateShards):")
+DATA_PATH = re.compile(
+    r"migration\.|cluster\.\(\*WriteBuffer\)|datastore\.\(\*ShardDatastore\)|\bwal\.|\)\.(AddShards|CreateShards):"
+)
 """The sources that read old shards, or create and write new ones. The migrator logs its own rejected writes."""
 FAILED = ("EROR", "CRIT")
 STARTED = "Starting Influx Server"
@@ -195,7 +197,11 @@ class RotatingLog(MigrationLog):
         # type: () -> List[Tuple[float, str]]
         """Return modification time and path of the unread rotated files, oldest first."""
         directory, name = os.path.split(os_path(self.path))
-        paths = [os.path.join(directory, one) for one in list_dir(directory) if one.startswith(name) and ROTATED.match(one[len(name) :])]
+        paths = [
+            os.path.join(directory, one)
+            for one in list_dir(directory)
+            if one.startswith(name) and ROTATED.match(one[len(name) :])
+        ]
         found = [(status(path, True), path) for path in paths]
         times = [(one.st_mtime, path) for one, path in found if one and one.st_mtime >= self._since]
         return sorted(set(times) - self._done)

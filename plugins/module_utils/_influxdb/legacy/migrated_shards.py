@@ -154,7 +154,9 @@ class MigratedShards(object):
         if unmarked:
             raise _failure(
                 "unmarked",
-                "{0} of {1} not migrated: {2}".format(len(unmarked), plural(len(self._shards), "shard"), _path_list(unmarked)),
+                "{0} of {1} not migrated: {2}".format(
+                    len(unmarked), plural(len(self._shards), "shard"), _path_list(unmarked)
+                ),
                 "a file MIGRATED with the line done. in each of them",
                 unmarked=unmarked,
             )
@@ -181,7 +183,9 @@ class MigratedShards(object):
             raise _failure(
                 "not-migrated",
                 "There is data in {0} of 0.7, but in no shard of 0.8".format(plural(len(old), "shard")),
-                "the data in {0}/db/shard_db_v2, unless all of it went to other nodes of the cluster".format(self._data_dir),
+                "the data in {0}/db/shard_db_v2, unless all of it went to other nodes of the cluster".format(
+                    self._data_dir
+                ),
             )
 
     def _refuse_links_and_mounts(self):
@@ -193,7 +197,9 @@ class MigratedShards(object):
         if links:
             raise _failure("place", "These are links: {0}".format(_path_list(links)), "directories")
         if mounts:
-            raise _failure("place", "These are mount points: {0}".format(_path_list(mounts)), "directories on one file system")
+            raise _failure(
+                "place", "These are mount points: {0}".format(_path_list(mounts)), "directories on one file system"
+            )
 
 
 def _subdirectories(directory):

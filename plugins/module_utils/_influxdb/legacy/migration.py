@@ -262,7 +262,9 @@ class Migration(object):
             raise _failure("raft-missing", found, expected)
         if missing:
             found = "The server is missing {0}; it has {1}".format(name_list(missing, SHOWN), name_list(known, SHOWN))
-            raise FleetError(found, expected, "correct databases, or check that [raft] dir is the one of 0.7", reason="raft-missing")
+            raise FleetError(
+                found, expected, "correct databases, or check that [raft] dir is the one of 0.7", reason="raft-missing"
+            )
 
     def _refuse_names(self):
         # type: () -> None
@@ -270,7 +272,8 @@ class Migration(object):
         names = [] if self._skips_names else self._unmigratable(self._storage.old_shards())
         if names:
             raise FleetError(
-                "0.8 does not migrate these series: " + name_list([u"{1} (database {0})".format(*name) for name in names]),
+                "0.8 does not migrate these series: "
+                + name_list([u"{1} (database {0})".format(*name) for name in names]),
                 "no backslash, double quote or tilde in a series name, and no tilde in a column name",
                 "copy their points to other names with 0.7; set skip_unmigratable to migrate without them",
                 reason="series-names",
@@ -282,7 +285,9 @@ class Migration(object):
         if not self._log.is_usable:
             found = "{0} has no line of level INFO" if self._log.exists else "There is no log {0}"
             remedy = "set log_file to the [logging] file of the server, whose level must be info"
-            raise FleetError(found.format(self._log.path), "the only record of migration errors", remedy, reason="log-missing")
+            raise FleetError(
+                found.format(self._log.path), "the only record of migration errors", remedy, reason="log-missing"
+            )
 
     def _refuse_lost(self):
         # type: () -> None
@@ -330,7 +335,9 @@ class Migration(object):
         if empty:
             raise _failure(
                 "raft-missing",
-                "The server marked {0} without migrating anything, because it had no databases".format(name_list(empty, SHOWN)),
+                "The server marked {0} without migrating anything, because it had no databases".format(
+                    name_list(empty, SHOWN)
+                ),
                 "a line Done migrating for each database",
             )
         failed = [name for name in marked if self._errors([name])]
@@ -338,7 +345,9 @@ class Migration(object):
             lines = self._errors(failed)
             raise _failure(
                 "log-errors",
-                "The log has {0} in the migration of {1}{2}".format(plural(len(lines), "error"), name_list(failed, SHOWN), _lines(lines)),
+                "The log has {0} in the migration of {1}{2}".format(
+                    plural(len(lines), "error"), name_list(failed, SHOWN), _lines(lines)
+                ),
                 "no errors, because the server also marks failed shards",
                 lines=lines,
             )
@@ -348,7 +357,9 @@ class Migration(object):
         lines = [line for name in names if name in self._log.attempts for line in self._log.attempts[name].errors]
         if not (lines and self._skips_names):
             return lines
-        expected = expected_errors(self._unmigratable([shard for shard in self._storage.old_shards() if shard["id"] in names]))
+        expected = expected_errors(
+            self._unmigratable([shard for shard in self._storage.old_shards() if shard["id"] in names])
+        )
         return [line for line in lines if not any(text in to_text(line) for text in expected)]
 
     def _unmigratable(self, shards):

@@ -43,4 +43,6 @@ def add_expiry(client, buckets):
 
 def _overlap(shard, bucket):
     # type: (Dict[str, Any], Dict[str, Any]) -> bool
-    return bool(shard["start"] * SECOND < bucket["end"] and (bucket["start"] is None or bucket["start"] < shard["end"] * SECOND))
+    return bool(
+        shard["start"] * SECOND < bucket["end"] and (bucket["start"] is None or bucket["start"] < shard["end"] * SECOND)
+    )

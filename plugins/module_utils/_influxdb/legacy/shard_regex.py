@@ -63,7 +63,9 @@ def check_regex(regex):
     """Reject an expression that is invalid or that the server would misread."""
     text = to_text(regex)
     if text.startswith(u"/") and (len(text) < 2 or text == u"/i" or not text.endswith((u"/", u"/i"))):
-        raise _bad(regex, "it begins with a slash and does not end with / or /i, so that the server would cut off its end")
+        raise _bad(
+            regex, "it begins with a slash and does not end with / or /i, so that the server would cut off its end"
+        )
     pattern = parts_of(regex)[0]
     if not pattern:
         raise _bad(regex, "it is empty")

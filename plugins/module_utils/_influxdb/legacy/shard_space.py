@@ -40,7 +40,12 @@ NAMES = (
 )
 """The module's field names and the server's."""
 VALUES = tuple(name for name, _server in NAMES[2:])
-DEFAULTS = {"retention_policy": "inf", "shard_duration": "7d", "replication_factor": 1, "split": 1}  # type: Dict[str, Any]
+DEFAULTS = {
+    "retention_policy": "inf",
+    "shard_duration": "7d",
+    "replication_factor": 1,
+    "split": 1,
+}  # type: Dict[str, Any]
 
 DURATION = re.compile(r"^([0-9]+(?:\.[0-9]+)?)(u|ms|s|m|h|d|w|y)$")
 MICROSECONDS = {
@@ -65,7 +70,8 @@ def duration(text, option):
     if not found or not Fraction(found.group(1)):
         raise FleetError(
             "{0} is {1!r}".format(option, to_native(text)),
-            "a number above 0 and one of the units u, ms, s, m, h, d, w, y, such as 7d" + ", or inf" * (option == "retention_policy"),
+            "a number above 0 and one of the units u, ms, s, m, h, d, w, y, such as 7d"
+            + ", or inf" * (option == "retention_policy"),
             "correct {0}".format(option),
             reason="duration",
         )
@@ -155,8 +161,12 @@ class ShardSpace(object):
                 send(database, to_server(after[database]))
             after = self._seen(after)
         # In check mode, the server does not show the catch-all of an earlier task.
-        serious = [one for one in found if one["severity"] != "info" and not (check_mode and one["kind"] == "no-catch-all")]
-        return dict(self._result(before, after), warnings=warnings + sorted({"Shard spaces: " + one["text"] for one in serious}))
+        serious = [
+            one for one in found if one["severity"] != "info" and not (check_mode and one["kind"] == "no-catch-all")
+        ]
+        return dict(
+            self._result(before, after), warnings=warnings + sorted({"Shard spaces: " + one["text"] for one in serious})
+        )
 
     def _expiring(self, spaces):
         # type: (List[Dict[str, Any]]) -> List[str]
@@ -166,12 +176,19 @@ class ShardSpace(object):
         shards = [one for one in self._client.shards() if one["spaceName"] == self._name] if limits else []
         old = [one for one in shards if one["endTime"] < limits.get(one["database"], one["endTime"])]
         words = "With this retention_policy, the server deletes {0} of the shard space {1} within minutes"
-        return [words.format(plural(len(old), "shard"), self._of(*sorted({one["database"] for one in old})))] if old else []
+        return (
+            [words.format(plural(len(old), "shard"), self._of(*sorted({one["database"] for one in old})))]
+            if old
+            else []
+        )
 
     def _findings(self, after):
         # type: (Dict[str, Dict[str, Any]]) -> List[Dict[str, Any]]
         """Judge the requested space among the existing ones."""
-        shown = [after.get(one["database"], one) if one["name"] == self._name else one for one in ordered(self._client.spaces())]
+        shown = [
+            after.get(one["database"], one) if one["name"] == self._name else one
+            for one in ordered(self._client.spaces())
+        ]
         spaces = [space for space in after.values() if space not in shown] + shown
         return findings(spaces, [to_native(database) for database in self._databases], None)
 
@@ -219,7 +236,9 @@ class ShardSpace(object):
                 return found
         database, present, expected = wrong[0]
         raise FleetError(
-            "The server accepted the change of the shard space {0}, but shows {1}".format(self._of(database), _shown(present)),
+            "The server accepted the change of the shard space {0}, but shows {1}".format(
+                self._of(database), _shown(present)
+            ),
             _shown(expected),
             "check the server's log, and whether another client changes its shard spaces",
             reason="no-effect",
@@ -246,21 +265,29 @@ class ShardSpace(object):
         # type: (List[Dict[str, Any]], str) -> List[Tuple[str, str]]
         """Return database and name of the spaces with data that this one comes before. Queries read a series from its first space only."""
         hidden = {(one["database"], one["space"]) for one in found if one["kind"] in kinds and one["by"] == self._name}
-        return sorted(hidden & {(one["database"], one["spaceName"]) for one in (self._client.shards() if hidden else ())})
+        return sorted(
+            hidden & {(one["database"], one["spaceName"]) for one in (self._client.shards() if hidden else ())}
+        )
 
     def _refuse_hiding(self, found):
         # type: (List[Dict[str, Any]]) -> None
         holding = self._shadowed(found, "unreachable")
         if holding:
             raise FleetError(
-                "The shard space {0} would hide all data of the space {1}".format(self._of(holding[0][0]), to_native(holding[0][1])),
+                "The shard space {0} would hide all data of the space {1}".format(
+                    self._of(holding[0][0]), to_native(holding[0][1])
+                ),
                 remedy="check name and regex; force accepts it",
                 reason="data",
             )
 
     def _refuse_loss(self, spaces, force):
         # type: (Dict[str, Dict[str, Any]], bool) -> None
-        holding = [one["database"] for one in self._client.shards() if one["spaceName"] == self._name and one["database"] in spaces]
+        holding = [
+            one["database"]
+            for one in self._client.shards()
+            if one["spaceName"] == self._name and one["database"] in spaces
+        ]
         if holding and not force:
             shards = len(holding)
             raise FleetError(
@@ -344,9 +371,13 @@ def findings(spaces, databases, data_age):
     result = []  # type: List[Dict[str, Any]]
     for database in databases:
         mine = [space for space in spaces if to_native(space["database"]) == database]
-        found = [one for place, space in enumerate(mine) for one in _shadowing(mine[:place], space) + _expiry(space, age)]
+        found = [
+            one for place, space in enumerate(mine) for one in _shadowing(mine[:place], space) + _expiry(space, age)
+        ]
         unreached = [one["space"] for one in found if one["kind"] == "unreachable"]
-        result += found + _catch_all(database, mine) + _lengths([space for space in mine if space["name"] not in unreached])
+        result += (
+            found + _catch_all(database, mine) + _lengths([space for space in mine if space["name"] not in unreached])
+        )
     return result
 
 
@@ -396,7 +427,9 @@ def _expiry(space, age):
     kept = _parsed_or_text(retention, space["retention_policy"])
     if age is None or not isinstance(kept, Fraction) or kept >= age:
         return []
-    words = "{{0}} keeps data for {0}: older data is deleted minutes after its migration".format(space["retention_policy"])
+    words = "{{0}} keeps data for {0}: older data is deleted minutes after its migration".format(
+        space["retention_policy"]
+    )
     return [_finding("expires", "error", space, None, words)]
 
 

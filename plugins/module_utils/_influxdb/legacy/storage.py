@@ -4,12 +4,12 @@
 
 """Reads the data directory of an InfluxDB 0.7 or 0.8 server.
 
-    DATA/raft                          databases, users, shards; without it the server knows none of them
-    DATA/db/shard_db/00001             a shard of 0.7 (LevelDB)
-    DATA/db/shard_db/00001/MIGRATED    "done.", once 0.8 has migrated it, or believes so
-    DATA/db/shard_db/00001/VERIFIED-T  empty; the log has confirmed the marker that was written at the time T
-    DATA/db/shard_db_v2/00014          a shard of 0.8
-    DATA/db/shard_db_v2/00014/type     its engine; leveldb where this file is missing
+DATA/raft                          databases, users, shards; without it the server knows none of them
+DATA/db/shard_db/00001             a shard of 0.7 (LevelDB)
+DATA/db/shard_db/00001/MIGRATED    "done.", once 0.8 has migrated it, or believes so
+DATA/db/shard_db/00001/VERIFIED-T  empty; the log has confirmed the marker that was written at the time T
+DATA/db/shard_db_v2/00014          a shard of 0.8
+DATA/db/shard_db_v2/00014/type     its engine; leveldb where this file is missing
 """
 
 from __future__ import absolute_import, division, print_function
@@ -86,12 +86,18 @@ class Storage(object):
     def _shards(self, name):
         # type: (str) -> List[str]
         directory = os.path.join(self._data, "db", name)
-        return [os.path.join(directory, one) for one in list_dir(directory) if os.path.isdir(os.path.join(directory, one))]
+        return [
+            os.path.join(directory, one) for one in list_dir(directory) if os.path.isdir(os.path.join(directory, one))
+        ]
 
 
 def describe_shard(path):
     # type: (str) -> Dict[str, Any]
-    return {"id": path_text(os.path.basename(path)), "path": path_text(path), "bytes": sum(size for _name, size in file_sizes(path))}
+    return {
+        "id": path_text(os.path.basename(path)),
+        "path": path_text(path),
+        "bytes": sum(size for _name, size in file_sizes(path)),
+    }
 
 
 def _is_marked(path):

@@ -32,8 +32,12 @@ except ImportError:  # Python 2.7 on the node has no typing
 RAFT, META_DB = "raft.db", "meta.db"
 ATTEMPT = re.compile(r"^attempt-(\d+)$")
 LOST = ", or restore the directory from a backup. No other file holds the users, durations and queries"
-NOT_SERVING = "check host and program. 0.10 or 0.11 must be running; if a later version is installed, reinstall the old one first"
-NOTHING_WRITTEN = "No backup was taken, because this node has the metastore of 0.12 or later. Use influxdb_backup for it."
+NOT_SERVING = (
+    "check host and program. 0.10 or 0.11 must be running; if a later version is installed, reinstall the old one first"
+)
+NOTHING_WRITTEN = (
+    "No backup was taken, because this node has the metastore of 0.12 or later. Use influxdb_backup for it."
+)
 MAX_LISTED = 5
 """The most differences that a message lists. The result has all of them."""
 
@@ -161,7 +165,9 @@ class Backup(object):
         # type: () -> str
         if not os.path.isdir(self.directories[0]):
             raise FleetError(
-                "There is no directory {0}".format(path_text(self.directories[0])), "the server's data directory", "correct data_dir"
+                "There is no directory {0}".format(path_text(self.directories[0])),
+                "the server's data directory",
+                "correct data_dir",
             )
         if not os.path.isfile(self.raft):
             raise no_raft(self.raft, self.directories)
@@ -187,17 +193,23 @@ class Backup(object):
     def _result(self, note, metastore):
         # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
         result = {key: note[key] for key in ("sha256", "raft_sha256", "taken_at", "attempts")}
-        return dict(result, path=path_text(os.path.join(self.dest, note["attempt"], note["file"])), counts=counts(metastore))
+        return dict(
+            result, path=path_text(os.path.join(self.dest, note["attempt"], note["file"])), counts=counts(metastore)
+        )
 
 
 def single_backup(directory):
     # type: (str) -> str
     """Return the only meta.NN in a directory. A restore takes the last meta.*, complete or not (restore.go, unpackMeta)."""
-    names = sorted(name for name in os.listdir(directory) if name.startswith("meta.")) if os.path.isdir(directory) else []
+    names = (
+        sorted(name for name in os.listdir(directory) if name.startswith("meta.")) if os.path.isdir(directory) else []
+    )
     if len(names) == 1 and re.match(r"^meta\.\d\d$", names[0]):
         return os.path.join(directory, names[0])
     raise FleetError(
-        "{0} holds {1}".format(path_text(directory), ", ".join(path_text(name) for name in names) or "no backup of the metastore"),
+        "{0} holds {1}".format(
+            path_text(directory), ", ".join(path_text(name) for name in names) or "no backup of the metastore"
+        ),
         "exactly one meta.NN, because a restore takes the last meta.* even if it is incomplete",
         "take a new backup into an empty directory",
     )

@@ -56,7 +56,11 @@ def differences(shown, found):
     return (
         ["{0} is missing".format(_named(key)) for key in sorted(set(server) - set(backup))]
         + ["{0} is not on the server".format(_named(key)) for key in sorted(set(backup) - set(server) - own)]
-        + [text for key in sorted(set(server) & set(backup)) for text in _unequal(_named(key), server[key], backup[key])]
+        + [
+            text
+            for key in sorted(set(server) & set(backup))
+            for text in _unequal(_named(key), server[key], backup[key])
+        ]
     )
 
 
@@ -176,7 +180,10 @@ def unknown_on_disk(on_disk, metastore):
     # type: (Set[Shard], Dict[str, Any]) -> List[str]
     """List the shards on disk that the metastore lacks. Its deleted shards count as known."""
     missing = on_disk - shards_of(metastore, deleted=True)
-    return ["shard {0[2]} of \"{0[0]}\".\"{0[1]}\" is on disk, but missing from the backup".format(shard) for shard in sorted(missing)]
+    return [
+        "shard {0[2]} of \"{0[0]}\".\"{0[1]}\" is on disk, but missing from the backup".format(shard)
+        for shard in sorted(missing)
+    ]
 
 
 def unknown_to_backup(expected, metastore):

@@ -35,7 +35,9 @@ def refuse_running(meta, raft, proc="/proc"):
         return
     named = ", ".join("{0} ({1})".format(process["pid"], " ".join(process["args"])) for process in running)
     raise FleetError(
-        "influxd is running on {0}: {1}".format(path_text(meta), "process " + named if named else "its raft.db is locked"),
+        "influxd is running on {0}: {1}".format(
+            path_text(meta), "process " + named if named else "its raft.db is locked"
+        ),
         "a stopped server",
         "stop the service, and make sure that nothing restarts it",
         reason="running",

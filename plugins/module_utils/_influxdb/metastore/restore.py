@@ -62,7 +62,11 @@ class OriginalCopy(object):
     def refuse_other(self, meta):
         # type: (str) -> None
         """Fail if an existing copy differs from the current directory. The copy is never replaced."""
-        if os.path.isdir(self.former) and not self.is_interrupted() and tools.tree_listing(self.former) != tools.tree_listing(meta):
+        if (
+            os.path.isdir(self.former)
+            and not self.is_interrupted()
+            and tools.tree_listing(self.former) != tools.tree_listing(meta)
+        ):
             raise FleetError(
                 "{0} is a copy of an earlier state of {1}".format(path_text(self.former), path_text(meta)),
                 "a new directory, or a copy of the current state",
@@ -80,7 +84,9 @@ class OriginalCopy(object):
         copy_times(meta, partial)
         if tools.tree_listing(partial) != tools.tree_listing(meta):
             raise FleetError(
-                "The copy {0} differs from {1}".format(path_text(partial), path_text(meta)), "an equal copy", "check both disks"
+                "The copy {0} differs from {1}".format(path_text(partial), path_text(meta)),
+                "an equal copy",
+                "check both disks",
             )
         tools.sync_tree(partial)
         os.rename(partial, self.former)
@@ -193,7 +199,9 @@ class Restore(object):
         except EnvironmentError as second:
             raise FleetError(
                 "{0} The meta directory could not be restored: {1}".format(error, second),
-                remedy="run again, which restores it first, or copy {0} to {1}".format(path_text(self.kept.former), path_text(self.meta)),
+                remedy="run again, which restores it first, or copy {0} to {1}".format(
+                    path_text(self.kept.former), path_text(self.meta)
+                ),
             )
 
     def result(self, changed, started):
@@ -217,7 +225,9 @@ def expected_backup(path, digest):
     # type: (str, str) -> bytes
     """Read the backup, which must be the only one in its directory and have the verified checksum."""
     if os.path.basename(single_backup(os.path.dirname(path))) != os.path.basename(path):
-        raise FleetError("{0} is not the backup in its directory".format(path_text(path)), "the path of a meta.NN", "correct backup")
+        raise FleetError(
+            "{0} is not the backup in its directory".format(path_text(path)), "the path of a meta.NN", "correct backup"
+        )
     if digest_of(path) != digest:
         raise FleetError(
             "{0} has the SHA-256 {1}".format(path_text(path), digest_of(path)),
@@ -231,7 +241,9 @@ def refuse_nested(meta, keep):
     # type: (str, str) -> None
     if (keep + os.sep).startswith(meta + os.sep) or (meta + os.sep).startswith(keep + os.sep):
         raise FleetError(
-            "{0} and {1} overlap".format(path_text(keep), path_text(meta)), "separate directories", "set keep to another directory"
+            "{0} and {1} overlap".format(path_text(keep), path_text(meta)),
+            "separate directories",
+            "set keep to another directory",
         )
 
 
@@ -257,7 +269,9 @@ def refuse_stale(raft, digest):
     found = digest_of(raft)
     if found != digest:
         raise FleetError(
-            "The metadata has changed since the backup was taken: {0} has the SHA-256 {1}".format(path_text(raft), found),
+            "The metadata has changed since the backup was taken: {0} has the SHA-256 {1}".format(
+                path_text(raft), found
+            ),
             digest,
             "start the old version and take a new backup. Restoring a stale one mixes up databases",
             reason="metastore-stale",

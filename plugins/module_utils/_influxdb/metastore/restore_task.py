@@ -33,7 +33,11 @@ def restore(params, run_command, clock, check_mode=False, proc="/proc"):
     # type: (Found, Callable[..., Any], Callable[[], float], bool, str) -> Found
     """Return the module's result. On a FleetError, the meta directory is unchanged."""
     started, meta = clock(), os_path(params["meta_dir"])
-    unknown = dict(dict.fromkeys(("sha256", "kept", "counts", "restored_at")), path=path_text(os.path.join(meta, META_DB)), seconds=0.0)
+    unknown = dict(
+        dict.fromkeys(("sha256", "kept", "counts", "restored_at")),
+        path=path_text(os.path.join(meta, META_DB)),
+        seconds=0.0,
+    )
     if not os.path.isdir(meta):
         raise FleetError("There is no directory {0}".format(path_text(meta)), remedy="correct meta_dir")
     options = _completed(params, meta)
@@ -49,7 +53,11 @@ def restore(params, run_command, clock, check_mode=False, proc="/proc"):
     except FleetError as error:
         if not (check_mode and error.facts.get("reason") in PENDING and os.path.isfile(os.path.join(meta, RAFT))):
             raise
-        return dict(unknown, changed=True, warnings=[problem_of(error) + ". Check mode assumes that an earlier task changes that"])
+        return dict(
+            unknown,
+            changed=True,
+            warnings=[problem_of(error) + ". Check mode assumes that an earlier task changes that"],
+        )
     if not check_mode:
         work.perform()
     return work.result(True, started)

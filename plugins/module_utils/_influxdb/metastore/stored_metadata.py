@@ -43,7 +43,9 @@ def _database(database):
 def masked_subscriptions(policy):
     # type: (Dict[str, Any]) -> List[Dict[str, Any]]
     """Return the subscriptions of a stored policy without the secrets in their URLs."""
-    return [dict(stored, destinations=masked_destinations(stored["destinations"])) for stored in policy["subscriptions"]]
+    return [
+        dict(stored, destinations=masked_destinations(stored["destinations"])) for stored in policy["subscriptions"]
+    ]
 
 
 def _policy(policy, default):
@@ -57,4 +59,6 @@ def _duration(nanoseconds):
     # type: (int) -> str
     seconds, fraction = divmod(nanoseconds, BILLION)
     decimals = ".{0:09d}".format(fraction).rstrip("0") if fraction else ""
-    return "{0}h{1}m{2}{3}s".format(seconds // 3600, seconds // 60 % 60, seconds % 60, decimals) if nanoseconds else "0s"
+    return (
+        "{0}h{1}m{2}{3}s".format(seconds // 3600, seconds // 60 % 60, seconds % 60, decimals) if nanoseconds else "0s"
+    )

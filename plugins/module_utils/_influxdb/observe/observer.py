@@ -126,7 +126,9 @@ class InfluxdbObserver(Observer):
             found = procfs.inspect(self.processes[0]["pid"] if self.processes else "none", "environ", procfs.variables)
         except EnvironmentError as error:
             raise FleetError("The environment of influxd cannot be read: {0}".format(error))
-        return {name: value for name, value in found.items() if name.startswith("INFLUXDB_") or name in ("HOME", "USER")}
+        return {
+            name: value for name, value in found.items() if name.startswith("INFLUXDB_") or name in ("HOME", "USER")
+        }
 
     def _next_environment(self):
         # type: () -> Dict[str, str]
@@ -134,7 +136,10 @@ class InfluxdbObserver(Observer):
         now = self._environment()
         if not self.service["exec"]:
             return now
-        is_direct = os.path.basename(self.service["exec"].split()[0]) in (os.path.basename(self.params["program"]), START_SCRIPT)
+        is_direct = os.path.basename(self.service["exec"].split()[0]) in (
+            os.path.basename(self.params["program"]),
+            START_SCRIPT,
+        )
         found = {name: value for name, value in now.items() if not (is_direct and name.startswith("INFLUXDB_"))}
         stated = unit_environment.at_next_start(self.service["unit"], run_command)
         return dict(found, **{name: value for name, value in stated.items() if name.startswith("INFLUXDB_")})
@@ -173,7 +178,9 @@ class InfluxdbObserver(Observer):
         queries = scheduled.continuous_queries(self._api)
         explains = self.baseline.get("explains", self.explains) and self._api.version >= scheduled.EXPLAINS_SINCE
         states, unchecked = scheduled.query_states(self._api, queries, explains)
-        administrators = {to_native(row["user"]): rule.ADMINISTRATOR for row in self._api.query(u"SHOW USERS") if row["admin"]}
+        administrators = {
+            to_native(row["user"]): rule.ADMINISTRATOR for row in self._api.query(u"SHOW USERS") if row["admin"]
+        }
         jobs = dict(scheduled.subscriptions(self._api), **states)
         if self.baseline:
             index = self._index()
@@ -217,15 +224,23 @@ class InfluxdbObserver(Observer):
 
     def _predict_jobs(self, now, sandbox, config, environ):
         # type: (Dict[str, Any], rehearsal.Sandbox, str, Dict[str, str]) -> Dict[str, str]
-        if sandbox.start(config, dict(environ, INFLUXDB_HTTP_HTTPS_ENABLED="false", INFLUXDB_HTTP_AUTH_ENABLED="false"), START_SECONDS):
-            raise FleetError("{0} does not start with this node's configuration".format(self.params["target"]["version"]))
+        if sandbox.start(
+            config,
+            dict(environ, INFLUXDB_HTTP_HTTPS_ENABLED="false", INFLUXDB_HTTP_AUTH_ENABLED="false"),
+            START_SECONDS,
+        ):
+            raise FleetError(
+                "{0} does not start with this node's configuration".format(self.params["target"]["version"])
+            )
         api = Api(dict(self.params, url="http://" + sandbox.address, certificate=None, username=None, password=None))
         queries = {name: to_text(text) for name, text in now["queries"].items()}
         explains = now["explains"] and api.version >= scheduled.EXPLAINS_SINCE
         if explains:
             policies.recreate(self._api, api, u" ".join(queries.values()))
         jobs = dict(now["jobs"])
-        states, _unchecked = scheduled.query_states(api, queries, explains)  # the comparison after the start plans them again
+        states, _unchecked = scheduled.query_states(
+            api, queries, explains
+        )  # the comparison after the start plans them again
         for name, state in states.items():
             if state != rule.RUNS and not MISSING.search(state):  # the test server has no measurements
                 jobs[name] = state

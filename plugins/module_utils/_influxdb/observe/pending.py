@@ -28,9 +28,15 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-MATTERS = re.compile(r"shared-secret$|^\[meta\] .*auth-enabled$|^\[tls\] |^\[\[.* (database|retention-policy|templates)$")
+MATTERS = re.compile(
+    r"shared-secret$|^\[meta\] .*auth-enabled$|^\[tls\] |^\[\[.* (database|retention-policy|templates)$"
+)
 """The settings that decide who can connect and where points are stored, and that no probe shows."""
-ACCESS = {settings.QUERY: "auth-enabled", settings.PING: "ping-auth-enabled", settings.PROFILE: "pprof-enabled or pprof-auth-enabled"}
+ACCESS = {
+    settings.QUERY: "auth-enabled",
+    settings.PING: "ping-auth-enabled",
+    settings.PROFILE: "pprof-enabled or pprof-auth-enabled",
+}
 UNREPORTED = "the server does not report the settings that it runs with"
 INDEX, META = "[data] index-version", "[meta] dir"
 
@@ -63,7 +69,9 @@ def of_v1(params):
     access = settings.access(wanted)
     for request in sorted(ACCESS):
         if "anonymous" in seen and seen["anonymous"][request] != access[request]:
-            changes.append("[http] {0}: {1} without credentials would be {2}".format(ACCESS[request], request, access[request]))
+            changes.append(
+                "[http] {0}: {1} without credentials would be {2}".format(ACCESS[request], request, access[request])
+            )
     unknown = [name for name in sorted(wanted) if name not in reported and _is_in_doubt(name, wanted, seen["defaults"])]
     if unknown:
         changes.append("the server does not report whether it runs with this " + ", ".join(unknown))
@@ -104,8 +112,14 @@ def of_v2(api, wanted, directory):
         return ["{0}: {1}".format(UNREPORTED, problem_of(error))]
     if not set(reported or ()).intersection(wanted):
         return [UNREPORTED]
-    texts = {name: settings.text_of(value) for name, value in reported.items() if value is not None and not isinstance(value, (dict, list))}
-    paths = {name: os.path.normpath(os.path.join(directory, texts[name])) for name in v2_settings.PATHS if texts.get(name)}
+    texts = {
+        name: settings.text_of(value)
+        for name, value in reported.items()
+        if value is not None and not isinstance(value, (dict, list))
+    }
+    paths = {
+        name: os.path.normpath(os.path.join(directory, texts[name])) for name in v2_settings.PATHS if texts.get(name)
+    }
     return _changed(dict(texts, **paths), wanted)
 
 

@@ -52,8 +52,12 @@ def write_limits(api):
 def recreate(source, target, text):
     # type: (Any, Any, str) -> None
     """Create on an empty server the databases and policies that a text may name."""
-    for database, listed in itertools.groupby([one for one in _listed(source) if one[0] in text], operator.itemgetter(0)):
+    for database, listed in itertools.groupby(
+        [one for one in _listed(source) if one[0] in text], operator.itemgetter(0)
+    ):
         target.query(u"CREATE DATABASE " + quote(database))
         present = [row["name"] for row in target.query(u"SHOW RETENTION POLICIES ON " + quote(database), database)]
         for name in [row["name"] for _database, row in listed if row["name"] not in present]:
-            target.query(u"CREATE RETENTION POLICY {0} ON {1} DURATION INF REPLICATION 1".format(quote(name), quote(database)))
+            target.query(
+                u"CREATE RETENTION POLICY {0} ON {1} DURATION INF REPLICATION 1".format(quote(name), quote(database))
+            )

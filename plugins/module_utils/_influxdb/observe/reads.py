@@ -101,7 +101,9 @@ class InfluxdbReads(answers.Source):
             text = u"SELECT * FROM {0} WHERE {1} GROUP BY * LIMIT {2} SLIMIT {3}".format(
                 quote(group.policy, measurement), _time_range(group.start, group.end - 1), POINTS, count
             )
-            requests = [_request(group, measurement, rows) for rows in _by_series(self._api.query(text, group.database))]
+            requests = [
+                _request(group, measurement, rows) for rows in _by_series(self._api.query(text, group.database))
+            ]
             usable = [request for request in requests if request]
             if usable:
                 return usable[:count]
@@ -267,7 +269,11 @@ def _name(request):
     tags = [u"{0}={1}".format(key, value) for key, value in sorted(_stated(request["tags"]).items())]
     series = u",".join([request["measurement"]] + tags)
     place = quote(request["database"], request["policy"])
-    return to_native(u"field {0} of {1} in {2} from {3}".format(quote(request["field"]), series, place, format_time(request["first"])))
+    return to_native(
+        u"field {0} of {1} in {2} from {3}".format(
+            quote(request["field"]), series, place, format_time(request["first"])
+        )
+    )
 
 
 def _stated(tags):

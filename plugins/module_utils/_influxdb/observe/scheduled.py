@@ -49,7 +49,9 @@ def query_states(api, queries, explains):
                 _explain(api, text)
             except QueryFailed as failure:
                 if failure.is_limit:
-                    unchecked.append("Could not check whether the server can execute {0}: {1}".format(name, failure.error))
+                    unchecked.append(
+                        "Could not check whether the server can execute {0}: {1}".format(name, failure.error)
+                    )
                 else:
                     states[name] = "fails: " + failure.error
     return states, unchecked
@@ -78,5 +80,7 @@ def subscriptions(api):
     for row in rows:
         database, policy, name = row["_name"], row["retention_policy"], row["name"]
         runs = (database, policy, name) in started or api.version < [1, 0]
-        states[to_native(u'subscription "{0}" on "{1}"."{2}"'.format(name, database, policy))] = RUNS if runs else "not started"
+        states[to_native(u'subscription "{0}" on "{1}"."{2}"'.format(name, database, policy))] = (
+            RUNS if runs else "not started"
+        )
     return states

@@ -26,16 +26,28 @@ def observe(client, databases):
     refused = dict.fromkeys((settings.QUERY, settings.WRITE), client.requires_authentication())
     refused[settings.PING] = client.anonymous_status("ping") in (401, 403)
     refused[settings.PROFILE] = client.anonymous_status("debug/pprof/") != 200
-    jobs = {"the [[{0}]] input".format(row["_name"]): rule.RUNS for row in client.query(writers.QUERY) if row["_name"] in writers.INPUTS}
+    jobs = {
+        "the [[{0}]] input".format(row["_name"]): rule.RUNS
+        for row in client.query(writers.QUERY)
+        if row["_name"] in writers.INPUTS
+    }
     queries = [(database["name"], query) for database in databases for query in database["continuous_queries"]]
-    is_off = queries and any(row["_name"] == "config-cqs" and row.get("enabled") is False for row in client.query(u"SHOW DIAGNOSTICS"))
+    is_off = queries and any(
+        row["_name"] == "config-cqs" and row.get("enabled") is False for row in client.query(u"SHOW DIAGNOSTICS")
+    )
     for database, query in queries:
         error = client.parse_error(to_text(query["query"]))
         name = settings.query_name(query["name"], database)
-        jobs[name] = "does not parse: " + error if error else "disabled: [continuous_queries] enabled is false" if is_off else rule.RUNS
+        jobs[name] = (
+            "does not parse: " + error
+            if error
+            else "disabled: [continuous_queries] enabled is false" if is_off else rule.RUNS
+        )
     return {
         "anonymous": {name: rule.REFUSED if value else rule.ALLOWED for name, value in refused.items()},
         "tls": {"the HTTP API": rule.ON if client.url.startswith("https:") else rule.OFF},
-        "administrators": {to_native(row["user"]): rule.ADMINISTRATOR for row in client.query(u"SHOW USERS") if row["admin"]},
+        "administrators": {
+            to_native(row["user"]): rule.ADMINISTRATOR for row in client.query(u"SHOW USERS") if row["admin"]
+        },
         "jobs": jobs,
     }

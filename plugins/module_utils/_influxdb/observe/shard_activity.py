@@ -56,7 +56,9 @@ class ShardFiles(object):
         grown = [name for name, size in now.items() if size > earlier.get(name, 0)]
         segments = [name for name in grown if name.endswith(wal.SUFFIX)]
         has_tombstone = any(name.endswith(TOMBSTONE) for name in grown)
-        has_delete_entry = any(_has_delete(os.path.join(self._wal[shard], name), earlier.get(name, 0)) for name in segments)
+        has_delete_entry = any(
+            _has_delete(os.path.join(self._wal[shard], name), earlier.get(name, 0)) for name in segments
+        )
         # Writes that were flushed at once leave only a new TSM file.
         was_written = any(not name.endswith(TOMBSTONE) for name in grown)
         return Activity(was_written, has_tombstone or has_delete_entry, _was_rewritten(earlier, now))

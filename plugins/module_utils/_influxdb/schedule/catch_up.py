@@ -48,16 +48,22 @@ def catch_up(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     """Make up the scheduled work of all outages that are left, and return the module's result."""
     if params["delay"] < 0 or params["limit"] < 1:
-        raise FleetError("delay is {delay} and limit is {limit}".format(**params), "a delay of at least 0 and a limit of at least 1")
+        raise FleetError(
+            "delay is {delay} and limit is {limit}".format(**params), "a delay of at least 0 and a limit of at least 1"
+        )
     state_dir, account = os_path(params["state_dir"]), Account()
     if params["has_stopped"] and not Ledger(state_dir).recorded_outages():
-        account.unchecked.append(not_checked("whether scheduled work was skipped", "swap.json does not have the time of the stop"))
+        account.unchecked.append(
+            not_checked("whether scheduled work was skipped", "swap.json does not have the time of the stop")
+        )
     if Ledger(state_dir).gaps(0, 0):
         if check_mode:
             account.changed = params["enabled"]
         else:
             _locked(params, state_dir, account)
-    return dict(account.sentences(), changed=account.changed, findings=account.unchecked, has_failures=account.has_failures)
+    return dict(
+        account.sentences(), changed=account.changed, findings=account.unchecked, has_failures=account.has_failures
+    )
 
 
 def _locked(params, state_dir, account):

@@ -47,9 +47,13 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-QUOTED = re.compile(r"""(?<!\\)"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|/(?! )(?:[^/\\]|\\.)*/|(?<=~ )/(?:[^/\\]|\\.)*/""", re.DOTALL)
+QUOTED = re.compile(
+    r"""(?<!\\)"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|/(?! )(?:[^/\\]|\\.)*/|(?<=~ )/(?:[^/\\]|\\.)*/""", re.DOTALL
+)
 """Identifiers, strings and regular expressions. The server prints a division with a space after the slash."""
-DEFINITION = re.compile(r"(?: RESAMPLE(?: EVERY (?P<every>\w+))?(?: FOR (?P<span>\w+))?)? BEGIN (?P<select>SELECT .*) END$", re.DOTALL)
+DEFINITION = re.compile(
+    r"(?: RESAMPLE(?: EVERY (?P<every>\w+))?(?: FOR (?P<span>\w+))?)? BEGIN (?P<select>SELECT .*) END$", re.DOTALL
+)
 INTO = re.compile(r" INTO (?P<policy>(?:[^ .]*\.)*)(?P<measurement>[^ .]+) FROM ")
 SOURCE = re.compile(r"(?P<database>[^ .(),]+)\.[^ .(),]*\.(?P<measurement>[^ .(),]+)")
 INTERVAL = re.compile(r"\btime\((\w+)(?:, (-?\w+))?\)")
@@ -117,7 +121,9 @@ class ContinuousQuery(object):
         with _local_time(self._zone):
             moment = self._floor(int(first), self._every)
             while moment <= last:
-                following = self._floor(moment + self._every + self._every // 2, self._every)  # a day has 23 to 25 hours
+                following = self._floor(
+                    moment + self._every + self._every // 2, self._every
+                )  # a day has 23 to 25 hours
                 following = max(following, moment + 1)
                 start, end = self._range(moment)
                 if moment >= first and start < min(end, self._range(following)[0]):
@@ -269,7 +275,9 @@ class QueryCatchUp(object):
             try:
                 queries.append(ContinuousQuery(name, row["_name"], row["query"]))
             except FleetError as error:
-                self._account.unchecked.append(not_checked("whether {0} has missed an interval".format(name), problem_of(error)))
+                self._account.unchecked.append(
+                    not_checked("whether {0} has missed an interval".format(name), problem_of(error))
+                )
         return queries
 
     def _service_runs(self):

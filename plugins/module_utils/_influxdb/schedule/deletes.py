@@ -72,7 +72,9 @@ class Deletes(object):
         """Return a note if affect() may have missed a delete."""
         if not self._obstacles:
             return []
-        return [not_checked("whether clients had deleted points that the catch-up read", "; ".join(sorted(self._obstacles)))]
+        return [
+            not_checked("whether clients had deleted points that the catch-up read", "; ".join(sorted(self._obstacles)))
+        ]
 
     def _deletes_in(self, database):
         # type: (str) -> Set[Delete]
@@ -120,7 +122,9 @@ class Deletes(object):
         with io.open(path, "rb") as stream, parsing(path):
             for kind, content, end in wal.entries(stream, self._positions.get(path, 0)):
                 if kind != wal.WRITE and end > size_at_stop:
-                    wal.PARSERS[kind](decompress(bytearray(content)), lambda key, operation: add(key, operation[len(wal.DELETION) :]))
+                    wal.PARSERS[kind](
+                        decompress(bytearray(content)), lambda key, operation: add(key, operation[len(wal.DELETION) :])
+                    )
                 self._positions[path] = end
 
     def _size_at_stop(self, shard_path, path):

@@ -60,7 +60,10 @@ class EmptyServer(rehearsal.Sandbox):
         connection = {"url": "http://" + self.address, "certificate": None, "username": None, "password": None}
         server = TaskServer(dict(connection, token=uuid.uuid4().hex, timeout=timeout, bolt_path=""))
         organization = server.set_up({bucket for _task, script in dry_runs for bucket in script.reads})
-        return {task.name: server.query_error(organization, script.dry_run(), task.latest_success) for task, script in dry_runs}
+        return {
+            task.name: server.query_error(organization, script.dry_run(), task.latest_success)
+            for task, script in dry_runs
+        }
 
 
 def broken_tasks(server, target, running, timeout):

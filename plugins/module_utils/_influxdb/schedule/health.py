@@ -91,7 +91,10 @@ class TaskHealth(object):
                 continue
             if error:
                 jobs[known["name"]] = FAILS + error
-        return {"jobs": jobs, "unchecked": [_sentence(name_list(names), why) for why, names in sorted(unchecked.items())]}
+        return {
+            "jobs": jobs,
+            "unchecked": [_sentence(name_list(names), why) for why, names in sorted(unchecked.items())],
+        }
 
     def _error(self, task, known):
         # type: (Optional[Task], Dict[str, Any]) -> str
@@ -137,7 +140,9 @@ class TaskHealth(object):
             return False
         if passes_dry_run and last.is_manual and self._dry_run(task, last.scheduled):
             # Writers that do not resend leave a window without points, on which a task can fail in any version.
-            raise NoEvidence("a run that was made up fails on the data of its time, but a dry run on earlier data succeeds")
+            raise NoEvidence(
+                "a run that was made up fails on the data of its time, but a dry run on earlier data succeeds"
+            )
         if passes_dry_run and not last.is_manual and last.started < self._started + RESEND:
             # The catch-up repeats a run that sends nothing, and the service is compared again if that fails too.
             if not self._sends(task) or self._dry_run(task, last.scheduled):

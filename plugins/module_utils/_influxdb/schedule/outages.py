@@ -144,7 +144,11 @@ class Account(object):
         # type: (str, List[int], List[int]) -> None
         """Name the times of a catch-up that is turned off. skipped: those of them that the server has not run."""
         self.missed(name, skipped, "skipped; influxdb_catch_up is false")
-        self.missed(name, sorted(set(times).difference(skipped)), "not skipped, but may lack resent points; influxdb_catch_up is false")
+        self.missed(
+            name,
+            sorted(set(times).difference(skipped)),
+            "not skipped, but may lack resent points; influxdb_catch_up is false",
+        )
 
     def missed_period(self, name, start, end):
         # type: (str, float, float) -> None

@@ -85,7 +85,9 @@ class Script(object):
     def __init__(self, tree):
         # type: (Dict[str, Any]) -> None
         self._file = tree["files"][0]
-        self._imports = {_local_name(declaration): declaration["path"]["value"] for declaration in self._file.get("imports") or ()}
+        self._imports = {
+            _local_name(declaration): declaration["path"]["value"] for declaration in self._file.get("imports") or ()
+        }
         self._senders = {name for name, path in self._imports.items() if path not in QUIET}
         self._constants = {}  # type: Dict[str, str]
         for statement in self._file["body"]:
@@ -215,7 +217,11 @@ class Script(object):
         if not streams:
             return None
         body += [_yielded(stream, number) for number, stream in enumerate(streams)]
-        imports = [declaration for declaration in self._file.get("imports") or () if _local_name(declaration) not in self._senders]
+        imports = [
+            declaration
+            for declaration in self._file.get("imports") or ()
+            if _local_name(declaration) not in self._senders
+        ]
         return {"type": "Package", "package": "main", "files": [dict(self._file, imports=imports, body=body)]}
 
     def _before_effect(self, expression, unsafe):

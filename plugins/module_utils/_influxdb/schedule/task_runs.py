@@ -195,7 +195,9 @@ class TaskCatchUp(object):
         if not self._policy.enabled:
             for work in works:
                 times = work.open_times()
-                self._account.turned_off(work.task.name, times, [moment for moment in times if work.was_skipped(moment)])
+                self._account.turned_off(
+                    work.task.name, times, [moment for moment in times if work.was_skipped(moment)]
+                )
             return
         self._policy.wait_for_writers(self._ready_time(works))
         works = self._with_scripts(works)
@@ -214,7 +216,9 @@ class TaskCatchUp(object):
             try:
                 works.append(Work(task, self._gap))
             except FleetError as error:
-                self._account.unchecked.append(not_checked("whether {0} has missed a run".format(task.name), problem_of(error)))
+                self._account.unchecked.append(
+                    not_checked("whether {0} has missed a run".format(task.name), problem_of(error))
+                )
         return works
 
     def _with_history(self, works):
@@ -243,7 +247,9 @@ class TaskCatchUp(object):
         organizations = {work.task.organization for work in works}
         bucket_ids = {organization: self._server.bucket_ids(organization) for organization in organizations}
         for work in works:
-            upcoming = work.timetable.between(int(self._gap.resent - work.offset), int(self._policy.deadline - work.offset))
+            upcoming = work.timetable.between(
+                int(self._gap.resent - work.offset), int(self._policy.deadline - work.offset)
+            )
             if not work.open_times() and not upcoming:
                 continue
             try:
@@ -252,7 +258,9 @@ class TaskCatchUp(object):
                 self._give_up([work], "its script cannot be inspected: " + problem_of(error))
                 continue
             ids = bucket_ids[work.task.organization]
-            work.sources = [Source(ids.get(bucket, bucket), measurements) for bucket, measurements in work.script.sources()]
+            work.sources = [
+                Source(ids.get(bucket, bucket), measurements) for bucket, measurements in work.script.sources()
+            ]
             known.append(work)
         return known
 

@@ -189,7 +189,9 @@ class TaskServer(Api2):
     def start_run(self, task, scheduled):
         # type: (Task, int) -> str
         """Queue a run, and return its id."""
-        run = _document(*self._send("POST", "/api/v2/tasks/{0}/runs".format(task.id), {"scheduledFor": rfc3339(scheduled)}))
+        run = _document(
+            *self._send("POST", "/api/v2/tasks/{0}/runs".format(task.id), {"scheduledFor": rfc3339(scheduled)})
+        )
         if "id" not in run:
             raise FleetError("The server's response names no run")
         return str(run["id"])
@@ -200,7 +202,9 @@ class TaskServer(Api2):
         setup = {"username": "dbfleet", "org": "dbfleet", "bucket": "dbfleet", "token": self._token}
         organization = str(_document(*self._send("POST", "/api/v2/setup", setup)).get("org", {}).get("id"))
         for name in sorted(buckets):
-            self._send("POST", "/api/v2/buckets", {"orgID": organization, "name": name})  # a system bucket exists already
+            self._send(
+                "POST", "/api/v2/buckets", {"orgID": organization, "name": name}
+            )  # a system bucket exists already
         return organization
 
     def script(self, task):
@@ -215,7 +219,9 @@ class TaskServer(Api2):
         # type: (str, Dict[str, Any], int) -> str
         """Execute a syntax tree without receiving its result, and return the server's error or ""."""
         request = {"ast": tree, "now": rfc3339(now)}
-        status, body = self._send("POST", "/api/v2/query?orgID=" + organization, request, "return-no-content-with-error")
+        status, body = self._send(
+            "POST", "/api/v2/query?orgID=" + organization, request, "return-no-content-with-error"
+        )
         if status in (200, 204) and not body.strip():
             return ""
         if status in (401, 403, 429, 502, 503, 504):  # these say nothing about the query
@@ -224,7 +230,9 @@ class TaskServer(Api2):
 
     def _rows(self, organization, request):
         # type: (str, Dict[str, Any]) -> List[Dict[str, str]]
-        status, body = self._send("POST", "/api/v2/query?orgID=" + organization, dict(request, dialect={"annotations": []}))
+        status, body = self._send(
+            "POST", "/api/v2/query?orgID=" + organization, dict(request, dialect={"annotations": []})
+        )
         lines = [line for line in to_native(body).replace("\0", "").splitlines() if line]
         if status != 200 or any("error,reference" in line for line in lines):
             raise FleetError(_error(body))
@@ -240,7 +248,9 @@ class TaskServer(Api2):
             headers["Prefer"] = prefer
         try:
             with contextlib.closing(self._probe.connection(self._timeout)) as connection:
-                connection.request(method, to_native(path), to_bytes(json.dumps(document)) if document else None, headers)
+                connection.request(
+                    method, to_native(path), to_bytes(json.dumps(document)) if document else None, headers
+                )
                 response = connection.getresponse()
                 return response.status, response.read()
         except socket.timeout:

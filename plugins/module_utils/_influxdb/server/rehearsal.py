@@ -77,7 +77,9 @@ def isolating_environment(directory):
     """
     found = {"INFLUXDB_{0}_DIR".format(name): os.path.join(directory, name) for name in ("META", "DATA")}
     found["INFLUXDB_DATA_WAL_DIR"] = os.path.join(directory, "WAL")
-    found.update(INFLUXDB_REPORTING_DISABLED="true", INFLUXDB_LOGGING_LEVEL="info", INFLUXDB_HTTP_UNIX_SOCKET_ENABLED="false")
+    found.update(
+        INFLUXDB_REPORTING_DISABLED="true", INFLUXDB_LOGGING_LEVEL="info", INFLUXDB_HTTP_UNIX_SOCKET_ENABLED="false"
+    )
     for name in ("SUBSCRIBER", "CONTINUOUS_QUERIES", "RETENTION", "MONITOR_STORE", "IFQL"):
         found["INFLUXDB_{0}_ENABLED".format(name)] = "false"
     found["INFLUXDB_HTTP_ACCESS_LOG_PATH"] = os.devnull
@@ -89,7 +91,9 @@ def isolating_environment(directory):
 def rehearse(params, unit):
     # type: (Dict[str, Any], Dict[str, str]) -> Dict[str, Any]
     """Return the result of influxdb_rehearsal. unit: the service's variables."""
-    with unpacked(params["package"], params["program"]) as program, Sandbox(program, params["user"], params["service"]) as sandbox:
+    with unpacked(params["package"], params["program"]) as program, Sandbox(
+        program, params["user"], params["service"]
+    ) as sandbox:
         config = sandbox.config(params["staged_config"]) if params["staged_config"] else params["config"]
         unit = sandbox.variables(unit)
         begun = monotonic()
@@ -99,7 +103,9 @@ def rehearse(params, unit):
             "changed": False,
             "starts": not problem,
             "problem": problem,
-            "deprecated": "".join([line.strip() for line in read_text(sandbox.log).splitlines() if DEPRECATED in line][:1]),
+            "deprecated": "".join(
+                [line.strip() for line in read_text(sandbox.log).splitlines() if DEPRECATED in line][:1]
+            ),
             "seconds": round(monotonic() - begun, 3),
         }
 
@@ -121,9 +127,13 @@ def _unusable_address(sandbox, config, environ):
     path = directory = found.get("[http] bind-socket", "") if found.get("[http] unix-socket-enabled") == "true" else ""
     while os.path.isabs(directory) and not has_access(sandbox, "d", directory) and directory != os.sep:
         directory = os.path.dirname(directory)
-    writer = runtime().account(sandbox.command, {}) if runtime().layout.mount_of(directory, "target") else sandbox  # it mounts read-only
+    writer = (
+        runtime().account(sandbox.command, {}) if runtime().layout.mount_of(directory, "target") else sandbox
+    )  # it mounts read-only
     if os.path.isabs(directory) and not has_access(writer, "w", directory):
-        return "the socket {0} cannot be created, because the service's user cannot write to {1}".format(path, directory)
+        return "the socket {0} cannot be created, because the service's user cannot write to {1}".format(
+            path, directory
+        )
     return ""
 
 
@@ -232,7 +242,10 @@ class Sandbox(object):
     def wait(self, timeout):
         # type: (int) -> bool
         """Return whether the server comes up before it has made no progress for some seconds, and set the address of its API."""
-        progress, deadline = StartProgress(lambda: [self.process.pid], time.time(), timeout, monotonic), monotonic() + timeout
+        progress, deadline = (
+            StartProgress(lambda: [self.process.pid], time.time(), timeout, monotonic),
+            monotonic() + timeout,
+        )
         line = ""
         with io.open(self.log, "rb") as log:
             while not self.is_up.search(line):

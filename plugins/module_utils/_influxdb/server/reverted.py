@@ -40,7 +40,9 @@ def reverted_settings(state_dir):
                 if name.rpartition("-")[0] == os.path.basename(entry["dest"]):
                     paths = os.path.join(swap, "replaced", name), os.path.join(swap, entry["copy"]), entry["dest"]
                     edited, saved, current = (_values(path, entry in before["files"]) for path in paths)
-                    lost = [place for place in sorted(edited) if edited[place] != saved.get(place) == current.get(place)]
+                    lost = [
+                        place for place in sorted(edited) if edited[place] != saved.get(place) == current.get(place)
+                    ]
                     lost = [place for place in lost if place in saved or edited[place] not in DIRECTORIES.values()]
                     found += [{"section": section, "key": key, "copy": paths[0]} for section, key in lost]
     return found

@@ -47,7 +47,9 @@ def same(one, other):
     if isinstance(one, bool) or isinstance(other, bool):
         return str(one).lower() == str(other).lower()
     texts = [to_text(value, nonstring="simplerepr") for value in (one, other)]
-    return bool(one == other) or any(read(texts[0]) is not None and read(texts[0]) == read(texts[1]) for read in (_nanoseconds, _bytes))
+    return bool(one == other) or any(
+        read(texts[0]) is not None and read(texts[0]) == read(texts[1]) for read in (_nanoseconds, _bytes)
+    )
 
 
 def _nanoseconds(text):
@@ -72,7 +74,11 @@ def read(program, config, environ, account):
     if any(one.rc for one in printed):
         # Its message can quote a secret.
         name = os.path.basename(program)
-        remedy = "run {0} config -config FILE on the node, with this version's binary and the node's configuration".format(name)
+        remedy = (
+            "run {0} config -config FILE on the node, with this version's binary and the node's configuration".format(
+                name
+            )
+        )
         raise FleetError("{0} cannot print its settings".format(name), remedy=remedy)
     return parse(*[to_native(one.out) for one in printed])
 
@@ -146,8 +152,12 @@ def ports(settings):
         prefix = name.rpartition(" ")[0] + " " if " " in name else ""
         host, _colon, port = value.rpartition(":")
         if name.endswith("bind-address") and port.isdigit() and settings.get(prefix + "enabled") != "false":
-            is_udp = prefix.startswith(("[[udp]]", "[[collectd]]")) or settings.get(prefix + "protocol", "").lower() == "udp"
-            found[listeners.name_of("UDP" if is_udp else "TCP", port)] = "::" if host in ("", "0.0.0.0") else host.strip("[]")
+            is_udp = (
+                prefix.startswith(("[[udp]]", "[[collectd]]")) or settings.get(prefix + "protocol", "").lower() == "udp"
+            )
+            found[listeners.name_of("UDP" if is_udp else "TCP", port)] = (
+                "::" if host in ("", "0.0.0.0") else host.strip("[]")
+            )
     return found
 
 

@@ -99,11 +99,17 @@ class Mirror(object):
     def _remove_gone(self, directory, names):
         # type: (str, List[str]) -> None
         seen = self._seen[directory]
-        for name in [one for one in set(seen).difference(names) if not (self._keep_lost and _is_lost(directory, one, seen, names))]:
+        for name in [
+            one
+            for one in set(seen).difference(names)
+            if not (self._keep_lost and _is_lost(directory, one, seen, names))
+        ]:
             path = directory + os.sep + name
             remove_entry(self.target + path)
             if seen.pop(name) == DIRECTORY:
-                self._seen = {one: entries for one, entries in self._seen.items() if not (one + os.sep).startswith(path + os.sep)}
+                self._seen = {
+                    one: entries for one, entries in self._seen.items() if not (one + os.sep).startswith(path + os.sep)
+                }
 
     def _sync_entry(self, directory, name):
         # type: (str, str) -> None
@@ -150,10 +156,16 @@ def _is_lost(directory, name, before, names):
     Whether a whole shard was dropped on purpose is decided later, from the metadata.
     """
     if not name.endswith(tsm_file.SUFFIX):
-        return directory.count(os.sep) < SHARD_DEPTH and before[name] == DIRECTORY and "/_series" not in directory + os.sep + name
+        return (
+            directory.count(os.sep) < SHARD_DEPTH
+            and before[name] == DIRECTORY
+            and "/_series" not in directory + os.sep + name
+        )
     if os.path.splitext(name)[0] + tombstones.SUFFIX in before:
         return False
-    compacted = [one for one in names if one.endswith(tsm_file.SUFFIX) and one > name and not one.endswith("-000000001.tsm")]
+    compacted = [
+        one for one in names if one.endswith(tsm_file.SUFFIX) and one > name and not one.endswith("-000000001.tsm")
+    ]
     return not compacted
 
 
@@ -195,11 +207,14 @@ def _copy(source, target, info, start):
     left = info.st_size - start
     if left > len(ZEROS) and free_space(target)["free"] < min(left, 512 * info.st_blocks) + RESERVE:
         raise FleetError(
-            "There is not enough disk space to copy {0} to {1}".format(path_text(source), path_text(target)), remedy="free some"
+            "There is not enough disk space to copy {0} to {1}".format(path_text(source), path_text(target)),
+            remedy="free some",
         )
     if not start:
         links.create(target).close()
-    with links.held(source) as origin, links.held(target) as copy, io.open(origin, "rb") as reader, io.open(copy, "r+b") as writer:
+    with links.held(source) as origin, links.held(target) as copy, io.open(origin, "rb") as reader, io.open(
+        copy, "r+b"
+    ) as writer:
         reader.seek(start)
         writer.seek(start)
         while left > 0:

@@ -58,7 +58,11 @@ def external_parent(data_dir, backup_dir):
     """
     mounts, real = Mounts(), os.path.realpath(data_dir)
     places = [path + SNAPSHOTS_SUFFIX for path in (runtime().layout.mount_of(real).get("outside"), real) if path]
-    return None if mounts.can_link(data_dir, backup_dir) else next((path for path in places if mounts.can_link(data_dir, path)), None)
+    return (
+        None
+        if mounts.can_link(data_dir, backup_dir)
+        else next((path for path in places if mounts.can_link(data_dir, path)), None)
+    )
 
 
 def usage(top):
@@ -86,7 +90,9 @@ def plan(dirs, backup_dir):
             linked += immutable
         else:
             unlinkable += immutable
-    in_backup = sum(size for part, top in with_queues(dirs).items() if part != "data" for _directory, _immutable, size in usage(top))
+    in_backup = sum(
+        size for part, top in with_queues(dirs).items() if part != "data" for _directory, _immutable, size in usage(top)
+    )
     needs = {backup_dir: in_backup}
     needs[target] = needs.get(target, 0) + mutable + unlinkable
     disk = free_space(dirs["data"])

@@ -42,7 +42,9 @@ class Restore(DataChange):
         self.source = snapshot.before_upgrade(backup_dir)  # type: Any
         # The snapshots of 0.2.0 lack the replication queues, so the current ones stay.
         has_queues = self.source and queues.PART in self.source.manifest["dirs"]
-        self.dirs = {part: os.path.realpath(path) for part, path in (queues.with_queues(dirs) if has_queues else dirs).items()}
+        self.dirs = {
+            part: os.path.realpath(path) for part, path in (queues.with_queues(dirs) if has_queues else dirs).items()
+        }
 
     def _progress(self):
         # type: () -> Dict[str, Any]
@@ -79,7 +81,9 @@ class Restore(DataChange):
         accepted = read_json(os.path.join(self._backup_dir, snapshot.CHECKED)).get("damaged", ())
         for shard, files in manifest["shards"].items():
             for name in files if shard not in accepted and not integrity.is_internal(shard) else ():
-                _check_file(snapshot.file_path(self.source.dirs, os_path(shard), name), files[name], manifest["whole_digests"])
+                _check_file(
+                    snapshot.file_path(self.source.dirs, os_path(shard), name), files[name], manifest["whole_digests"]
+                )
         self._check_space()
 
     def _check_space(self):
@@ -87,13 +91,22 @@ class Restore(DataChange):
         mounts, needs = placement.Mounts(), {}  # type: placement.Mounts, Dict[int, int]
         for part, live in self.dirs.items():
             links = mounts.can_link(self.source.dirs[part], live)
-            restored = sum(other + (0 if links else immutable) for _path, immutable, other in placement.usage(self.source.dirs[part]))
-            moved = 0 if mounts.same(live, live + NEWER) else sum(immutable + other for _path, immutable, other in placement.usage(live))
+            restored = sum(
+                other + (0 if links else immutable)
+                for _path, immutable, other in placement.usage(self.source.dirs[part])
+            )
+            moved = (
+                0
+                if mounts.same(live, live + NEWER)
+                else sum(immutable + other for _path, immutable, other in placement.usage(live))
+            )
             for path, size in ((os.path.dirname(live), moved), (live, restored - moved)):
                 disk = free_space(path)
                 needs[disk["device"]] = needed = needs.get(disk["device"], RESERVE) + size
                 if needed > disk["free"]:
-                    raise FleetError("Restoring the snapshot needs {0} free bytes in {1}".format(needed, path_text(path)))
+                    raise FleetError(
+                        "Restoring the snapshot needs {0} free bytes in {1}".format(needed, path_text(path))
+                    )
 
     def perform(self, note):
         # type: (Callable[[str], None]) -> bool
@@ -120,8 +133,14 @@ class Restore(DataChange):
             queues.align(self._server, self.dirs["sqlite"], note)
         self._save(suffix, "restored")
         taken = self.source.taken()
-        places = ", ".join(sorted(path_text(live + suffix) for live in self.dirs.values() if os.path.exists(live + suffix)))
-        note("the snapshot of {0} was restored; later writes, deletes and metadata changes are only in {1}".format(taken, places))
+        places = ", ".join(
+            sorted(path_text(live + suffix) for live in self.dirs.values() if os.path.exists(live + suffix))
+        )
+        note(
+            "the snapshot of {0} was restored; later writes, deletes and metadata changes are only in {1}".format(
+                taken, places
+            )
+        )
         return True
 
     def _save(self, suffix, done):

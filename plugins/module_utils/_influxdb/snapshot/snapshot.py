@@ -4,11 +4,11 @@
 
 """Snapshots of a server's directories. A change takes one before each start of the service, in BACKUP/snapshots/N.
 
-    meta/, wal/, data/   the mirrored directories; data may be a symbolic link to a directory on the data's file system
-    bolt, sqlite         in place of meta/ for InfluxDB 2
-    replicationq/        the replication queues of InfluxDB 2, if the manifest names that directory
-    manifest.json        written last; lists each shard's files, with the checksums of the TSM files
-    activity/            the files when the server began to accept connections (see start.py)
+meta/, wal/, data/   the mirrored directories; data may be a symbolic link to a directory on the data's file system
+bolt, sqlite         in place of meta/ for InfluxDB 2
+replicationq/        the replication queues of InfluxDB 2, if the manifest names that directory
+manifest.json        written last; lists each shard's files, with the checksums of the TSM files
+activity/            the files when the server began to accept connections (see start.py)
 """
 
 from __future__ import absolute_import, division, print_function
@@ -85,7 +85,9 @@ class Snapshot(object):
         self.manifest_path = os.path.join(self.path, "manifest.json")
         self.manifest = read_json(self.manifest_path)
         if self.manifest.get("format", FORMAT) != FORMAT:
-            raise FleetError("The snapshot {0} has an unknown format".format(path_text(self.path)), remedy="update the collection")
+            raise FleetError(
+                "The snapshot {0} has an unknown format".format(path_text(self.path)), remedy="update the collection"
+            )
 
     def was_finished(self):
         # type: () -> bool
@@ -206,16 +208,21 @@ class Builder(object):
         self.snapshot = Snapshot(backup_dir, _next_number(backup_dir))
         self._checked = read_json(os.path.join(backup_dir, CHECKED))
         self._whole = self._checked.get("level", "points") == "points"
-        self._known = (earlier[-1].manifest["shards"] if earlier else self._checked.get("files", {}))  # type: Dict[str, Any]
+        self._known = (
+            earlier[-1].manifest["shards"] if earlier else self._checked.get("files", {})
+        )  # type: Dict[str, Any]
         self._mirrors = {
-            part: Mirror(parts[part], self.snapshot.dirs[part], earlier[-1].dirs[part] if earlier else None, omit) for part in parts
+            part: Mirror(parts[part], self.snapshot.dirs[part], earlier[-1].dirs[part] if earlier else None, omit)
+            for part in parts
         }
         remove(self.snapshot.path)
         make_dir(self.snapshot.activity)
         parent = placement.external_parent(dirs["data"], backup_dir)
         if parent:
             make_dir(parent)
-            os.symlink(tempfile.mkdtemp(prefix=os.path.basename(backup_dir) + "-", dir=parent), self.snapshot.dirs["data"])
+            os.symlink(
+                tempfile.mkdtemp(prefix=os.path.basename(backup_dir) + "-", dir=parent), self.snapshot.dirs["data"]
+            )
 
     def prepare(self):
         # type: () -> None

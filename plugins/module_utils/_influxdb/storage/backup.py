@@ -32,7 +32,17 @@ from ..._host.store import native, replace, write_json
 from ..formats.meta_file import BYTES, content_of, encode, fields, load, only_database, parse_metastore, shards_of
 
 try:
-    from typing import Any, BinaryIO, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import (  # noqa: F401 (read by type comments)
+        Any,
+        BinaryIO,
+        Callable,
+        Dict,
+        Iterator,
+        List,
+        Optional,
+        Set,
+        Tuple,
+    )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -55,7 +65,9 @@ def backup(params, run_command, clock, check_mode):
     """Return the result of influxdb_backup. clock returns seconds since 1970."""
     started = clock()
     if params.get("only_database") and params["kind"] != "portable":
-        raise FleetError("only_database is set for a backup of the kind {0}".format(params["kind"]), "kind portable", "correct kind")
+        raise FleetError(
+            "only_database is set for a backup of the kind {0}".format(params["kind"]), "kind portable", "correct kind"
+        )
     if params["kind"] == "none":
         return _result(params, False, None, started, started)
     params = dict(params, dest=os_path(params["dest"]), data_dir=params["data_dir"] and os_path(params["data_dir"]))
@@ -102,7 +114,12 @@ def commands(params):
     common = [params["program"], "backup"]
     rest = ["-host", params["host"], params["dest"]]
     if params["kind"] == "portable":
-        return [common + ["-portable"] + (["-db", os_path(params["only_database"])] if params.get("only_database") else []) + rest]
+        return [
+            common
+            + ["-portable"]
+            + (["-db", os_path(params["only_database"])] if params.get("only_database") else [])
+            + rest
+        ]
     databases = params["databases"] if params["kind"] == "legacy" else []
     return [common + rest] + [common + ["-database", os_path(name)] + rest for name in databases]
 
@@ -132,7 +149,9 @@ def execute(argv, timeout, run_command, expected="a backup", remedy=REMEDY, stal
         return result
     waited = "{0} seconds without progress".format(stall_timeout) if timeout is None else "{0} seconds".format(timeout)
     reason = "timed out after " + waited if result.rc == TIMED_OUT else "exit code {0}".format(result.rc)
-    raise FleetError("{0} failed ({1}): {2}".format(path_text(" ".join(argv)), reason, failure_text(result)), expected, remedy)
+    raise FleetError(
+        "{0} failed ({1}): {2}".format(path_text(" ".join(argv)), reason, failure_text(result)), expected, remedy
+    )
 
 
 def refuse_foreign(dest):
@@ -263,7 +282,9 @@ def check_complete(dest, found, expected, data_dir):
     # type: (str, Set[Tuple[str, str, int]], Set[Tuple[str, str, int]], Optional[str]) -> List[int]
     """Require an archive for each shard, except precreated shards that have no directory yet (observed)."""
     if data_dir and not os.path.isdir(data_dir):
-        raise FleetError("There is no directory {0}".format(data_dir), "the server's data directory", "correct data_dir")
+        raise FleetError(
+            "There is no directory {0}".format(data_dir), "the server's data directory", "correct data_dir"
+        )
     absent = sorted(expected - found)
     for database, policy, number in absent:
         if not data_dir or os.path.exists(os.path.join(data_dir, os_path(database), os_path(policy), str(number))):

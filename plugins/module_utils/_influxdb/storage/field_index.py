@@ -64,7 +64,9 @@ def _read_index(content):
     if not content.startswith(MAGIC):
         raise ValueError("it is not a field index")
     return {
-        _message(measurement)[1]: {_message(field)[1]: field for number, _kind, field in fields(measurement) if number == 2}
+        _message(measurement)[1]: {
+            _message(field)[1]: field for number, _kind, field in fields(measurement) if number == 2
+        }
         for _number, _kind, measurement in fields(content[len(MAGIC) :])
     }
 

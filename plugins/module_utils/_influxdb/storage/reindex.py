@@ -61,7 +61,11 @@ class Reindex(object):
             if result:
                 results.setdefault(result, []).append(path_text(os.path.basename(database)))
         for result, names in sorted(results.items()):
-            note("{0}: {1}; the replaced files are in {2}.dbfleet-aside".format(", ".join(names), result, path_text(self.data).rstrip("/")))
+            note(
+                "{0}: {1}; the replaced files are in {2}.dbfleet-aside".format(
+                    ", ".join(names), result, path_text(self.data).rstrip("/")
+                )
+            )
         return bool(results)
 
     def _database(self, database):
@@ -83,7 +87,11 @@ class Reindex(object):
 
     def _apply_field_logs(self, shards):
         # type: (List[str]) -> str
-        applied = [shard for shard in shards if self.old < field_index.LOG_SINCE <= self.new and field_index.apply_log(shard, self.data)]
+        applied = [
+            shard
+            for shard in shards
+            if self.old < field_index.LOG_SINCE <= self.new and field_index.apply_log(shard, self.data)
+        ]
         return "field index converted" if applied else ""
 
     def _to_inmem(self, shards):
@@ -111,7 +119,9 @@ class Reindex(object):
         remove_index(shard, self.data)
         wal = os.path.join(self.wal, os.path.relpath(shard, self.data))
         # The tool requires an existing WAL directory, and reads only the *.wal files in it.
-        result = self.run_command(["influx_inspect", "inmem2tsi", "-datadir", shard, "-waldir", wal if os.path.isdir(wal) else shard])
+        result = self.run_command(
+            ["influx_inspect", "inmem2tsi", "-datadir", shard, "-waldir", wal if os.path.isdir(wal) else shard]
+        )
         files.remove_entry(os.path.join(shard, ".index"))
         _own_index(shard)
         return failure_text(result) if result.rc != 0 or not os.path.isdir(os.path.join(shard, INDEX)) else ""

@@ -117,7 +117,11 @@ class Conversion(object):
     def _is_in_use(self, shard_path):
         # type: (str) -> bool
         verified = self._verified()
-        return shard_path in verified and os.path.isdir(self._path(shard_path)) and self._content(shard_path) != verified[shard_path]
+        return (
+            shard_path in verified
+            and os.path.isdir(self._path(shard_path))
+            and self._content(shard_path) != verified[shard_path]
+        )
 
     def _content(self, shard_path):
         # type: (str) -> List[List[Any]]
@@ -197,7 +201,9 @@ class Conversion(object):
             directory, shard = self._path(shard_path), self._path(shard_path)[: -len(TEMPORARY)]
             if os.path.lexists(shard):
                 moved = move_aside(directory, self.data)
-                notes.append("{0}, left by an interrupted conversion, was moved to {1}".format(path_text(directory), moved))
+                notes.append(
+                    "{0}, left by an interrupted conversion, was moved to {1}".format(path_text(directory), moved)
+                )
             else:
                 like = os.stat(os.path.dirname(directory))
                 links.chown_tree(directory, like.st_uid, like.st_gid)
@@ -208,7 +214,9 @@ class Conversion(object):
     def _refuse_unflushed(self, due):
         # type: (List[str]) -> None
         unflushed = [
-            shard_path for shard_path in due if any(os.path.getsize(path) for path in files_below(os.path.join(self.wal, shard_path)))
+            shard_path
+            for shard_path in due
+            if any(os.path.getsize(path) for path in files_below(os.path.join(self.wal, shard_path)))
         ]
         if unflushed:
             raise FleetError(
@@ -230,8 +238,14 @@ class Conversion(object):
             self._verify(shard_path, was)
         shards = dict(self._verified())
         shards.update((shard_path, self._content(shard_path)) for shard_path in due)
-        write_json(self._note, {"shards": {path_text(shard_path): content for shard_path, content in shards.items()}}, durable=True)
-        return dict(reported, shards=[path_text(shard_path) for shard_path in due], bytes=sum(was.st_size for was in before))
+        write_json(
+            self._note,
+            {"shards": {path_text(shard_path): content for shard_path, content in shards.items()}},
+            durable=True,
+        )
+        return dict(
+            reported, shards=[path_text(shard_path) for shard_path in due], bytes=sum(was.st_size for was in before)
+        )
 
     def _keep(self, shard_path):
         # type: (str) -> None
@@ -275,7 +289,11 @@ class Conversion(object):
         if not kept:
             tools.remove_entry(self.kept)
         elif left != verified:
-            write_json(self._note, {"shards": {path_text(shard_path): content for shard_path, content in left.items()}}, durable=True)
+            write_json(
+                self._note,
+                {"shards": {path_text(shard_path): content for shard_path, content in left.items()}},
+                durable=True,
+            )
         return [] if only_unverified else sorted(left)
 
     def _kill_orphans(self):
@@ -287,7 +305,9 @@ class Conversion(object):
             for pid in self.running():
                 os.kill(pid, signal.SIGKILL)
             time.sleep(0.1)
-        raise FleetError("influx_tsm does not exit: process {0}".format(self.running()[:1]), "that SIGKILL ends it", "check the disk")
+        raise FleetError(
+            "influx_tsm does not exit: process {0}".format(self.running()[:1]), "that SIGKILL ends it", "check the disk"
+        )
 
     def _restore(self, shard_path):
         # type: (str) -> None
@@ -317,7 +337,9 @@ def rehearse(params, run_command, sleep):
     tried = {}  # type: Dict[str, str]
     size = 0
     try:
-        for shard_path in sorted(work.due(), key=lambda shard_path: os.path.getsize(os.path.join(work.data, shard_path))):
+        for shard_path in sorted(
+            work.due(), key=lambda shard_path: os.path.getsize(os.path.join(work.data, shard_path))
+        ):
             path = os.path.join(work.data, shard_path)
             kind = file_format(path)
             if kind not in tried and copy_if_stable(path, os.path.join(scratch, shard_path), sleep):
@@ -369,7 +391,9 @@ def convert_all(program, data, number, run_command):
     reported = {name: int(count) for name, count in SUMMARY.findall(result.out)}
     try:
         filtered = reported["NaN filtered"] + reported["Inf filtered"]
-        whole = reported["Shards converted"] == number and reported["Points read"] == reported["Points written"] + filtered
+        whole = (
+            reported["Shards converted"] == number and reported["Points read"] == reported["Points written"] + filtered
+        )
     except KeyError:
         whole = False
     if not whole:

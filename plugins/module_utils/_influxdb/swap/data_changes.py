@@ -71,7 +71,10 @@ class Shards(DataChange):
             note(
                 "{0} with {1} converted to tsm1 (NaN and infinite values dropped: {filtered}); "
                 "the original files, {bytes} bytes, are in {2}: remove them when you no longer need a rollback".format(
-                    plural(len(made["shards"]), "shard"), plural(made["points"], "point"), path_text(self.conversion.kept), **made
+                    plural(len(made["shards"]), "shard"),
+                    plural(made["points"], "point"),
+                    path_text(self.conversion.kept),
+                    **made
                 )
             )
         return bool(made)

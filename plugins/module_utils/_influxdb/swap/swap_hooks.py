@@ -57,7 +57,11 @@ class StorageHooks(Hooks):
             return self.guard.remove()
         changed = self.guard.install()
         if changed and first:
-            note("series file compaction at startup is disabled by {0}, loaded from {1}".format(self.guard.functions, self.guard.loader))
+            note(
+                "series file compaction at startup is disabled by {0}, loaded from {1}".format(
+                    self.guard.functions, self.guard.loader
+                )
+            )
         return changed
 
     def restore_service(self, restarts):
@@ -71,7 +75,9 @@ class StorageHooks(Hooks):
         """An inmem index is rebuilt at each start, so a compaction cannot corrupt it."""
         if version < COMPACTS_SINCE or not self._params.get("compaction_guard", True):
             return False
-        policies = [path for path in matches(os_path(self._params["data_dir"]), "*/*") if os.path.basename(path) != SERIES]
+        policies = [
+            path for path in matches(os_path(self._params["data_dir"]), "*/*") if os.path.basename(path) != SERIES
+        ]
         return self._params["index_version"] == "tsi1" or any(matches(path, "*/index") for path in policies)
 
     def _was_guarded(self):

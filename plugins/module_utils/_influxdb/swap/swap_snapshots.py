@@ -77,9 +77,13 @@ class SwapSnapshots(Snapshots):
     def _refuse_removed_files(self):
         # type: () -> None
         accepted = read_json(os.path.join(self._backup_dir, snapshot.CHECKED)).get("removed", ())
-        removed = job.persistent(lambda: [one for one in integrity.removed_while_open(self._building().dirs) if one not in accepted])
+        removed = job.persistent(
+            lambda: [one for one in integrity.removed_while_open(self._building().dirs) if one not in accepted]
+        )
         if removed:
-            raise FleetError(name_list(removed, 3), remedy="back up the shard with influxd backup before the server stops")
+            raise FleetError(
+                name_list(removed, 3), remedy="back up the shard with influxd backup before the server stops"
+            )
 
     def take(self):
         # type: () -> None

@@ -68,7 +68,9 @@ class Call(object):
             self._started, self._has_work = False, True
         else:
             found = "Another transfer or comparison runs on this node, with {0}".format(self._lock.holder())
-            raise FleetError(found, "none, or one with the same options", "wait for its end, and run again", reason="running")
+            raise FleetError(
+                found, "none, or one with the same options", "wait for its end, and run again", reason="running"
+            )
         return self._follow()
 
     def _predict(self):
@@ -107,18 +109,32 @@ class Call(object):
         if not is_over:
             record.update(error=str(too_late(self._params["limit"], record)), reason="limit")
         elif not record["finished"]:
-            remedy = "see {0}/log, whose disk may be full, and run again to resume".format(path_text(self._state.directory))
-            record.update(error=str(FleetError("The {0} process is gone".format(self._kind.NAME), remedy=remedy)), reason="interrupted")
+            remedy = "see {0}/log, whose disk may be full, and run again to resume".format(
+                path_text(self._state.directory)
+            )
+            record.update(
+                error=str(FleetError("The {0} process is gone".format(self._kind.NAME), remedy=remedy)),
+                reason="interrupted",
+            )
         return self._outcome(record)
 
     def _outcome(self, record):
         # type: (Dict[str, Any]) -> Dict[str, Any]
         seconds = time.time() - self._began
         progress = {name: record[name] for name in PROGRESS}
-        progress.update(speed(self._before, record["bytes_done"], record["bytes_total"], seconds), bytes_before=self._before)
+        progress.update(
+            speed(self._before, record["bytes_done"], record["bytes_total"], seconds), bytes_before=self._before
+        )
         result = {name: record[name] for name in self._kind.results()}
-        result.update(progress=progress, started=self._started, seconds=round(seconds, 3), unsent_dir=path_text(self._state.unsent_dir))
-        result["changed"] = self._kind.WRITES and self._has_work and (not record["finished"] or record["stored_values"] > 0)
+        result.update(
+            progress=progress,
+            started=self._started,
+            seconds=round(seconds, 3),
+            unsent_dir=path_text(self._state.unsent_dir),
+        )
+        result["changed"] = (
+            self._kind.WRITES and self._has_work and (not record["finished"] or record["stored_values"] > 0)
+        )
         if record["error"]:
             raise FleetError(record["error"], reason=record["reason"], **result)
         return result

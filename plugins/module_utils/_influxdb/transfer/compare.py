@@ -55,7 +55,9 @@ class Comparison(job.Job):
         self._skipped = []  # type: List[str]
         self._has_expired = self._has_waited = False
         places = sorted(place for place in self.target.policies if self.source.selects(place))
-        spans = self.source.spans + [span for place in places for span in self.source.gaps(place, self.target.extents.get(place, []))]
+        spans = self.source.spans + [
+            span for place in places for span in self.source.gaps(place, self.target.extents.get(place, []))
+        ]
         self.plan(spans, spans)
 
     def process(self, span):
@@ -65,7 +67,11 @@ class Comparison(job.Job):
         if times[0] > times[1]:
             return
         both, verified = self._version_of_both(span, version), self.state.read("verified/" + span.key)
-        if both and verified.get("version") == both and (self.params["method"] == "auto" or "files" not in verified["tally"]):
+        if (
+            both
+            and verified.get("version") == both
+            and (self.params["method"] == "auto" or "files" not in verified["tally"])
+        ):
             self._total.merge(Tally(verified["tally"]))
             return
         try:
@@ -81,7 +87,9 @@ class Comparison(job.Job):
         if found.count(tally.MISSING):
             self.finished.pop(span.key, None)
         if both or verified:
-            self.state.write("verified/" + span.key, {} if found.count(tally.MISSING) else {"version": both, "tally": found.data})
+            self.state.write(
+                "verified/" + span.key, {} if found.count(tally.MISSING) else {"version": both, "tally": found.data}
+            )
 
     def _version_of_both(self, span, version):
         # type: (Any, str) -> Optional[str]
@@ -89,11 +97,17 @@ class Comparison(job.Job):
         replicas = []
         for number in self.target.shards(span):
             for owner in self._replicas.get(number) or [{}]:
-                if not owner.get("modified") and owner.get("error") != "not found":  # a shard that was never written is not found
+                if (
+                    not owner.get("modified") and owner.get("error") != "not found"
+                ):  # a shard that was never written is not found
                     return None
                 replicas.append([number] + [owner.get(name) for name in ("id", "size", "error", "modified")])
         is_known = any(replica[-1] for replica in replicas)
-        return checksum([version, self.state.baseline(span).version, self.params["data_nodes"], replicas]) if is_known else None
+        return (
+            checksum([version, self.state.baseline(span).version, self.params["data_nodes"], replicas])
+            if is_known
+            else None
+        )
 
     def _compare(self, span, times, version):
         # type: (Any, Tuple[int, int], str) -> Tally
@@ -101,12 +115,18 @@ class Comparison(job.Job):
         may_be_intact = baseline.files and baseline.version == version and self.params["method"] == "auto"
         if may_be_intact and self.files.is_intact(span, baseline.files) and self.files.is_served(span):
             return Tally.of_files(baseline.files["values"], baseline.files["is_exact"])
-        is_as_sent = (baseline.version, baseline.times, baseline.held_back) == (version, times, 0) and not baseline.files
+        is_as_sent = (baseline.version, baseline.times, baseline.held_back) == (
+            version,
+            times,
+            0,
+        ) and not baseline.files
         if is_as_sent and not self._unequal(span, times, baseline.digests):
             return _counted(Tally(), baseline.digests)
         with Content(span, self.advance) as content:
             found = Tally()
-            stored = digests.of(content.chunks(times[0], times[1], hold_back=functools.partial(_hold_back, found, span)))
+            stored = digests.of(
+                content.chunks(times[0], times[1], hold_back=functools.partial(_hold_back, found, span))
+            )
             _counted(found, stored)
             is_live = bool(span.ids) and self.version(span) != baseline.version
             found.merge(self._narrow(span, content, times, stored, is_live))
@@ -115,7 +135,9 @@ class Comparison(job.Job):
     def _unequal(self, span, times, stored):
         # type: (Any, Tuple[int, int], Dict[bytes, Any]) -> Dict[bytes, int]
         names = set(stored).union(*[reader.measurements(span.place.database) for reader in self.readers])
-        return narrowing.unequal(stored, self.served(self.readers, span.place, [(name,) + times for name in sorted(names)]))
+        return narrowing.unequal(
+            stored, self.served(self.readers, span.place, [(name,) + times for name in sorted(names)])
+        )
 
     def _narrow(self, span, content, times, stored, is_live):
         # type: (Any, Content, Tuple[int, int], Dict[bytes, Any], bool) -> Tally
@@ -138,7 +160,9 @@ class Comparison(job.Job):
         found, baseline = Tally(), self.state.baseline(span)
         deleted = baseline.deleted if span.ids else {name: digest.last for name, digest in baseline.digests.items()}
         for mismatch in mismatches:
-            found.add(self._kind(span, mismatch, deleted), _where(span, mismatch.measurement), 1, self._example(mismatch))
+            found.add(
+                self._kind(span, mismatch, deleted), _where(span, mismatch.measurement), 1, self._example(mismatch)
+            )
         return found
 
     def _kind(self, span, mismatch, deleted):
@@ -157,24 +181,36 @@ class Comparison(job.Job):
     def _example(self, mismatch):
         # type: (narrowing.Mismatch) -> str
         value = mismatch.value
-        literal, node = min((one or b"", reader.name) for one, reader in zip(mismatch.served, self.readers) if one != value.literal)
+        literal, node = min(
+            (one or b"", reader.name) for one, reader in zip(mismatch.served, self.readers) if one != value.literal
+        )
         if value.literal is None:
             return "{0} on {1}".format(unsent.example(value._replace(literal=literal)), node)
-        return "{0} ({1} has {2})".format(unsent.example(value), node, keys.printable(literal[: unsent.EXAMPLE_BYTES]) or "none")
+        return "{0} ({1} has {2})".format(
+            unsent.example(value), node, keys.printable(literal[: unsent.EXAMPLE_BYTES]) or "none"
+        )
 
     def conclude(self):
         # type: () -> None
         """Spans with missing values are no longer finished, so the next transfer repairs them."""
         if self._total.count(tally.MISSING):
             self.state.save_finished(self.finished)
-        record = self._total.record(len({number for span in self.due for number in span.ids}), self._skipped, self.accepted)
+        record = self._total.record(
+            len({number for span in self.due for number in span.ids}), self._skipped, self.accepted
+        )
         if self._has_expired:
-            record["notes"].append("Values older than the duration of their retention policy are neither copied nor compared")
+            record["notes"].append(
+                "Values older than the duration of their retention policy are neither copied nor compared"
+            )
         set_aside = self.source.set_aside()
         if set_aside:
-            record["notes"].append("Not migrated, because the source set them aside as corrupt: " + name_list(set_aside))
+            record["notes"].append(
+                "Not migrated, because the source set them aside as corrupt: " + name_list(set_aside)
+            )
         if not all(reader.is_typed for reader in self.readers):
-            record["notes"].append("The target responds in JSON, which does not distinguish a whole float from an integer")
+            record["notes"].append(
+                "The target responds in JSON, which does not distinguish a whole float from an integer"
+            )
         self.record.update({kind + "_values": self._total.count(kind) for kind in COUNTED})
         self.record.update(comparison=record, equal=not objection(record))
 

@@ -89,7 +89,9 @@ class Content(object):
             obstacle = _obstacle(key, measurement)
             series = key if obstacle else line_protocol.series_key(measurement, tags)
             fields = (
-                self._field(Chunk(measurement, series, name.partition(keys.SEPARATOR)[2], (), ()), parts, first, last, obstacle)
+                self._field(
+                    Chunk(measurement, series, name.partition(keys.SEPARATOR)[2], (), ()), parts, first, last, obstacle
+                )
                 for name, parts in columns
             )
             for chunk in _interleaved(fields):
@@ -103,7 +105,13 @@ class Content(object):
         is_plain = line_protocol.is_plain(names.series + b" " + names.field)
         for times, values in self._runs(names, columns, first, last):
             for at in range(0, len(times), CHUNK_SIZE):
-                chunk = Chunk(names.measurement, names.series, names.field, times[at : at + CHUNK_SIZE], values[at : at + CHUNK_SIZE])
+                chunk = Chunk(
+                    names.measurement,
+                    names.series,
+                    names.field,
+                    times[at : at + CHUNK_SIZE],
+                    values[at : at + CHUNK_SIZE],
+                )
                 if obstacle:
                     self._hold_back(obstacle, values_of(chunk))
                     continue
@@ -152,7 +160,9 @@ class Content(object):
 
 def values_of(chunk):
     # type: (Chunk) -> List[Value]
-    return [Value(chunk.series, chunk.field, *point) for point in zip(chunk.times, line_protocol.literals(chunk.values))]
+    return [
+        Value(chunk.series, chunk.field, *point) for point in zip(chunk.times, line_protocol.literals(chunk.values))
+    ]
 
 
 def _typed(values, block):

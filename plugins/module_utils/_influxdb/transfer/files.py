@@ -64,14 +64,23 @@ class Files(object):
             return previous
         with Outline(span.dirs, span.paths[0]) as source:
             # A field in two types would keep the shard from opening.
-            if not source.is_immutable() or not sum(1 for _column in source.columns()) or source.mixed or not (shards or prepare()):
+            if (
+                not source.is_immutable()
+                or not sum(1 for _column in source.columns())
+                or source.mixed
+                or not (shards or prepare())
+            ):
                 return None
             shards = self._job.retried(replicas.create, span)
             if not shards:
                 return None
             if not sent or previous.version or not sent["rounds"]:
                 is_own = (lambda name: name.startswith(PREFIX)) if sent else (lambda name: False)
-                if not all(self._job.retried(replicas.has_only, shard, owner, is_own) for shard in shards for owner in shard.owners):
+                if not all(
+                    self._job.retried(replicas.has_only, shard, owner, is_own)
+                    for shard in shards
+                    for owner in shard.owners
+                ):
                     return None
                 sent = {"source": version, "shards": {str(one.id): {} for one in shards}, "rounds": 0, "by_file": {}}
             self._send(span, source, shards, sent)
@@ -90,7 +99,10 @@ class Files(object):
                 checksums = {}
                 for shard, pieces in zip(shards, taken):
                     first = FIRST_SEQUENCE + len(sent["shards"][str(shard.id)])
-                    named = [("{0}{1:09d}.tsm".format(PREFIX, first + position), piece) for position, piece in enumerate(pieces)]
+                    named = [
+                        ("{0}{1:09d}.tsm".format(PREFIX, first + position), piece)
+                        for position, piece in enumerate(pieces)
+                    ]
                     checksums[str(shard.id)] = self._job.retried(self._replicas.send, shard, named) if named else {}
                 for name, added in checksums.items():
                     sent["shards"][name].update(added)

@@ -51,7 +51,13 @@ OPTIONS = dict(
     reconnect_timeout={"type": "int", "default": 300},
 )
 
-PROGRESS = {"shards_total": 0, "shards_done": 0, "bytes_total": 0, "bytes_done": 0, "shard": None}  # type: Dict[str, Any]
+PROGRESS = {
+    "shards_total": 0,
+    "shards_done": 0,
+    "bytes_total": 0,
+    "bytes_done": 0,
+    "shard": None,
+}  # type: Dict[str, Any]
 REPORT_INTERVAL = 1.0
 EXPIRY_MARGIN = 60
 """Values that expire within so many seconds are not compared: the target's clock may be ahead."""
@@ -102,7 +108,9 @@ class Job(object):
         # type: (List[Any], List[Any]) -> None
         self.due = due
         total, left = (sum(span.bytes for span in some) for some in (spans, due))
-        self.record.update(shards_total=len(spans), shards_done=len(spans) - len(due), bytes_total=total, bytes_done=total - left)
+        self.record.update(
+            shards_total=len(spans), shards_done=len(spans) - len(due), bytes_total=total, bytes_done=total - left
+        )
 
     def process(self, span):
         # type: (Any) -> None
@@ -122,8 +130,13 @@ class Job(object):
         except FleetError as error:
             self.record.update(error=str(error), reason=error.facts.get("reason"))
         except EnvironmentError as error:
-            remedy = "run as root, and check the free disk space in {0} and {1}".format(path_text(self.state.directory), SPILL_DIRECTORY)
-            self.record.update(error=str(FleetError("A file cannot be read or written: {0}".format(error), remedy=remedy)), reason="state")
+            remedy = "run as root, and check the free disk space in {0} and {1}".format(
+                path_text(self.state.directory), SPILL_DIRECTORY
+            )
+            self.record.update(
+                error=str(FleetError("A file cannot be read or written: {0}".format(error), remedy=remedy)),
+                reason="state",
+            )
         except Exception as error:
             traceback.print_exc()
             self.record.update(error="The {0} ended with {1!r}".format(self.NAME, error), reason="error")
@@ -141,7 +154,9 @@ class Job(object):
                 self.record["shard"], self._span_bytes = span.name, (self.record["bytes_done"], span.bytes)
                 self.advance(0)
                 self.process(span)
-                self.record.update(shard=None, shards_done=self.record["shards_done"] + 1, bytes_done=sum(self._span_bytes))
+                self.record.update(
+                    shard=None, shards_done=self.record["shards_done"] + 1, bytes_done=sum(self._span_bytes)
+                )
         finally:
             self._pool.terminate()
             for reader in self.readers:
@@ -153,7 +168,9 @@ class Job(object):
         if time.time() - self._reported >= REPORT_INTERVAL:
             self._stop_if_cancelled()
             before, size = self._span_bytes
-            self._reported, self.record["bytes_done"] = time.time(), max(self.record["bytes_done"], before + min(done, size))
+            self._reported, self.record["bytes_done"] = time.time(), max(
+                self.record["bytes_done"], before + min(done, size)
+            )
             self.state.write(self.RECORD, self.record)
 
     def _stop_if_cancelled(self):

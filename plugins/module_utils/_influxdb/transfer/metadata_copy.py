@@ -83,9 +83,16 @@ def _require_stored(executed, plan_again, client, sleep):
     remedy = "see the target's log, correct that there, and run again"
     # An altered query would write wrong values, and the next run would take it for one that somebody else created.
     for database, name in sorted(remaining.altered_queries & executed.created_queries):
-        client.execute(u"DROP CONTINUOUS QUERY {0} ON {1}".format(quote(name), quote(database)), "the removal of a continuous query")
-        remedy = "such a query was dropped again. Create it on the target in a form that is stored correctly, and run again"
-    message = "The target accepted the statements, but stores something else: {0}".format(name_list(_native(mismatches)))
+        client.execute(
+            u"DROP CONTINUOUS QUERY {0} ON {1}".format(quote(name), quote(database)),
+            "the removal of a continuous query",
+        )
+        remedy = (
+            "such a query was dropped again. Create it on the target in a form that is stored correctly, and run again"
+        )
+    message = "The target accepted the statements, but stores something else: {0}".format(
+        name_list(_native(mismatches))
+    )
     raise FleetError(message, remedy=remedy, reason="metadata-differs", changed=True)
 
 
@@ -106,7 +113,9 @@ def require_logins(made, params, connect):
             refused.append(to_native(name))
     if refused:
         message = "These users were created, but the target refuses their passwords: {0}".format(name_list(refused))
-        raise FleetError(message, remedy="set them there with SET PASSWORD, and run again", reason="metadata-differs", changed=True)
+        raise FleetError(
+            message, remedy="set them there with SET PASSWORD, and run again", reason="metadata-differs", changed=True
+        )
 
 
 def _native(texts):
@@ -136,8 +145,15 @@ def _plan(wanted, existing, passwords, params, client):
 def unconfirmed(namesakes, params, connect):
     # type: (Found, Found, Callable[[Found], Any]) -> Found
     """Return the namesakes that may be other people: all but those whose given password the target takes."""
-    logins = {to_native(name): dict(params, username=name, password=to_text(text)) for name, text in params["passwords"].items()}
-    return {name: grants for name, grants in namesakes.items() if name not in logins or not connect(logins[name]).accepts_login()}
+    logins = {
+        to_native(name): dict(params, username=name, password=to_text(text))
+        for name, text in params["passwords"].items()
+    }
+    return {
+        name: grants
+        for name, grants in namesakes.items()
+        if name not in logins or not connect(logins[name]).accepts_login()
+    }
 
 
 def _write_limits(database):
@@ -217,7 +233,9 @@ class Plan(object):
 
     def _clauses(self, policy):
         # type: (Found) -> str
-        terms = u"DURATION {0} REPLICATION {1}".format(_duration(nanoseconds(policy["duration"])), self._replicas(policy))
+        terms = u"DURATION {0} REPLICATION {1}".format(
+            _duration(nanoseconds(policy["duration"])), self._replicas(policy)
+        )
         group = policy["shard_group_duration"]
         return terms + (u" SHARD DURATION " + _duration(nanoseconds(group)) if group else u"")
 
@@ -238,7 +256,9 @@ class Plan(object):
         if shorter and (not longer or longer > shorter):
             self._add(u"duration of " + what, u"ALTER {0}DURATION {1}".format(place, _duration(longer)))
         elif longer != shorter:
-            self.different.append(u"{0} keeps points for {1} and not {2}".format(what, existing["duration"], wanted["duration"]))
+            self.different.append(
+                u"{0} keeps points for {1} and not {2}".format(what, existing["duration"], wanted["duration"])
+            )
         group, existing_group = wanted["shard_group_duration"], existing["shard_group_duration"]
         if group and existing_group and nanoseconds(group) != nanoseconds(existing_group):
             self.different.append(u"{0} has the shard duration {1} and not {2}".format(what, existing_group, group))
@@ -257,7 +277,9 @@ class Plan(object):
         elif current not in (0, _limit(wanted, key)):
             self.different.append(u"{0} is not copied: the target has {1}".format(what, _duration(current)))
         elif is_due and not current:
-            self._add(what, u"ALTER RETENTION POLICY {0} ON {1} {2}".format(quote(wanted["name"]), quote(database), clause))
+            self._add(
+                what, u"ALTER RETENTION POLICY {0} ON {1} {2}".format(quote(wanted["name"]), quote(database), clause)
+            )
 
     def continuous_queries(self, wanted, parse_error):
         # type: (Found, Callable[[str], str]) -> None
@@ -272,7 +294,9 @@ class Plan(object):
             elif query["name"] not in known:
                 self._add(what, query["query"])
                 self.created_queries.add((wanted["name"], query["name"]))
-            elif not same_query(query["query"], known[query["name"]], wanted["name"], _default_policy(wanted["retention_policies"])):
+            elif not same_query(
+                query["query"], known[query["name"]], wanted["name"], _default_policy(wanted["retention_policies"])
+            ):
                 self.different.append(u"{0} has a different query: {1}".format(what, known[query["name"]]))
                 self.altered_queries.add((wanted["name"], query["name"]))
 

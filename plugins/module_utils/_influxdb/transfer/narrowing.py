@@ -24,7 +24,17 @@ from . import line_protocol
 from .digests import EMPTY
 
 try:
-    from typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Sequence, Tuple  # noqa: F401 (read by type comments)
+    from typing import (  # noqa: F401 (read by type comments)
+        Any,
+        Callable,
+        Dict,
+        Iterable,
+        Iterator,
+        List,
+        Optional,
+        Sequence,
+        Tuple,
+    )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -58,7 +68,9 @@ def mismatches(content, readers, place, times, sizes, refused=tuple):
             for value in refused():
                 spool.add(REFUSED, value.series, value.field, [value.time], [value.literal])
             for side, reader in enumerate(readers, FIRST_NODE):
-                reader.read(place, [(name, first, end - 1) for name in sorted(sizes)], functools.partial(spool.add_chunks, side))
+                reader.read(
+                    place, [(name, first, end - 1) for name in sorted(sizes)], functools.partial(spool.add_chunks, side)
+                )
             for series, field, sides in spool.windows():
                 for mismatch in _compare(series, field, sides, readers):
                     yield mismatch
@@ -106,7 +118,9 @@ class _Spool(object):
 
     def add(self, side, series, field, times, literals):
         # type: (int, bytes, bytes, Sequence[int], List[bytes]) -> None
-        key = b"%d %s%d %s" % (len(series), series, len(field), field) + POSITION.pack(times[0] + 2**63, next(self._serial))
+        key = b"%d %s%d %s" % (len(series), series, len(field), field) + POSITION.pack(
+            times[0] + 2**63, next(self._serial)
+        )
         self._sorter.add(key, zlib.compress(marshal.dumps((series, field, side, list(times), literals)), 1))
 
     def windows(self):
@@ -117,6 +131,8 @@ class _Spool(object):
             sides = [{} for _side in range(self._sides)]  # type: List[Dict[int, bytes]]
             for _series, _field, side, times, literals in group:
                 if len(sides[side]) >= VALUES_IN_MEMORY:
-                    yield series, field, [{time: one.pop(time) for time in list(one) if time < times[0]} for one in sides]
+                    yield series, field, [
+                        {time: one.pop(time) for time in list(one) if time < times[0]} for one in sides
+                    ]
                 sides[side].update(zip(times, literals))
             yield series, field, sides

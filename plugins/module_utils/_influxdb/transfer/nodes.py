@@ -79,7 +79,9 @@ class Nodes(object):
         # type: (str, Any) -> Any
         """A failure ends the job, unlike a QueryFailed, which only skips a shard."""
         try:
-            return query.retried(lambda: _rows(text, self.send(*request)), self._slot_patience, (), self._clock, self._sleep)
+            return query.retried(
+                lambda: _rows(text, self.send(*request)), self._slot_patience, (), self._clock, self._sleep
+            )
         except query.QueryFailed as failure:
             message = "{0} returned {1} for {2}".format(self.url, failure.error, to_native(text))
             raise FleetError(message, "a result", "see its log", reason="server")
@@ -122,7 +124,9 @@ class Nodes(object):
     def send(self, method, path, data=None, headers=None):
         # type: (str, str, Optional[bytes], Optional[Dict[str, str]]) -> Any
         """Return the response of the first node that is neither down nor busy."""
-        return query.retried(lambda: self._fail_over(method, path, data, headers), self._patience, TRANSIENT, self._clock, self._sleep)
+        return query.retried(
+            lambda: self._fail_over(method, path, data, headers), self._patience, TRANSIENT, self._clock, self._sleep
+        )
 
     def _fail_over(self, *request):
         # type: (Any) -> Any
@@ -152,7 +156,12 @@ class Nodes(object):
         if reply.code in (401, 403):
             raise query.credentials_error(text, node.url)
         # Other errors may be transient, even 404: metadata takes time to reach every node.
-        if reply.code not in (200, 204, 400, 413) and text != TOO_FEW and not REFUSAL.search(text) and not FULL.search(text):
+        if (
+            reply.code not in (200, 204, 400, 413)
+            and text != TOO_FEW
+            and not REFUSAL.search(text)
+            and not FULL.search(text)
+        ):
             self.turn()
             raise FleetError(
                 "{0} returned {1}: {2}".format(node.url, reply.code, text),
@@ -174,8 +183,13 @@ class NodeApi(query.QueryReader):
 
     def _response(self, params):
         # type: (Dict[str, str]) -> Iterator[bytes]
-        with contextlib.closing(self._client), self._client.stream("POST", "/query", query.encode_form(params), query.FORM) as response:
-            for piece in query.body_of(response, self._client.url):  # pylint: disable=unknown-option-value,use-yield-from
+        with contextlib.closing(self._client), self._client.stream(
+            "POST", "/query", query.encode_form(params), query.FORM
+        ) as response:
+            # pylint: disable-next=unknown-option-value,use-yield-from
+            for piece in query.body_of(
+                response, self._client.url
+            ):
                 yield piece
 
 

@@ -97,7 +97,9 @@ class Reader(object):
         except QueryFailed as listing_failure:
             parts, failure = [], listing_failure
         if not parts:
-            raise QueryFailed("{0}, measurement {1}: {2}".format(self.name, keys.printable(part[0].measurement), failure.error))
+            raise QueryFailed(
+                "{0}, measurement {1}: {2}".format(self.name, keys.printable(part[0].measurement), failure.error)
+            )
         return parts
 
     def _series_keys(self, selection):
@@ -152,7 +154,9 @@ class Reader(object):
             self._enforce_series_limit(selection)
         for number, found in self._series(selections[0].database, [_select(one) for one in selections]):
             name = found[b"name"]
-            if self.is_typed and name != selections[number].measurement:  # a pattern for invalid UTF-8 matches similar names too
+            if (
+                self.is_typed and name != selections[number].measurement
+            ):  # a pattern for invalid UTF-8 matches similar names too
                 continue
             series = line_protocol.series_key(name, found.get(b"tags", {}).items())
             columns = list(zip(*found[b"values"]))
@@ -160,12 +164,16 @@ class Reader(object):
                 if None not in values:
                     yield Chunk(name, series, field, columns[0], values)
                 elif values.count(None) < len(values):
-                    yield Chunk(name, series, field, *zip(*[point for point in zip(columns[0], values) if point[1] is not None]))
+                    yield Chunk(
+                        name, series, field, *zip(*[point for point in zip(columns[0], values) if point[1] is not None])
+                    )
 
     def _series(self, database, statements):
         # type: (str, List[str]) -> Iterator[Tuple[int, Dict[bytes, Any]]]
         """Yield each part of a series with the index of its statement. A chunked response is not cut off at max-row-limit."""
-        form = query.encode_form({"q": u";".join(statements), "db": database, "chunked": "true", "chunk_size": CHUNK_SIZE})
+        form = query.encode_form(
+            {"q": u";".join(statements), "db": database, "chunked": "true", "chunk_size": CHUNK_SIZE}
+        )
         last, is_complete = len(statements) - 1, False
         with self._http.stream("POST", "/query", form, dict(query.FORM, Accept=MSGPACK)) as response:
             for result in self._results(response):
@@ -183,7 +191,9 @@ class Reader(object):
         if response.status == 200:
             self.is_typed = is_packed
         try:
-            for document in msgpack.Decoder(response.read) if is_packed else (_from_json(one) for one in query.documents(pieces)):
+            for document in (
+                msgpack.Decoder(response.read) if is_packed else (_from_json(one) for one in query.documents(pieces))
+            ):
                 for result in document.get(b"results") or [document]:
                     if b"error" in result:
                         raise QueryFailed(keys.printable(result[b"error"]))

@@ -65,7 +65,11 @@ class Replicas(object):
         if is_open_cluster(version):
             rows = native([row for row in self._nodes.query("SHOW SERVERS") if row["_name"] == "data_nodes"])
             return {row["id"]: row["tcp_addr"].rpartition(":")[::2] for row in rows}
-        if params["backup_port"] and len(params["data_nodes"]) == 1 and (version_tuple(version) or [0]) >= RESTORES_SINCE:
+        if (
+            params["backup_port"]
+            and len(params["data_nodes"]) == 1
+            and (version_tuple(version) or [0]) >= RESTORES_SINCE
+        ):
             return {0: (params["data_nodes"][0]["host"], params["backup_port"])}
         raise FleetError("The target is neither InfluxDB Cluster nor one server from 1.5 on with backup_port")
 
@@ -80,9 +84,15 @@ class Replicas(object):
                 problems.append(error)
                 continue
             # A restore is silent while it indexes the series.
-            self._services[number] = address, BackupService(dict(target, timeout=target["timeout"] + target["patience"])), tls
+            self._services[number] = (
+                address,
+                BackupService(dict(target, timeout=target["timeout"] + target["patience"])),
+                tls,
+            )
             return
-        raise FleetError("{0} cannot be used{1}: {2}".format(address, " with TLS" if target["ssl"] else "", problems[0]))
+        raise FleetError(
+            "{0} cannot be used{1}: {2}".format(address, " with TLS" if target["ssl"] else "", problems[0])
+        )
 
     def shards(self, span):
         # type: (Any) -> Optional[List[Shard]]
@@ -95,7 +105,12 @@ class Replicas(object):
             if Place(one["database"], one["policy"]) == span.place and first <= span.last and last >= span.first:
                 owners = [0] if 0 in self._services else [int(owner) for owner in one["owners"].split(",") if owner]
                 groups.add(one["group"])
-                if (first, last) != (span.first, span.last) or len(groups) > 1 or not owners or set(owners) - set(self._services):
+                if (
+                    (first, last) != (span.first, span.last)
+                    or len(groups) > 1
+                    or not owners
+                    or set(owners) - set(self._services)
+                ):
                     return None
                 found.append(Shard(one["id"], "{database}/{policy}/{id}".format(**one), owners))
         return found

@@ -49,7 +49,11 @@ def restore(params, meta, run_command, clock, sleep, check_mode, data_node=resto
     peers = meta.status()["peers"]
     moment = _timestamp(clock())
     wanted = [shard for shard in marker["written"] if (shard["expires"] or "9") > moment]
-    result = {"manifest": path_text(manifest), "databases": sorted({shard["database"] for shard in wanted}), "shards": len(wanted)}
+    result = {
+        "manifest": path_text(manifest),
+        "databases": sorted({shard["database"] for shard in wanted}),
+        "shards": len(wanted),
+    }
     record = read_json(os.path.join(directory, RECORD))
     found = meta.shards()
     if record.get("meta_nodes") == peers and not missing(wanted, found):
@@ -60,13 +64,17 @@ def restore(params, meta, run_command, clock, sleep, check_mode, data_node=resto
     _require_enterprise(members)
     nodes = {member["address"]: data_node(params, member) for member in members if member["kind"] == "data"}
     if not nodes:
-        raise FleetError("The meta node lists no data node", remedy="add one, or wait for a quorum", reason="member-silent")
+        raise FleetError(
+            "The meta node lists no data node", remedy="add one, or wait for a quorum", reason="member-silent"
+        )
     restore_target.require_cluster_ports(nodes)
     warnings = restore_target.require_no_anti_entropy(nodes, params["accept"])
     if check_mode:
         return dict(result, changed=True, restored_at=None, warnings=warnings)
 
-    program.run(source, "a restored cluster", "check that every data node is up. Drop the databases that it made, and run again")
+    program.run(
+        source, "a restored cluster", "check that every data node is up. Drop the databases that it made, and run again"
+    )
     _wait(wanted, meta, sleep)
     if database:
         warnings += restore_target.compare_policies(nodes, marker["database"])
@@ -88,7 +96,11 @@ def _portable_marker(directory, database):
     metastore = unpack_meta(os.path.join(directory, os_path(manifest["meta"]["fileName"])), manifest["meta"]["size"])
     stored = {entry["name"]: entry for entry in metastore["databases"]}.get(database)
     if stored is None:
-        raise FleetError("{0} has no database {1}".format(path_text(directory), database), remedy="correct database", reason="no-backup")
+        raise FleetError(
+            "{0} has no database {1}".format(path_text(directory), database),
+            remedy="correct database",
+            reason="no-backup",
+        )
     archived = {entry["shardID"] for entry in manifest["files"] or []}.difference(marker["empty"])
     written = []
     for policy in stored["retention_policies"]:
@@ -99,7 +111,9 @@ def _portable_marker(directory, database):
             if policy["duration_ns"]:
                 expires = _timestamp((group["end_ns"] + policy["duration_ns"]) // BILLION)
             start = _timestamp(group["start_ns"] // BILLION)
-            written.append({"database": database, "retention_policy": policy["name"], "start": start, "expires": expires})
+            written.append(
+                {"database": database, "retention_policy": policy["name"], "start": start, "expires": expires}
+            )
     manifest_names = [name for name in marker["files"] if name.endswith(".manifest")]
     return {"manifest": manifest_names[0], "written": written, "database": stored}
 
@@ -156,7 +170,12 @@ def _require_enterprise(members):
     # type: (List[Found]) -> None
     """InfluxDB Cluster accepts the shards of a restore and gives them no owner (observed with influxd restore)."""
     if any(is_open_cluster(member["version"]) for member in members):
-        raise FleetError("InfluxDB Cluster cannot restore a backup", "InfluxDB Enterprise", "use influxdb_transfer", reason="no-command")
+        raise FleetError(
+            "InfluxDB Cluster cannot restore a backup",
+            "InfluxDB Enterprise",
+            "use influxdb_transfer",
+            reason="no-command",
+        )
 
 
 def _can_serve(shard):

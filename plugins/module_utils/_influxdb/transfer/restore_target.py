@@ -71,7 +71,9 @@ def require_cluster_ports(nodes):
             closed.append("{0} ({1})".format(address, error))
     if closed:
         raise FleetError(
-            "influxd-ctl sends the shards to the data nodes, and this host cannot connect to {0}".format(name_list(closed)),
+            "influxd-ctl sends the shards to the data nodes, and this host cannot connect to {0}".format(
+                name_list(closed)
+            ),
             remedy="open that port for this host, and let it resolve these names",
             reason="cluster-port",
         )
@@ -139,7 +141,9 @@ def compare_policies(nodes, database):
             differences.append("{0} is {1} default".format(name, "the" if row["default"] else "not the"))
     if differences:
         raise FleetError(
-            "The restored retention policies of {0} differ from the backup: {1}".format(database["name"], name_list(differences)),
+            "The restored retention policies of {0} differ from the backup: {1}".format(
+                database["name"], name_list(differences)
+            ),
             remedy="correct them with ALTER RETENTION POLICY. If points have expired, drop the database and run again",
             reason="metadata-differs",
             changed=True,

@@ -34,7 +34,9 @@ class Rollups(object):
                 into = INTO.search(text)
                 if into:
                     defaults = (database["name"], database["default_policy"], "")
-                    output = tuple(_unquote(name) if name else to_bytes(default) for name, default in zip(into.groups(), defaults))
+                    output = tuple(
+                        _unquote(name) if name else to_bytes(default) for name, default in zip(into.groups(), defaults)
+                    )
                     reach = sum(int(int(number) * SECONDS[unit] * 10**9) for number, unit in PERIOD.findall(text))
                     self._since[output] = min(began - reach, self._since.get(output, began))
 

@@ -92,9 +92,19 @@ class Source(object):
             raise FleetError("start is later than end", remedy="correct them", reason="source")
         self.dirs = {part: os_path(params[part + "_dir"]) for part in ("meta", "data", "wal")}
         self._policy = params["retention_policy"]
-        stored = [one for one in metastore.load(os.path.join(self.dirs["meta"], "meta.db"))["databases"] if one["name"] != INTERNAL]
-        self.databases = {one["name"]: one for one in stored if not params["databases"] or one["name"] in params["databases"]}
-        policies = {Place(name, policy["name"]): policy for name, one in self.databases.items() for policy in one["retention_policies"]}
+        stored = [
+            one
+            for one in metastore.load(os.path.join(self.dirs["meta"], "meta.db"))["databases"]
+            if one["name"] != INTERNAL
+        ]
+        self.databases = {
+            one["name"]: one for one in stored if not params["databases"] or one["name"] in params["databases"]
+        }
+        policies = {
+            Place(name, policy["name"]): policy
+            for name, one in self.databases.items()
+            for policy in one["retention_policies"]
+        }
         self.policies = {place: policy for place, policy in policies.items() if self.selects(place)}
         if not self.policies:
             raise FleetError(
@@ -132,7 +142,11 @@ class Source(object):
         starts = {time - (time - YEAR_ONE) % length for times in strays.values() for time in times}
         groups = [extent(start, start + length, number) for number, start in enumerate(starts, 1)]
         ranges = [
-            (first, last, [one for one in sorted(strays) if one not in ids and may_be_between(strays[one], first, last)] + ids)
+            (
+                first,
+                last,
+                [one for one in sorted(strays) if one not in ids and may_be_between(strays[one], first, last)] + ids,
+            )
             for first, last, ids in self._ranges[place] + self._uncovered(place, groups)
         ]
         return sorted(one for one in ranges if one[2])
@@ -147,7 +161,9 @@ class Source(object):
             own = [number for number in span.ids if extents[number].first <= span.first <= extents[number].last]
             return not own, own, span.first
 
-        return sorted((span for place, ranges in self._ranges.items() for span in self._spans(place, ranges)), key=order)
+        return sorted(
+            (span for place, ranges in self._ranges.items() for span in self._spans(place, ranges)), key=order
+        )
 
     def selects(self, place):
         # type: (Place) -> bool
@@ -174,12 +190,22 @@ class Source(object):
 
     def _uncovered(self, place, others):
         # type: (Place, List[Extent]) -> List[Tuple[int, int, List[int]]]
-        covered = [Extent(first, last, number) for number, (first, last, _ids) in enumerate(self._ranges.get(place, []), 1)]
-        return [(first, last, []) for first, last, ids in intervals(covered + [one._replace(id=-one.id) for one in others]) if ids[-1] < 0]
+        covered = [
+            Extent(first, last, number) for number, (first, last, _ids) in enumerate(self._ranges.get(place, []), 1)
+        ]
+        return [
+            (first, last, [])
+            for first, last, ids in intervals(covered + [one._replace(id=-one.id) for one in others])
+            if ids[-1] < 0
+        ]
 
     def _spans(self, place, ranges):
         # type: (Place, Iterable[Tuple[int, int, List[int]]]) -> List[Span]
-        return [Span(self.dirs, place, first, last, ids) for first, last, ids in ranges if first <= self.last and last >= self.first]
+        return [
+            Span(self.dirs, place, first, last, ids)
+            for first, last, ids in ranges
+            if first <= self.last and last >= self.first
+        ]
 
     def _check_directories(self):
         # type: () -> None
@@ -197,7 +223,9 @@ class Source(object):
             found = "None of the server's shards is in {0}".format(path_text(self.dirs["data"]))
             raise FleetError(found, remedy="correct data_dir", reason="source")
         if paths and not os.path.isdir(self.dirs["wal"]):
-            raise FleetError("{0} is not a directory".format(path_text(self.dirs["wal"])), remedy="correct wal_dir", reason="source")
+            raise FleetError(
+                "{0} is not a directory".format(path_text(self.dirs["wal"])), remedy="correct wal_dir", reason="source"
+            )
 
 
 def _path(place, number):

@@ -4,13 +4,13 @@
 
 """Persistent state of transfers and comparisons, in the "transfer" subdirectory of the state directory.
 
-    finished.json  the transferred spans
-    sent/          the digests or checksums of the last transfer, which tell a correction on the source from a conflict
-    verified/      the results of earlier comparisons
-    strays/        the times of values outside their shard's range
-    began.json     the time of the first transfer, which tells newer values from extra ones
-    altered.json   a shard duration to restore
-    unsent/        the values that cannot be migrated
+finished.json  the transferred spans
+sent/          the digests or checksums of the last transfer, which tell a correction on the source from a conflict
+verified/      the results of earlier comparisons
+strays/        the times of values outside their shard's range
+began.json     the time of the first transfer, which tells newer values from extra ones
+altered.json   a shard duration to restore
+unsent/        the values that cannot be migrated
 """
 
 from __future__ import absolute_import, division, print_function
@@ -96,11 +96,16 @@ class State(object):
             return Baseline(None, None, 0, {}, {}, {})
         digests = {binascii.unhexlify(name): Digest(*one) for name, one in saved["digests"].items()}
         deleted = {binascii.unhexlify(name): last for name, last in saved["deleted"].items()}
-        return Baseline(saved["version"], tuple(saved["times"]), saved["held_back"], digests, deleted, saved.get("files", {}))
+        return Baseline(
+            saved["version"], tuple(saved["times"]), saved["held_back"], digests, deleted, saved.get("files", {})
+        )
 
     def save_baseline(self, span, baseline):
         # type: (Any, Baseline) -> None
-        self.write("sent/" + span.key, dict(baseline._asdict(), digests=_hex_keys(baseline.digests), deleted=_hex_keys(baseline.deleted)))
+        self.write(
+            "sent/" + span.key,
+            dict(baseline._asdict(), digests=_hex_keys(baseline.digests), deleted=_hex_keys(baseline.deleted)),
+        )
 
     def unsent_file(self, span):
         # type: (Any) -> str

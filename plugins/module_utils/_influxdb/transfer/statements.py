@@ -43,14 +43,18 @@ TOKEN = re.compile(
     ),
     re.UNICODE | re.DOTALL,
 )
-KEYWORDS = re.compile(u"(and|as|begin|by|continuous|create|end|every|false|for|from|group|into|on|or|query|resample|select|true|where)$")
+KEYWORDS = re.compile(
+    u"(and|as|begin|by|continuous|create|end|every|false|for|from|group|into|on|or|query|resample|select|true|where)$"
+)
 """The words whose case does not matter. That of a function does not either."""
 
 
 def same_query(first, second, database, default_policy):
     # type: (str, str, str, str) -> bool
     """Return whether two continuous queries of a database mean the same."""
-    return _unqualified(_tokens(first), database, default_policy) == _unqualified(_tokens(second), database, default_policy)
+    return _unqualified(_tokens(first), database, default_policy) == _unqualified(
+        _tokens(second), database, default_policy
+    )
 
 
 def _tokens(statement):

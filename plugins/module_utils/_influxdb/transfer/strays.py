@@ -44,10 +44,14 @@ class Survey(object):
         """Return the first and the last stray timestamp of each file in each hour, sorted."""
         for _attempt in range(ATTEMPTS):
             listed = dict(storage_files(dirs, shard))
-            if set(listed) == set(dict(storage_files(dirs, shard))):  # one during a compaction may lack both the old and the new file
+            if set(listed) == set(
+                dict(storage_files(dirs, shard))
+            ):  # one during a compaction may lack both the old and the new file
                 with unless_removed():
                     return sorted({time for path, info in listed.items() for time in self._of_file(path, info, extent)})
-        raise FleetError("The files of shard {0} keep changing".format(path_text(shard)), remedy="run again", reason="source")
+        raise FleetError(
+            "The files of shard {0} keep changing".format(path_text(shard)), remedy="run again", reason="source"
+        )
 
     def _of_file(self, path, info, extent):
         # type: (str, Any, Any) -> List[int]
@@ -84,7 +88,9 @@ class _Scan(object):
         # type: (tsm_file.TsmFile) -> None
         """Only the index is read, and the blocks that it shows to reach outside."""
         for data, found, _position in source.series():
-            entries = b"".join(chain.from_iterable([layout.entries.unpack_from(data, at) for at, _prefix, layout in found]))
+            entries = b"".join(
+                chain.from_iterable([layout.entries.unpack_from(data, at) for at, _prefix, layout in found])
+            )
             bounds = index.times(entries)
             if min(bounds) < self._first or max(bounds) > self._last:
                 for at in range(0, len(entries), index.ENTRY.size):

@@ -80,7 +80,9 @@ class Tally(object):
                 continue
             named = sorted(self.data["named"][kind].items())
             places = name_list(["{0} ({1})".format(where, found[0]) for where, found in named], NAMED)
-            text = "{0} {1}: {2}, such as {3}".format(plural(self.count(kind), "value"), description, places, named[0][1][1])
+            text = "{0} {1}: {2}, such as {3}".format(
+                plural(self.count(kind), "value"), description, places, named[0][1][1]
+            )
             if waiver in accepted:
                 notes.append("Accepted as {0}: {1}".format(waiver, text))
             else:
@@ -92,7 +94,9 @@ class Tally(object):
         values = self.data["values"]
         # Accepted losses make the comparison partial, so that no report claims that all data has moved.
         is_waived = bool(self.count(UNSENT)) and unsent.ACCEPT in accepted
-        left_behind = ["{0} that cannot be transferred".format(plural(self.count(UNSENT), "value"))] if is_waived else []
+        left_behind = (
+            ["{0} that cannot be transferred".format(plural(self.count(UNSENT), "value"))] if is_waived else []
+        )
         return {
             "level": "points",
             "method": "digest",
@@ -107,6 +111,12 @@ class Tally(object):
 
     def _sentence(self, shards, skipped):
         # type: (int, List[str]) -> str
-        found = ["{0} {1}".format(self.count(kind), kind) for kind, _text, _waiver in KINDS if self.count(kind) and kind != NEWER]
+        found = [
+            "{0} {1}".format(self.count(kind), kind)
+            for kind, _text, _waiver in KINDS
+            if self.count(kind) and kind != NEWER
+        ]
         outcome = "compared ({0})".format(", ".join(found)) if found else "verified"
-        return "{0}{1} in {2} {3}".format("" if skipped else "all ", plural(self.data["values"], "value"), plural(shards, "shard"), outcome)
+        return "{0}{1} in {2} {3}".format(
+            "" if skipped else "all ", plural(self.data["values"], "value"), plural(shards, "shard"), outcome
+        )

@@ -35,7 +35,9 @@ class Target(object):
         # type: (Any) -> None
         self.nodes = nodes
         self.policies = {
-            Place(database["name"], one["name"]): Policy(nanoseconds(one["duration"]), nanoseconds(one["shard_group_duration"] or "0s"))
+            Place(database["name"], one["name"]): Policy(
+                nanoseconds(one["duration"]), nanoseconds(one["shard_group_duration"] or "0s")
+            )
             for database in native(read_metadata(nodes)["databases"])
             for one in database["retention_policies"]
         }
@@ -61,7 +63,9 @@ class Target(object):
     def is_empty(self, place, first, last):
         # type: (Place, int, int) -> bool
         """Return whether a time range is known to have no values. Clients may have created a shard since the last listing."""
-        statement = u"SELECT *::field FROM {0}./.*/ WHERE time >= {1} AND time <= {2} LIMIT 1".format(quote(*place), first, last)
+        statement = u"SELECT *::field FROM {0}./.*/ WHERE time >= {1} AND time <= {2} LIMIT 1".format(
+            quote(*place), first, last
+        )
         try:
             return not self.nodes.query(statement, place.database)
         except FleetError as error:
@@ -72,11 +76,15 @@ class Target(object):
     def require(self, policies):
         # type: (Dict[Place, Dict[str, Any]]) -> None
         """Fail unless each policy of the source exists here and retains data at least as long."""
-        unfit = sorted(place for place, policy in policies.items() if not _retains(self.policies.get(place), policy["duration_ns"]))
+        unfit = sorted(
+            place for place, policy in policies.items() if not _retains(self.policies.get(place), policy["duration_ns"])
+        )
         if unfit:
             names = name_list([u" on ".join(quote(name) for name in reversed(place)) for place in unfit])
             raise FleetError(
-                "The target lacks these retention policies, or keeps their points for a shorter time: {0}".format(names),
+                "The target lacks these retention policies, or keeps their points for a shorter time: {0}".format(
+                    names
+                ),
                 "the databases and policies of the source",
                 "create or alter them, for example with influxdb_metadata",
                 reason="policies",
@@ -85,7 +93,9 @@ class Target(object):
     def set_shard_duration(self, place, duration):
         # type: (Place, int) -> None
         database, policy = (quote(name) for name in place)
-        self.nodes.execute(u"ALTER RETENTION POLICY {0} ON {1} SHARD DURATION {2}s".format(policy, database, duration // BILLION))
+        self.nodes.execute(
+            u"ALTER RETENTION POLICY {0} ON {1} SHARD DURATION {2}s".format(policy, database, duration // BILLION)
+        )
         self.policies[place] = self.policies[place]._replace(shard_duration=duration)
 
 

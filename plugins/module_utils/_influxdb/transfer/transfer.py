@@ -57,7 +57,12 @@ class Transfer(job.Job):
     def results():
         # type: () -> Dict[str, Any]
         counts = ["stored_values", "expired_values", "refused_values", "conflicting_values", "shards_as_files"]
-        forecast = {"files_obstacle": "", "due_bytes": {}, "set_aside": [], "shards_with_deleted_files": []}  # type: Dict[str, Any]
+        forecast = {
+            "files_obstacle": "",
+            "due_bytes": {},
+            "set_aside": [],
+            "shards_with_deleted_files": [],
+        }  # type: Dict[str, Any]
         return dict(dict.fromkeys(counts, 0), refused=[], deleted=[], unread=[], **forecast)
 
     def __init__(self, params, state):
@@ -81,7 +86,11 @@ class Transfer(job.Job):
 
     def _forecast(self, spans):
         # type: (List[Any]) -> Dict[str, Any]
-        cold = [span for span in spans if self._may_use_files(span) and (not self.target.shards(span) or self.state.baseline(span).files)]
+        cold = [
+            span
+            for span in spans
+            if self._may_use_files(span) and (not self.target.shards(span) or self.state.baseline(span).files)
+        ]
         obstacle = self.files.replicas(cold[0]).obstacle if cold else ""
         as_files = 0 if obstacle else sum(span.bytes for span in cold)
         due_bytes = {"files": as_files, "values": sum(span.bytes for span in spans) - as_files}
@@ -102,7 +111,9 @@ class Transfer(job.Job):
         # type: (Any) -> bool
         """A small shard is faster by value."""
         is_expired = span.place in self.target.policies and self.times(span, job.EXPIRY_MARGIN)[0] > span.last
-        return self.params["method"] == "auto" and span.bytes > SMALL_SPAN and not is_expired and self.source.is_cold(span)
+        return (
+            self.params["method"] == "auto" and span.bytes > SMALL_SPAN and not is_expired and self.source.is_cold(span)
+        )
 
     def _is_due(self, span):
         # type: (Any) -> bool
@@ -117,7 +128,9 @@ class Transfer(job.Job):
         if not self.state.read("began"):
             self.state.write("began", {"time": int(time.time() * BILLION)}, durable=True)
         self._restore_shard_duration()
-        self._writer = Writer(self.servers, self.params["connections"], self.params["patience"], time.time, time.sleep, self.throttle.add)
+        self._writer = Writer(
+            self.servers, self.params["connections"], self.params["patience"], time.time, time.sleep, self.throttle.add
+        )
         try:
             super(Transfer, self).work()
             self._settle()
@@ -192,7 +205,9 @@ class Transfer(job.Job):
             return Baseline(None, (first, last), 0, digests.of(self._send(chunk) for chunk in chunks), {}, {})
         stored = digests.of(chunks)
         readers = [reader for reader in self.readers if reader.is_up()] or self.readers
-        return Baseline(None, (first, last), 0, stored, self._complete(span, content, readers, (first, last), stored), {})
+        return Baseline(
+            None, (first, last), 0, stored, self._complete(span, content, readers, (first, last), stored), {}
+        )
 
     def _send(self, chunk):
         # type: (Any) -> Any
@@ -203,7 +218,9 @@ class Transfer(job.Job):
         # type: (Any, Content, List[Any], Tuple[int, int], Dict[bytes, Any]) -> Dict[bytes, int]
         """Send what any node lacks. Return Baseline.deleted."""
         previous = self._previous(span, readers[0])
-        served = self.served(readers, span.place, [(name,) + times for name in sorted(set(stored) | set(previous.digests))])
+        served = self.served(
+            readers, span.place, [(name,) + times for name in sorted(set(stored) | set(previous.digests))]
+        )
         sizes = narrowing.unequal(stored, served)
         absent = {name for name in sizes if _all_have(served, name, digests.EMPTY)}
         if absent:
@@ -212,12 +229,19 @@ class Transfer(job.Job):
         sizes = {name: size for name, size in sizes.items() if name not in absent}
         untouched, deleted = self._untouched(span, readers, previous, sizes), dict(previous.deleted)
         surplus = {}  # type: Dict[bytes, int]
-        for measurement, value, _is_refused, literals in narrowing.mismatches(content, readers, span.place, times, sizes):
-            was_covered = measurement in previous.digests and previous.times[0] <= value.time <= previous.digests[measurement].last
+        for measurement, value, _is_refused, literals in narrowing.mismatches(
+            content, readers, span.place, times, sizes
+        ):
+            was_covered = (
+                measurement in previous.digests
+                and previous.times[0] <= value.time <= previous.digests[measurement].last
+            )
             if value.literal is None:
                 if was_covered:
                     surplus[measurement] = max(value.time, surplus.get(measurement, value.time))
-            elif (was_covered and measurement in untouched) or self._overwrites or set(literals) <= {None, value.literal}:
+            elif (
+                (was_covered and measurement in untouched) or self._overwrites or set(literals) <= {None, value.literal}
+            ):
                 self._writer.add(value.series, value.field, [value.time], [value.literal])
             else:
                 self.record["conflicting_values"] += 1
@@ -233,14 +257,18 @@ class Transfer(job.Job):
         previous = self.state.baseline(span)
         if not (previous.files and previous.version and self.files.is_intact(span, previous.files)):
             return previous
-        found = reader.digests(span.place, [(name,) + previous.times for name in sorted(reader.measurements(span.place.database))])
+        found = reader.digests(
+            span.place, [(name,) + previous.times for name in sorted(reader.measurements(span.place.database))]
+        )
         return previous._replace(digests={name: digest for name, digest in found.items() if digest and digest.values})
 
     def _untouched(self, span, readers, previous, names):
         # type: (Any, List[Any], Baseline, Iterable[bytes]) -> Set[bytes]
         """Return the measurements that hold exactly what was last transferred, apart from later timestamps."""
         known = sorted(name for name in names if name in previous.digests)
-        served = self.served(readers, span.place, [(name, previous.times[0], previous.digests[name].last) for name in known])
+        served = self.served(
+            readers, span.place, [(name, previous.times[0], previous.digests[name].last) for name in known]
+        )
         return {name for name in known if _all_have(served, name, previous.digests[name])}
 
     def _use_shard_duration(self, span):
@@ -264,30 +292,39 @@ class Transfer(job.Job):
 
     def _count(self):
         # type: () -> None
-        self.record.update(stored_values=self._writer.stored + self._in_files, expired_values=self._expired + self._writer.expired)
+        self.record.update(
+            stored_values=self._writer.stored + self._in_files, expired_values=self._expired + self._writer.expired
+        )
 
     def _checkpoint(self):
         # type: () -> None
         if self._unsaved:
             self.target.list_shards()
-            self.finished.update((span.key, dict(entry, shards=self.target.shards(span))) for span, entry in self._unsaved)
+            self.finished.update(
+                (span.key, dict(entry, shards=self.target.shards(span))) for span, entry in self._unsaved
+            )
             self.state.save_finished(self.finished)
         self._unsaved, self._saved_at = [], time.time()
 
     def conclude(self):
         # type: () -> None
         if self.record["unread"] and ACCEPT_PARTIAL not in self.accepted:
-            remedy = "fix the cause and run again, or accept {0} to continue without the rest of these shards".format(ACCEPT_PARTIAL)
+            remedy = "fix the cause and run again, or accept {0} to continue without the rest of these shards".format(
+                ACCEPT_PARTIAL
+            )
             raise FleetError(" ".join(self.record["unread"][:SHOWN]), remedy=remedy, reason="unread")
         if self.record["refused_values"] and unsent.ACCEPT not in self.accepted:
             reasons = name_list(
-                ["{reason} ({count} in {database}, such as {example})".format(**one) for one in self.record["refused"]], SHOWN
+                ["{reason} ({count} in {database}, such as {example})".format(**one) for one in self.record["refused"]],
+                SHOWN,
             )
             raise FleetError(
                 "{0} could not be transferred (saved in {1}): {2}".format(
                     plural(self.record["refused_values"], "value"), path_text(self.state.unsent_dir), reasons
                 ),
-                remedy="remove the cause and run again, or add {0} to fleet_accept to continue without them".format(unsent.ACCEPT),
+                remedy="remove the cause and run again, or add {0} to fleet_accept to continue without them".format(
+                    unsent.ACCEPT
+                ),
                 reason="refused",
             )
 

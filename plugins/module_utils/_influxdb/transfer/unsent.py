@@ -82,8 +82,15 @@ class Unsent(object):
                 make_dir(os.path.dirname(self._path))
                 self._file = os.fdopen(os.open(self._path + ".new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb")
             for value in values:
-                names = {"series": _encode(value.series), "field": _encode(value.field), "value": _encode(value.literal)}
-                self._file.write(to_bytes(json.dumps(dict(self._place, reason=reason, time=value.time, **names), sort_keys=True)) + b"\n")
+                names = {
+                    "series": _encode(value.series),
+                    "field": _encode(value.field),
+                    "value": _encode(value.literal),
+                }
+                self._file.write(
+                    to_bytes(json.dumps(dict(self._place, reason=reason, time=value.time, **names), sort_keys=True))
+                    + b"\n"
+                )
 
 
 def refused(path):
@@ -93,7 +100,9 @@ def refused(path):
         with open(path, "rb") as stream:
             for saved in (json.loads(to_text(line)) for line in stream if line.endswith(b"\n")):
                 if saved["reason"] not in HELD_BACK:
-                    yield line_protocol.Value(_decode(saved["series"]), _decode(saved["field"]), saved["time"], _decode(saved["value"]))
+                    yield line_protocol.Value(
+                        _decode(saved["series"]), _decode(saved["field"]), saved["time"], _decode(saved["value"])
+                    )
 
 
 def _encode(data):

@@ -29,7 +29,17 @@ from .count import COUNT, FIRST, VALUES, Count, Sample, Tally, place_of, sample_
 from .doubts import index_bytes
 
 try:
-    from typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import (  # noqa: F401 (read by type comments)
+        Any,
+        Callable,
+        Dict,
+        Iterable,
+        Iterator,
+        List,
+        Optional,
+        Set,
+        Tuple,
+    )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 

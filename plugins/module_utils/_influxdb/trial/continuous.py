@@ -7,6 +7,7 @@
 The INTO clause is removed, so nothing is written. The time range is closed, and a few of the query's intervals long. A query that
 returns no rows there has shown only that it runs, which is reported as not checked.
 """
+
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type

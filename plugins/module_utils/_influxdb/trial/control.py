@@ -58,7 +58,9 @@ ARGUMENTS = {
     "conversion": {"type": "dict", "options": SETUP},
 }  # type: Dict[str, Dict[str, Any]]
 ARGUMENTS.update(rehearsal.SERVER_ARGUMENTS)
-ARGUMENTS.update((name, spec) for name, spec in job.ARGUMENTS.items() if name not in ("backup_dir", "cluster", "checkpoint"))
+ARGUMENTS.update(
+    (name, spec) for name, spec in job.ARGUMENTS.items() if name not in ("backup_dir", "cluster", "checkpoint")
+)
 
 PAUSE = 0.05
 
@@ -79,7 +81,8 @@ def trial(params, check_mode):
         _start(params, workspace)
     if workspace.lock.holder().get("run_id", params["run_id"]) != params["run_id"]:
         raise FleetError(
-            "Another trial is using {0}".format(path_text(workspace.path)), remedy="wait for it, or remove it with state=absent"
+            "Another trial is using {0}".format(path_text(workspace.path)),
+            remedy="wait for it, or remove it with state=absent",
         )
     return dict(_follow(params, workspace), changed=False)
 
@@ -89,11 +92,19 @@ def _plan(params, workspace):
     validate(params["queries"])
     dirs = snapshot.directories(params)
     if not catalog.exists(dirs):
-        raise FleetError("{0} has no meta.db".format(params["meta_dir"]), "a standalone InfluxDB 0.12 or later", reason="unsupported")
-    enclosing = [path_text(top) for top in dirs.values() if os.path.realpath(workspace.path).startswith(os.path.realpath(top) + os.sep)]
+        raise FleetError(
+            "{0} has no meta.db".format(params["meta_dir"]), "a standalone InfluxDB 0.12 or later", reason="unsupported"
+        )
+    enclosing = [
+        path_text(top)
+        for top in dirs.values()
+        if os.path.realpath(workspace.path).startswith(os.path.realpath(top) + os.sep)
+    ]
     if enclosing:
         raise FleetError(
-            "The state directory is inside {0}".format(name_list(enclosing)), remedy="choose another one", reason="unsupported"
+            "The state directory is inside {0}".format(name_list(enclosing)),
+            remedy="choose another one",
+            reason="unsupported",
         )
     runtime().launcher(params["program"], params["user"], None)  # fails for an unknown user
     production = resources.process_memory(params["process"])
@@ -134,7 +145,11 @@ def _follow(params, workspace):
         if result:
             return result
         if time.time() > deadline:
-            return {"resume": "trial-in-progress", "phase": status.get("phase", "unpacking"), "progress": status.get("progress", {})}
+            return {
+                "resume": "trial-in-progress",
+                "phase": status.get("phase", "unpacking"),
+                "progress": status.get("progress", {}),
+            }
         time.sleep(PAUSE)
     wait_for_exit(status.get("pid"))
     workspace.remove()

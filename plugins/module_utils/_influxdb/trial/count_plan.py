@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 """What to count in each shard."""
+
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type

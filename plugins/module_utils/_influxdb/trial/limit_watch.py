@@ -8,6 +8,7 @@ The kernel enforces those on open files, address space, data size and file size.
 not open, so its log is watched too. The limits on tasks, processes and memory cannot be applied: they belong to the service's control
 group, or count the live server as well. The trial server's use while it starts is compared with them instead.
 """
+
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
@@ -35,7 +36,9 @@ COUNTS = (OPEN_FILES, PROCESSES, TASKS)
 """The other kinds are in bytes."""
 MAX_OPEN_FILES = 1 << 20
 """The kernel's default for fs.nr_open, which no process can exceed."""
-OUT_OF_MEMORY = re.compile(r"out of memory|runtime: cannot allocate|failed to create new OS thread|pthread_create failed")
+OUT_OF_MEMORY = re.compile(
+    r"out of memory|runtime: cannot allocate|failed to create new OS thread|pthread_create failed"
+)
 NO_ADDRESSES = re.compile(r"cannot allocate memory|failed to reserve|failed to map segment")
 UNOPENED = re.compile(r"(?i)failed to open shard\b(?:: (\d+)|.*?shard(?:_id)?\W{1,3}(\d+))?")
 
@@ -47,7 +50,9 @@ class LimitReached(FleetError):
         amounts = [_amount(kind, limit.soft)]
         if kind == OPEN_FILES and limit.hard != limit.soft:
             amounts.append("at most " + _amount(kind, limit.hard))
-        problem = "The service's limit on {0} is too low: {1} ({2}). {3}".format(kind.label, ", ".join(amounts), limit.source, evidence)
+        problem = "The service's limit on {0} is too low: {1} ({2}). {3}".format(
+            kind.label, ", ".join(amounts), limit.source, evidence
+        )
         super(LimitReached, self).__init__(problem, reason="limit")
 
 
@@ -148,7 +153,9 @@ class LimitWatch(object):
         files = _count_descriptors(pid, False)
         sockets = _count_descriptors(live_pid, True)
         if current and files + sockets >= int(current.group(1)):
-            evidence = "The trial server has {0} files open, and the running server has {1} sockets".format(files, sockets)
+            evidence = "The trial server has {0} files open, and the running server has {1} sockets".format(
+                files, sockets
+            )
             self._reached(OPEN_FILES, evidence)
 
     def _reached(self, kind, evidence):

@@ -14,6 +14,7 @@ the server ignores [subscriber] enabled, and would pass it on to the real destin
 
 A right counts only if the live server grants it before and after the clone, because administrators keep working.
 """
+
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
@@ -218,7 +219,9 @@ class Users(object):
         rights = sorted(self._before, key=lambda right: (right.action != WRITE, right))
         if len(rights) > MAX_RIGHTS:
             users = sorted({right.user for right in rights[MAX_RIGHTS:]})
-            outcome.not_checked("all rights of the users " + name_list(users, 3), "only {0} are tried".format(MAX_RIGHTS))
+            outcome.not_checked(
+                "all rights of the users " + name_list(users, 3), "only {0} are tried".format(MAX_RIGHTS)
+            )
         rights = rights[:MAX_RIGHTS]
 
         try:
@@ -235,7 +238,9 @@ class Users(object):
             self._add_unknown(version, outcome)
         elif refused:
             message = "{0} refuses logins that work now: {1}".format(version, name_list(_sentences(refused), 10))
-            outcome.differs(ID, message, 'on the running server, send GRANT READ, WRITE or ALL ON "DATABASE" TO "USER" for each')
+            outcome.differs(
+                ID, message, 'on the running server, send GRANT READ, WRITE or ALL ON "DATABASE" TO "USER" for each'
+            )
         elif rights:
             outcome.holds(plural(len({right.user for right in rights}), "login"))
 
@@ -349,7 +354,9 @@ class Authorizations(object):
             after = _bucket_access(self._live)
             changed = [name for name in changed if after.get(name) == self._before[name]]
         if changed:
-            message = "On {0}, these logins are gone, inactive, or have other rights: {1}".format(version, name_list(sorted(changed)))
+            message = "On {0}, these logins are gone, inactive, or have other rights: {1}".format(
+                version, name_list(sorted(changed))
+            )
             outcome.differs(ID, message, "give their clients new ones")
         else:
             outcome.holds(plural(len(self._before), "login"))

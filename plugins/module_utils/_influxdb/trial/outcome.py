@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 """Collects what the checks of a trial have shown: what holds, what differs and what is unknown."""
+
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type

@@ -146,7 +146,9 @@ class Comparison(object):
         if after.digest != self.before.digest:
             return dict(record, result="changing")
         count = max(len(only_live), len(only_trial))
-        return dict(record, result="differs", different_rows=count, examples=[_example(only_live), _example(only_trial)])
+        return dict(
+            record, result="differs", different_rows=count, examples=[_example(only_live), _example(only_trial)]
+        )
 
 
 def _example(rows):

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 """Sends one request to a server on the node, for a caller that judges the status itself."""
+
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type

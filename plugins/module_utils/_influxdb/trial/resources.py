@@ -26,7 +26,10 @@ MEMORY_RESERVE = 256 * MIB
 DISK_RESERVE, LARGEST_DISK_RESERVE = mirror.RESERVE, 512 * MIB
 """A trial starts only if it leaves the reserves to production, and is stopped when half of one is used up."""
 
-CONTAINER_LIMITS = (("memory.max", "memory.stat", "anon"), ("memory/memory.limit_in_bytes", "memory/memory.stat", "total_rss"))
+CONTAINER_LIMITS = (
+    ("memory.max", "memory.stat", "anon"),
+    ("memory/memory.limit_in_bytes", "memory/memory.stat", "total_rss"),
+)
 """For cgroup v2 and v1: the file with the limit, and the file and key with the usage."""
 
 

@@ -38,7 +38,9 @@ class Screening(Job):
 
     def shards(self):
         # type: () -> List[str]
-        return [path for path in self.listed_shards() if os.path.basename(path) in self._wanted and self._is_stored(path)]
+        return [
+            path for path in self.listed_shards() if os.path.basename(path) in self._wanted and self._is_stored(path)
+        ]
 
     def _is_stored(self, path):
         # type: (str) -> bool
@@ -51,7 +53,9 @@ class Screening(Job):
         path = os_path(task.path)
         logged = wal_bytes(self.dirs, path)
         try:
-            with Outline(self.dirs, path, logged <= SMALL_WAL or os.path.isdir(os.path.join(self.dirs["data"], path, "index"))) as outline:
+            with Outline(
+                self.dirs, path, logged <= SMALL_WAL or os.path.isdir(os.path.join(self.dirs["data"], path, "index"))
+            ) as outline:
                 found = self._sampling.search(task, outline, self.pause)
         except Damaged:
             return {}

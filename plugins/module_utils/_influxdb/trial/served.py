@@ -35,7 +35,17 @@ from .count import Tally, place_of
 from .count_plan import CountPlan
 
 try:
-    from typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import (  # noqa: F401 (read by type comments)
+        Any,
+        Callable,
+        Dict,
+        Iterable,
+        Iterator,
+        List,
+        Optional,
+        Set,
+        Tuple,
+    )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -205,7 +215,9 @@ class Served(object):
         # type: (Any, LiveReading) -> Dict[Any, Mismatch]
         """Return the mismatches between a reading of the live server and the trial server's result."""
         query = live.query
-        if query.shard and not trial.names(*place_of(query.selection)):  # before 2.4, a bucket has no mapping of its own
+        if query.shard and not trial.names(
+            *place_of(query.selection)
+        ):  # before 2.4, a bucket has no mapping of its own
             self._census.skip(query.shard, QueryFailed("no DBRP mapping reaches it"))
             return {}
         try:
@@ -368,5 +380,9 @@ class Difference(object):
             problems.append("values have changed")
         series = u",".join([self.first.measurement] + [u"=".join(pair) for pair in self.first.tags])
         return 'Shard {0}, measurement "{1}": {2}, first in series "{3}", field "{4}"'.format(
-            self.shard, to_native(self.first.measurement), " and ".join(problems), to_native(series), to_native(self.first.field)
+            self.shard,
+            to_native(self.first.measurement),
+            " and ".join(problems),
+            to_native(series),
+            to_native(self.first.field),
         )

@@ -63,7 +63,9 @@ def environment(unit, home, config):
     # type: (Dict[str, str], str, str) -> Dict[str, str]
     """Return the unit's variables with the overrides of a trial. config: the text of the configuration."""
     found = dict(unit, PATH=PATH, HOME=home, TMPDIR=home, **rehearsal.isolating_environment(home))
-    disabled = ["ADMIN", "SHARD_PRECREATION", "DATA_QUERY_LOG", "HTTP_LOG"] + rehearsal.input_sections(config.count("[[") + 1)
+    disabled = ["ADMIN", "SHARD_PRECREATION", "DATA_QUERY_LOG", "HTTP_LOG"] + rehearsal.input_sections(
+        config.count("[[") + 1
+    )
     found.update(("INFLUXDB_{0}_ENABLED".format(name), "false") for name in disabled)
     for section in ("COORDINATOR", "CLUSTER"):
         found.update(("INFLUXDB_{0}_{1}".format(section, name), value) for name, value in UNLIMITED.items())

@@ -10,6 +10,7 @@ installed ones unless those were edited, as in the swap.
 
 The limits of a slice or a container, and those that a script sets in other ways, are not seen.
 """
+
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
@@ -91,7 +92,9 @@ class ServiceLimits(object):
                 self._read_script(path, path, variables)
             self._read_script(script, init_script, variables)
         elif not has_unit:
-            self.gaps.append("the service has neither a unit nor an init script, so the trial has the limits of the running server")
+            self.gaps.append(
+                "the service has neither a unit nor an init script, so the trial has the limits of the running server"
+            )
         return self
 
     def _show(self, unit):
@@ -117,7 +120,11 @@ class ServiceLimits(object):
         unit = unit_files.value(shown, "Id")
         main_files = unit_files.fragment(shown, self._root)
         if not main_files or "[Service]" not in procfs.read_text(main_files[0]):
-            self.gaps.append("the file of the unit {0} cannot be read, so the trial has the limits of the running server".format(unit))
+            self.gaps.append(
+                "the file of the unit {0} cannot be read, so the trial has the limits of the running server".format(
+                    unit
+                )
+            )
             self._read_process(RLIMITS)
             return
         main = os.path.realpath(main_files[0])
@@ -195,7 +202,10 @@ class ServiceLimits(object):
         """Return what a percentage refers to."""
         if kind == MEMORY:
             return procfs.numbers(procfs.read_text(self._root + "/proc/meminfo")).get("MemTotal")
-        amounts = [parse_amount(procfs.read_text(self._root + "/proc/sys/kernel/" + name).strip()) for name in ("pid_max", "threads-max")]
+        amounts = [
+            parse_amount(procfs.read_text(self._root + "/proc/sys/kernel/" + name).strip())
+            for name in ("pid_max", "threads-max")
+        ]
         known = [amount for amount in amounts if amount]
         return min(known) if known and kind == TASKS else None
 
@@ -205,7 +215,9 @@ class ServiceLimits(object):
         for kind in kinds:
             row = re.search(r"(?m)^" + kind.in_proc + r" +(\d+|unlimited) +(\d+|unlimited)", table)
             if row:
-                self.by_kind[kind] = Limit(parse_amount(row.group(1)), parse_amount(row.group(2)), "that of the running server")
+                self.by_kind[kind] = Limit(
+                    parse_amount(row.group(1)), parse_amount(row.group(2)), "that of the running server"
+                )
             elif "the limits of the running server cannot be read" not in self.gaps:
                 self.gaps.append("the limits of the running server cannot be read")
 
@@ -246,7 +258,9 @@ def _expand(word, variables):
     if not variable:
         return word
     name = variable.group(1) or variable.group(2)
-    others = {key: value for key, value in variables.items() if key != name}  # a script may assign NAME=${NAME:-DEFAULT}
+    others = {
+        key: value for key, value in variables.items() if key != name
+    }  # a script may assign NAME=${NAME:-DEFAULT}
     return _expand(variables.get(name) or variable.group(3) or "", others)
 
 
@@ -270,7 +284,9 @@ def of_service(params, package_dir):
         # type: (str) -> bool
         if not params["installed_package"]:
             return False
-        return read_only_manager(params["package"].endswith(".rpm"), run_command).brought(params["installed_package"], path)
+        return read_only_manager(params["package"].endswith(".rpm"), run_command).brought(
+            params["installed_package"], path
+        )
 
     limits = ServiceLimits(params, package_dir, is_packaged)
     if runtime().selection:

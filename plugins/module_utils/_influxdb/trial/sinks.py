@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 """Destinations on loopback for the subscriptions of a test server. They record what arrives."""
+
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
@@ -108,7 +109,8 @@ class Sink(object):
 def _secured(connection, pair):
     # type: (Any, KeyPair) -> Any
     if not hasattr(ssl, "SSLContext"):  # before Python 2.7.9
-        return getattr(ssl, "wrap_socket")(connection, pair.key, pair.certificate, True)  # noqa: B009 (gone in Python 3.12)
+        wrap_socket = getattr(ssl, "wrap_socket")  # noqa: B009 (gone in Python 3.12)
+        return wrap_socket(connection, pair.key, pair.certificate, True)
     context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
     context.load_cert_chain(pair.certificate, pair.key)
     return context.wrap_socket(connection, server_side=True)

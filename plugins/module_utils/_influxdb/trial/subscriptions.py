@@ -8,6 +8,7 @@ The test server has the service's configuration, but empty directories. It never
 If the points do not arrive intact, the running version gets the same test: only a difference between the two is a finding.
 The network path to the real destinations, and their certificates and passwords, are not tested.
 """
+
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
@@ -137,7 +138,9 @@ class Subscriptions(object):
 
         def leave_out(kind, cause):
             # type: (Optional[Kind], str) -> None
-            outcome.not_checked("that {0} delivers the subscriptions {1}".format(version, name_list(names[kind], 3)), cause)
+            outcome.not_checked(
+                "that {0} delivers the subscriptions {1}".format(version, name_list(names[kind], 3)), cause
+            )
 
         if None in names:
             leave_out(None, "a destination is neither HTTP, HTTPS nor UDP")
@@ -152,7 +155,9 @@ class Subscriptions(object):
                     kinds.remove(kind)
 
         problems = self._problems(binary, self._params["config"], kinds)
-        running = self._problems(self._params["program"], self._params["running_config"] or self._params["config"], sorted(problems))
+        running = self._problems(
+            self._params["program"], self._params["running_config"] or self._params["config"], sorted(problems)
+        )
         broken = []
         for kind in sorted(problems):
             if kind in running:
@@ -161,7 +166,9 @@ class Subscriptions(object):
                 broken.append("{0} over {1}: {2}".format(name_list(names[kind], 3), kind.scheme, problems[kind]))
         if broken:
             message = "{0} does not deliver subscriptions that work now: {1}".format(version, "; ".join(broken))
-            outcome.differs(ID, message, "create them with a destination of another protocol, or choose another version")
+            outcome.differs(
+                ID, message, "create them with a destination of another protocol, or choose another version"
+            )
         delivered = sorted({kind.scheme for kind in kinds}.difference(kind.scheme for kind in problems))
         if delivered:
             outcome.holds("subscriptions over " + " and ".join(delivered))
@@ -171,7 +178,9 @@ class Subscriptions(object):
         """Return what is wrong with each kind that a version does not deliver intact."""
         if not kinds:
             return {}
-        server = EmptyServer(binary, dict(self._params, config=config), os.path.join(self._directory, "subscriber"), self._memory)
+        server = EmptyServer(
+            binary, dict(self._params, config=config), os.path.join(self._directory, "subscriber"), self._memory
+        )
         server.key_pair = self._key_pair
         sinks = {kind: Sink(kind.scheme, self._key_pair) for kind in kinds}
         points = _points()

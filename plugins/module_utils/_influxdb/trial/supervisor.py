@@ -68,12 +68,17 @@ class Supervisor(object):
     def _is_wanted(self):
         # type: () -> bool
         lease = status(self._workspace.lease, True)
-        is_current = lease is not None and time.time() < lease.st_mtime + self._params["reconnect_timeout"] + LEASE_MARGIN
+        is_current = (
+            lease is not None and time.time() < lease.st_mtime + self._params["reconnect_timeout"] + LEASE_MARGIN
+        )
         return is_current and not self._is_terminated
 
     def _supervise(self):
         # type: () -> str
-        switch = subprocess.Popen(KILL_SWITCH, stdin=subprocess.PIPE, preexec_fn=os.setpgrp)  # pylint: disable=ansible-bad-function
+        # pylint: disable-next=ansible-bad-function
+        switch = subprocess.Popen(
+            KILL_SWITCH, stdin=subprocess.PIPE, preexec_fn=os.setpgrp
+        )
         worker = fork(lambda: self._work(switch))
         try:
             os.setpgid(worker, switch.pid)

@@ -60,7 +60,9 @@ class Worker(object):
 
     def __init__(self, params, workspace, limit):
         # type: (Dict[str, Any], Any, int) -> None
-        self._params = dict(params, backup_dir=path_text(workspace.storage), cluster=False, resume=None)  # type: Dict[str, Any]
+        self._params = dict(
+            params, backup_dir=path_text(workspace.storage), cluster=False, resume=None
+        )  # type: Dict[str, Any]
         self._workspace = workspace
         self._limit = limit
         self._dirs = snapshot.directories(params)
@@ -168,7 +170,9 @@ class Worker(object):
     def _new_server(self, binary):
         # type: (str) -> Server
         kind = Server2 if self._is_v2 else Server
-        return kind(binary, self._params, os.path.join(self._workspace.storage, "server"), self._limit, self._service_limits)
+        return kind(
+            binary, self._params, os.path.join(self._workspace.storage, "server"), self._limit, self._service_limits
+        )
 
     def _start(self, server):
         # type: (Server) -> Dict[str, Any]
@@ -209,7 +213,9 @@ class Worker(object):
     def _check_subscriptions(self, binary):
         # type: (str) -> None
         self._report(phase="subscriptions")
-        subscriptions = Subscriptions(self._params, self._workspace.storage, self._limit, lambda pid: self._report(pid=pid))
+        subscriptions = Subscriptions(
+            self._params, self._workspace.storage, self._limit, lambda pid: self._report(pid=pid)
+        )
         subscriptions.check(self._live, binary, self._status["version"], self._outcome)
 
     def _clone(self, server, binary, unneeded, caches):
@@ -263,7 +269,10 @@ class Worker(object):
         # type: () -> None
         checked = self._complete("data check", Check(self._params))
         if checked["damage"] and not self._params["accept_damage"]:
-            raise FleetError("Production's files are damaged: " + name_list(checked["damage"], 3), remedy="repair them before any restart")
+            raise FleetError(
+                "Production's files are damaged: " + name_list(checked["damage"], 3),
+                remedy="repair them before any restart",
+            )
         write_json(os.path.join(self._workspace.storage, snapshot.CHECKED), checked["baseline"])
         self._params["exclude"] = self._params["exclude"] + checked["baseline"]["damaged"]
         self._params["unserved"] = checked["baseline"]["unserved"]

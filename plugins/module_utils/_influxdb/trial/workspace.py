@@ -4,12 +4,12 @@
 
 """The files of a trial, in STATE_DIR/trial. The caller may stage the package and the configuration there too.
 
-    lock          held by the supervisor and the worker
-    lease         touched by each call of the module; the trial ends when it is old or gone
-    status.json   the worker's progress and results
-    result.json   written when the server and its data are gone
-    package/      the unpacked package
-    storage/      the snapshot and the server's directories; a symbolic link if hard links need another file system
+lock          held by the supervisor and the worker
+lease         touched by each call of the module; the trial ends when it is old or gone
+status.json   the worker's progress and results
+result.json   written when the server and its data are gone
+package/      the unpacked package
+storage/      the snapshot and the server's directories; a symbolic link if hard links need another file system
 """
 
 from __future__ import absolute_import, division, print_function
@@ -88,7 +88,9 @@ class Workspace(object):
         """Stop any trial, and remove its files."""
         remove_entry(self.lease)
         if not wait_until(self.lock.is_free, STOP_SECONDS):
-            raise FleetError("The trial in {0} did not stop within {1} seconds".format(path_text(self.path), STOP_SECONDS))
+            raise FleetError(
+                "The trial in {0} did not stop within {1} seconds".format(path_text(self.path), STOP_SECONDS)
+            )
         self.remove()
 
     def remove(self):

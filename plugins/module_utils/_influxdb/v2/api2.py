@@ -78,7 +78,9 @@ class Api2(Api):
         """key names a list in the response, of whose objects only these fields are needed."""
         try:
             pieces = self._request("GET", path)
-            found = dict(listing.parse(pieces, key, fields) if key else native(json.loads(b"".join(pieces).decode("utf-8"))))
+            found = dict(
+                listing.parse(pieces, key, fields) if key else native(json.loads(b"".join(pieces).decode("utf-8")))
+            )
         except (ValueError, TypeError):
             found = {"code": "", "message": "the response is not a JSON object"}
         except FleetError as error:
@@ -112,7 +114,9 @@ class Api2(Api):
     def _refused(self, why):
         # type: (str) -> FleetError
         problem = "The token {0} at {1}".format(why, self._url) if self._token else "No token is set"
-        return FleetError(problem, remedy="set influxdb_token, or the module's option, to an operator token", reason="credentials")
+        return FleetError(
+            problem, remedy="set influxdb_token, or the module's option, to an operator token", reason="credentials"
+        )
 
     def shard_sizes(self, name):
         # type: (str) -> Dict[str, int]
@@ -120,7 +124,10 @@ class Api2(Api):
             text = to_native(b"".join(self._request("GET", "/metrics")))
         except FleetError:  # metrics-disabled
             return {}
-        return {shard: int(float(size)) for shard, size in re.findall(r'\n' + SIZES[name] + r'{.*?\bid="(\d+)".*} (\S+)', text)}
+        return {
+            shard: int(float(size))
+            for shard, size in re.findall(r'\n' + SIZES[name] + r'{.*?\bid="(\d+)".*} (\S+)', text)
+        }
 
     def started(self):
         # type: () -> List[Any]

@@ -131,7 +131,9 @@ class Downgrade(DataChange):
         # type: () -> Tuple[bool, bool]
         """Return for the bolt and the SQLite file whether the earlier version would refuse it."""
         saved, current = self._sqlite_migrations(self._saved), self._sqlite_migrations(self._dirs)
-        then, now = (store.Store(paths["bolt"], only=[store.MIGRATIONS]).migrations() for paths in (self._saved, self._dirs))
+        then, now = (
+            store.Store(paths["bolt"], only=[store.MIGRATIONS]).migrations() for paths in (self._saved, self._dirs)
+        )
         return then < now, saved < current
 
     @staticmethod
@@ -179,7 +181,11 @@ class Downgrade(DataChange):
         if has_new_bolt:
             self._revert_bolt()
         without = "; not carried back: " + name_list(lost, 5) if lost else ""
-        note("the metadata has its earlier schema again{0}; the replaced files are in {1}".format(without, path_text(self._directory)))
+        note(
+            "the metadata has its earlier schema again{0}; the replaced files are in {1}".format(
+                without, path_text(self._directory)
+            )
+        )
         return True
 
     def _revert_bolt(self):
@@ -190,7 +196,10 @@ class Downgrade(DataChange):
         found = dict(current.items())
         changed = sorted(name for name in set(expected).difference(lost) if found.get(name) != expected[name])
         if changed:
-            raise FleetError("The earlier schema cannot hold " + name_list(changed, 5), remedy="set influxdb_rollback_data to snapshot")
+            raise FleetError(
+                "The earlier schema cannot hold " + name_list(changed, 5),
+                remedy="set influxdb_rollback_data to snapshot",
+            )
         current.write(self._dirs["bolt"], self._set_aside("bolt"))
 
     def _set_aside(self, part):

@@ -53,12 +53,16 @@ def _replace(message, values):
     # type: (bytes, Dict[int, List[Any]]) -> bytes
     """Return a message with other values in some fields."""
     kept = [(number, value) for number, _kind, value in meta_file.fields(message) if number not in values]
-    return b"".join(encode(*pair) for pair in kept + [(number, value) for number in sorted(values) for value in values[number]])
+    return b"".join(
+        encode(*pair) for pair in kept + [(number, value) for number in sorted(values) for value in values[number]]
+    )
 
 
 def _policies(meta_db):
     # type: (bytes) -> Dict[Tuple[str, str], bytes]
-    return {(_name(database), _name(policy)): policy for database in _values(meta_db, 5) for policy in _values(database, 3)}
+    return {
+        (_name(database), _name(policy)): policy for database in _values(meta_db, 5) for policy in _values(database, 3)
+    }
 
 
 def _live_groups(policy):
@@ -77,9 +81,11 @@ def grants(metastore):
     """Return each user's privileges on the databases that get buckets. An administrator has all of them."""
     everything = {one["name"]: "ALL PRIVILEGES" for one in _databases(metastore)}
     return {
-        user["name"]: everything
-        if user["admin"]
-        else {name: one for name, one in user["grants"].items() if name in everything and one in ACTIONS}
+        user["name"]: (
+            everything
+            if user["admin"]
+            else {name: one for name, one in user["grants"].items() if name in everything and one in ACTIONS}
+        )
         for user in metastore["users"]
     }
 
@@ -121,15 +127,29 @@ def buckets_by_name(metastore):
 def skeleton(meta_db):
     # type: (bytes) -> bytes
     """Return the meta.db for influxd upgrade. New shard groups do not change it."""
-    metastore, policies, hashes = meta_file.parse_metastore(meta_db), _policies(meta_db), meta_file.password_hashes(meta_db)
+    metastore, policies, hashes = (
+        meta_file.parse_metastore(meta_db),
+        _policies(meta_db),
+        meta_file.password_hashes(meta_db),
+    )
     aliases, databases, users = _aliases(metastore), [], []
     names = {key[0]: to_bytes(alias[0]) for key, alias in aliases.items()}
     for database in _databases(metastore):
-        own = {one["name"]: to_bytes(aliases[database["name"], one["name"]][1]) for one in database["retention_policies"]}
-        bare = [_replace(policies[database["name"], name], {1: [own[name]], 5: [], 6: [], 7: [], 8: []}) for name in sorted(own)]
-        databases.append(_replace(b"", {1: [names[database["name"]]], 2: [own.get(database["default_policy"], b"")], 3: bare}))
+        own = {
+            one["name"]: to_bytes(aliases[database["name"], one["name"]][1]) for one in database["retention_policies"]
+        }
+        bare = [
+            _replace(policies[database["name"], name], {1: [own[name]], 5: [], 6: [], 7: [], 8: []})
+            for name in sorted(own)
+        ]
+        databases.append(
+            _replace(b"", {1: [names[database["name"]]], 2: [own.get(database["default_policy"], b"")], 3: bare})
+        )
     for user, privileges in sorted(grants(metastore).items()):
-        granted = [encode(1, names[name]) + encode(2, meta_file.PRIVILEGES.index(privileges[name])) for name in sorted(privileges)]
+        granted = [
+            encode(1, names[name]) + encode(2, meta_file.PRIVILEGES.index(privileges[name]))
+            for name in sorted(privileges)
+        ]
         users.append(_replace(b"", {1: [to_bytes(user)], 2: [to_bytes(hashes[user])], 3: [0], 4: granted}))
     return _replace(meta_db, {2: [1], 5: databases, 6: users, 8: [0], 9: [0]})
 
@@ -143,7 +163,10 @@ def complete(converted, meta_db):
         database, policy = buckets[mapping["bucketID"]] = list(names[mapping["database"], mapping["retention_policy"]])
         converted.put(store.MAPPINGS, key, dict(mapping, database=database, retention_policy=policy))
         old, new = (to_bytes(mapping["orgID"] + name) for name in (mapping["database"], database))
-        for index, suffix in ((converted.root[store.DEFAULT_MAPPINGS], b""), (converted.root[DATABASE_INDEX], to_bytes("/" + key))):
+        for index, suffix in (
+            (converted.root[store.DEFAULT_MAPPINGS], b""),
+            (converted.root[DATABASE_INDEX], to_bytes("/" + key)),
+        ):
             if old + suffix in index:
                 index[new + suffix] = index.pop(old + suffix)
     converted.root[store.METASTORE][store.META_DB] = _with_groups(converted.meta_db(), meta_db, buckets)
@@ -178,10 +201,14 @@ def carried_back(meta_db, newer, buckets):
         if not bucket:
             return policy
         groups = {_values(one, 1)[0]: one for one in _values(policy, 5) + _live_groups(bucket)}
-        ordered = sorted(groups.values(), key=lambda one: [meta_file.GROUP[1](one)[name] for name in ("end_ns", "start_ns")])
+        ordered = sorted(
+            groups.values(), key=lambda one: [meta_file.GROUP[1](one)[name] for name in ("end_ns", "start_ns")]
+        )
         return _replace(policy, {2: _values(bucket, 2), 3: _values(bucket, 3), 5: ordered})
 
-    databases = [_replace(one, {3: [merged(_name(one), policy) for policy in _values(one, 3)]}) for one in _values(meta_db, 5)]
+    databases = [
+        _replace(one, {3: [merged(_name(one), policy) for policy in _values(one, 3)]}) for one in _values(meta_db, 5)
+    ]
     highest = {number: [max(_values(meta_db, number) + _values(newer, number))] for number in (8, 9)}
     return _replace(_replace(meta_db, highest), {2: [_values(meta_db, 2)[0] + 1], 5: databases})
 
@@ -192,11 +219,17 @@ def portable_v1(meta_db):
     metastore, hashes = meta_file.parse_metastore(meta_db), meta_file.password_hashes(meta_db)
     for database in _databases(metastore):
         for policy in database["retention_policies"]:
-            for item in _policy_items(database["name"], policy["name"], policy, policy["name"] == database["default_policy"]):
+            for item in _policy_items(
+                database["name"], policy["name"], policy, policy["name"] == database["default_policy"]
+            ):
                 yield item
     for user, privileges in grants(metastore).items():
         if privileges:
-            yield _login(user, to_bytes(hashes[user]), {(name, action) for name in privileges for action in ACTIONS[privileges[name]]})
+            yield _login(
+                user,
+                to_bytes(hashes[user]),
+                {(name, action) for name in privileges for action in ACTIONS[privileges[name]]},
+            )
 
 
 def portable_v2(found):
@@ -205,7 +238,9 @@ def portable_v2(found):
     for key, one in found.each(store.MAPPINGS):
         mapped.append((one["bucketID"], one["database"]))
         if one["bucketID"] in policies:
-            for item in _policy_items(one["database"], one["retention_policy"], policies[one["bucketID"]], to_bytes(key) in defaults):
+            for item in _policy_items(
+                one["database"], one["retention_policy"], policies[one["bucketID"]], to_bytes(key) in defaults
+            ):
                 yield item
     for item in logins(found, mapped):
         yield item
@@ -214,7 +249,9 @@ def portable_v2(found):
 def logins(found, mapped):
     # type: (store.Store, Iterable[Tuple[str, str]]) -> Iterator[Tuple[str, Any]]
     """Yield the v1 authorizations that work. mapped: buckets and their databases. Access to a database is that to all its buckets."""
-    databases, sizes = collections.defaultdict(list), collections.defaultdict(int)  # type: Dict[str, List[str]], Dict[str, int]
+    databases, sizes = collections.defaultdict(list), collections.defaultdict(
+        int
+    )  # type: Dict[str, List[str]], Dict[str, int]
     for bucket, database in mapped:
         databases[bucket].append(database)
         sizes[database] += 1
@@ -223,7 +260,9 @@ def logins(found, mapped):
         if user["status"] == "active" and user.get("userID") in owners:
             permissions = [one for one in user.get("permissions") or () if one["resource"]["type"] == "buckets"]
             granted = {(one["resource"].get("id"), one["action"]) for one in permissions}
-            counts = collections.Counter((database, action) for bucket, action in granted for database in databases.get(bucket, ()))
+            counts = collections.Counter(
+                (database, action) for bucket, action in granted for database in databases.get(bucket, ())
+            )
             access = {pair for pair, count in counts.items() if count == sizes[pair[0]]}
             yield _login(user["token"], found.root.get(store.V1_PASSWORDS, {}).get(to_bytes(key)), access)
 
@@ -241,5 +280,7 @@ def _policy_items(database, name, policy, is_default):
 def _login(user, password_hash, access):
     # type: (str, Any, Set[Tuple[str, str]]) -> Tuple[str, Any]
     """The definition is the hash, the databases to read, and those to write."""
-    readable, writable = (sorted(database for database, action in access if action == wanted) for wanted in ("read", "write"))
+    readable, writable = (
+        sorted(database for database, action in access if action == wanted) for wanted in ("read", "write")
+    )
     return LOGIN.format(user), (password_hash, readable, writable)

@@ -40,7 +40,9 @@ def align(dirs, sqlite_path, note):
     top = os.path.realpath(with_queues(dirs)[PART])
     rows = store.tables(sqlite_path).get("replications", []) if sqlite_path else []
     wanted = [row["id"] for row in rows if ID.match(row["id"])]
-    moved = [move_aside(os.path.join(top, name), top) for name in list_dir(top) if ID.match(name) and name not in wanted]
+    moved = [
+        move_aside(os.path.join(top, name), top) for name in list_dir(top) if ID.match(name) and name not in wanted
+    ]
     if moved:
         note("the queues of replications that no longer exist are not sent, and were moved to " + name_list(moved, 5))
     for path in [one for name in wanted for one in (top, os.path.join(top, name))]:

@@ -30,7 +30,8 @@ CONFIG_NAMES = ("config.json", "config.toml", "config.yaml", "config.yml")
 START_SCRIPT = "influxd-systemd-start.sh"
 PATHS = ("bolt-path", "sqlite-path", "engine-path", "tls-cert", "tls-key")
 SETTING_VARIABLE = re.compile(
-    PREFIX + "(ASSETS|BOLT|CONFIG|E2E|ENGINE|FEATURE|FLUX|HARDENING|HTTP|INFLUXQL|INSTANCE|LOG|METRICS|NATS|NO|OVERWRITE|PID|PPROF|QUERY"
+    PREFIX
+    + "(ASSETS|BOLT|CONFIG|E2E|ENGINE|FEATURE|FLUX|HARDENING|HTTP|INFLUXQL|INSTANCE|LOG|METRICS|NATS|NO|OVERWRITE|PID|PPROF|QUERY"
     "|REPORTING|SECRET|SESSION|SQLITE|STORAGE|STORE|STRONG|TEMPLATE|TESTING|TLS|TRACING|UI|USE|VAULT)(_|$)"
 )
 """Matches the variables of settings by their first word, while no binary is at hand. Others, such as INFLUXD_OPTS, have no effect."""
@@ -80,11 +81,17 @@ def sandbox_environment(service, sandbox):
 
 def _complete(environment, arguments, directory):
     # type: (Dict[str, str], List[str], str) -> Dict[str, str]
-    found = {name: value for name, value in environment.items() if name.startswith((PREFIX, "VAULT_")) or name in ("HOME", "USER")}
+    found = {
+        name: value
+        for name, value in environment.items()
+        if name.startswith((PREFIX, "VAULT_")) or name in ("HOME", "USER")
+    }
     for argument, following in zip(arguments, arguments[1:] + ["-"]):
         key, equals, value = argument.partition("=")
         if key.startswith("--"):
-            found[variable(key[2:])] = value if equals else "true" if following.startswith("-") or following == "run" else following
+            found[variable(key[2:])] = (
+                value if equals else "true" if following.startswith("-") or following == "run" else following
+            )
     return dict(found, PWD=directory, **{CONFIG_PATH: os.path.join(directory, found.get(CONFIG_PATH, ""))})
 
 
@@ -93,7 +100,10 @@ def config_files(environment):
     """Return the files that the server looks for, in order. None need exist."""
     path = environment[CONFIG_PATH]
     is_file = path.lower().endswith(tuple(os.path.splitext(name)[1] for name in CONFIG_NAMES))
-    return [runtime().layout.host_path(one) for one in ([path] if is_file else [os.path.join(path, name) for name in CONFIG_NAMES])]
+    return [
+        runtime().layout.host_path(one)
+        for one in ([path] if is_file else [os.path.join(path, name) for name in CONFIG_NAMES])
+    ]
 
 
 def read(program, environment, account):
@@ -105,8 +115,13 @@ def read(program, environment, account):
         # Its message can quote a secret.
         remedy = "run influxd print-config on the node, with this version's binary, as the service's user and with its environment"
         raise FleetError("influxd cannot print its settings", remedy=remedy)
-    found["sqlite-path"] = found.get("sqlite-path") or os.path.join(os.path.dirname(found["bolt-path"]), "influxd.sqlite")
-    return dict(found, **{key: os.path.normpath(os.path.join(environment["PWD"], found[key])) for key in PATHS if found.get(key)})
+    found["sqlite-path"] = found.get("sqlite-path") or os.path.join(
+        os.path.dirname(found["bolt-path"]), "influxd.sqlite"
+    )
+    return dict(
+        found,
+        **{key: os.path.normpath(os.path.join(environment["PWD"], found[key])) for key in PATHS if found.get(key)}
+    )
 
 
 def defaults(program, account):
@@ -124,7 +139,9 @@ def parse(text):
 def _unquoted(double, single, plain):
     # type: (str, str, str) -> str
     """The escapes of YAML for backslashes, quotation marks and code points are those of Python."""
-    unescaped = re.sub(r"(?:\\[ -~][0-9A-F]*)+", lambda found: to_native(codecs.decode(found.group(), "unicode_escape")), double)
+    unescaped = re.sub(
+        r"(?:\\[ -~][0-9A-F]*)+", lambda found: to_native(codecs.decode(found.group(), "unicode_escape")), double
+    )
     return unescaped or single.replace("''", "'") or plain
 
 

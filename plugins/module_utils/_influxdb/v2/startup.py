@@ -41,7 +41,10 @@ def _in_metadata(path):
     found = store.Store(path, only=(store.TASKS, store.BUCKETS, store.METASTORE))
     stored = {one["name"] for one in found.metastore()["databases"]}
     usable = {one.get("orgID") for _key, one in found.each(store.BUCKETS) if one["name"] == "_tasks"}
-    tasks = [store.name_of("Task", key, one) if one.get("orgID") not in usable else "" for key, one in found.each(store.TASKS)]
+    tasks = [
+        store.name_of("Task", key, one) if one.get("orgID") not in usable else ""
+        for key, one in found.each(store.TASKS)
+    ]
     return {
         "tasks": [name for name in tasks if name] if any(tasks[:RESUMED_TASKS]) else [],
         "buckets": [store.name_of("Bucket", key, one) for key, one in found.each(store.BUCKETS) if key not in stored],

@@ -32,7 +32,13 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-ORGANIZATIONS, BUCKETS, USERS, TASKS, DASHBOARDS = b"organizationsv1", b"bucketsv1", b"usersv1", b"tasksv1", b"dashboardsv2"
+ORGANIZATIONS, BUCKETS, USERS, TASKS, DASHBOARDS = (
+    b"organizationsv1",
+    b"bucketsv1",
+    b"usersv1",
+    b"tasksv1",
+    b"dashboardsv2",
+)
 TOKENS, V1_USERS, V1_PASSWORDS = b"authorizationsv1", b"legacy/authorizationsv1", b"legacy/authorizationPasswordv1"
 MAPPINGS, DEFAULT_MAPPINGS = b"dbrpv1", b"dbrpdefaultv1"
 SCRAPERS, MIGRATIONS, METASTORE, META_DB = b"scraperv2", b"migrationsv1", b"v1_tsm1_metadata", b"meta.db"
@@ -68,13 +74,31 @@ OPAQUE = {
     DEFAULT_MAPPINGS: "The default DBRP mapping",
     b"secretsv1": "Secret",
 }
-VOLATILE = ("updatedAt", "latestCompleted", "latestScheduled", "latestSuccess", "latestFailure", "lastRunStatus", "lastRunError")
+VOLATILE = (
+    "updatedAt",
+    "latestCompleted",
+    "latestScheduled",
+    "latestSuccess",
+    "latestFailure",
+    "lastRunStatus",
+    "lastRunError",
+)
 MIGRATED = ("shardGroupDuration", "token", "hashedToken", "permissions")
 """Migrations rewrite these. What they mean is compared instead."""
 ADDED_PERMISSIONS = ("annotations", "notebooks", "remotes", "replications")
 """The migrations of 2.1 and 2.2 grant these to operator and all-access tokens."""
 TABLES = {"notebooks": "Notebook", "annotations": "Annotation", "remotes": "Remote", "replications": "Replication"}
-COLUMNS = ("name", "spec", "summary", "message", "remote_url", "remote_api_token", "remote_id", "local_bucket_id", "remote_bucket_id")
+COLUMNS = (
+    "name",
+    "spec",
+    "summary",
+    "message",
+    "remote_url",
+    "remote_api_token",
+    "remote_id",
+    "local_bucket_id",
+    "remote_bucket_id",
+)
 """The columns that every version has, and that only clients change."""
 SQLITE_ATTEMPTS, SQLITE_PAUSE = 50, 0.01
 ID_LENGTH = 16
@@ -182,7 +206,9 @@ class Store(object):
         # type: () -> Dict[str, Dict[str, Any]]
         """Return each bucket's retention policy, with the shard groups that are not deleted."""
         return {
-            database["name"]: dict(policy, shard_groups=[one for one in policy["shard_groups"] if one["deleted_ns"] is None])
+            database["name"]: dict(
+                policy, shard_groups=[one for one in policy["shard_groups"] if one["deleted_ns"] is None]
+            )
             for database in self.metastore()["databases"]
             for policy in database["retention_policies"]
             if policy["name"] == POLICY
@@ -202,7 +228,8 @@ class Store(object):
             name_of(kind, key, record)
             for bucket, kind in LISTED.items()
             for key, record in self.each(bucket)
-            if owners.issuperset(map(record.get, ("orgID", "userID"))) and (bucket != TASKS or record.get("type", "system") == "system")
+            if owners.issuperset(map(record.get, ("orgID", "userID")))
+            and (bucket != TASKS or record.get("type", "system") == "system")
         ]
 
     def opaque_items(self):
@@ -243,7 +270,11 @@ def _definition(record):
     # type: (Dict[str, Any]) -> Any
     if "permissions" not in record:
         return dict({key: record[key] for key in set(record).difference(VOLATILE, MIGRATED)}, token=record.get("token"))
-    granted = [(one["action"], one["resource"]) for one in record["permissions"] or () if one["resource"]["type"] not in ADDED_PERMISSIONS]
+    granted = [
+        (one["action"], one["resource"])
+        for one in record["permissions"] or ()
+        if one["resource"]["type"] not in ADDED_PERMISSIONS
+    ]
     permissions = {(action, one["type"], one.get("id") or "", one.get("orgID") or "") for action, one in granted}
     return [record.get(key) for key in ("status", "orgID", "userID")] + [token_hash(record), sorted(permissions)]
 
@@ -282,7 +313,11 @@ def tables(path):
             with contextlib.closing(sqlite3.connect(copy.name)) as database:
                 database.row_factory = sqlite3.Row
                 present = {row[0] for row in database.execute("SELECT name FROM sqlite_master")}
-                rows = {name: list(database.execute("SELECT * FROM " + name)) for name in ["migrations"] + list(TABLES) if name in present}
+                rows = {
+                    name: list(database.execute("SELECT * FROM " + name))
+                    for name in ["migrations"] + list(TABLES)
+                    if name in present
+                }
                 return {name: [native(dict(zip(row.keys(), row))) for row in found] for name, found in rows.items()}
         except sqlite3.Error as error:
             raise FleetError("{0} cannot be read: {1}".format(path_text(path), error), "the SQLite file of InfluxDB 2")

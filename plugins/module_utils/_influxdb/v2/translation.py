@@ -53,7 +53,14 @@ STORAGE = (
 )
 COUNTERPARTS.update(("[data] " + key, "storage-" + key) for key in STORAGE)
 NEVER = "876000h0m0s"
-SINCE_0_3 = ("flux-log-enabled", "metrics-disabled", "query-", "reporting-disabled", "storage-no-validate-field-size", "tls-min-version")
+SINCE_0_3 = (
+    "flux-log-enabled",
+    "metrics-disabled",
+    "query-",
+    "reporting-disabled",
+    "storage-no-validate-field-size",
+    "tls-min-version",
+)
 """Prefixes of the settings of 2.x that a conversion by release 0.2.0 may lack."""
 DIRECTORIES = ("[data] dir", "[data] wal-dir", "[meta] dir")
 CARRIED = DIRECTORIES + ("[http] auth-enabled", "[http] pprof-enabled", "[retention] enabled", "[tls] min-version")
@@ -88,7 +95,9 @@ def _customized(settings, defaults):
 def translate(settings, defaults):
     # type: (Dict[str, str], Dict[str, str]) -> Dict[str, str]
     """Return the settings that make 2.x serve like 1.x, apart from its paths."""
-    found = {COUNTERPARTS[name]: value for name, value in _customized(settings, defaults).items() if name in COUNTERPARTS}
+    found = {
+        COUNTERPARTS[name]: value for name, value in _customized(settings, defaults).items() if name in COUNTERPARTS
+    }
     found["http-bind-address"] = settings["[http] bind-address"]
     if settings.get("[http] https-enabled") == "true":
         found["tls-cert"] = settings["[http] https-certificate"]
@@ -108,14 +117,20 @@ def translate(settings, defaults):
 
 def _not_carried(settings, defaults):
     # type: (Dict[str, str], Dict[str, str]) -> Set[str]
-    return set(_customized(settings, defaults)).difference(COUNTERPARTS, CARRIED, HTTPS if settings.get(HTTPS[0]) == "true" else ())
+    return set(_customized(settings, defaults)).difference(
+        COUNTERPARTS, CARRIED, HTTPS if settings.get(HTTPS[0]) == "true" else ()
+    )
 
 
 def unused(settings, defaults):
     # type: (Dict[str, str], Dict[str, str]) -> List[str]
     """Return the customized settings that 2.x lacks and that need no decision: also limits and logs that are turned off."""
     names = sorted(_not_carried(settings, defaults))
-    return [name for name in names if name.startswith(UNUSED) or (settings[name] in OFF and ("max-" in name or "log" in name))]
+    return [
+        name
+        for name in names
+        if name.startswith(UNUSED) or (settings[name] in OFF and ("max-" in name or "log" in name))
+    ]
 
 
 def dropped(settings, defaults):

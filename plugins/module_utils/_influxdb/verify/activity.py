@@ -104,7 +104,9 @@ class Activity(object):
         self._later = later
         self._log = Sorter()
         self._cursor = None  # type: Optional[Cursor]
-        self.has_gaps = any(not one.is_recorded() or os.path.exists(os.path.join(one.directory(shard), "gaps")) for one in periods)
+        self.has_gaps = any(
+            not one.is_recorded() or os.path.exists(os.path.join(one.directory(shard), "gaps")) for one in periods
+        )
 
     def close(self):
         # type: () -> None
@@ -124,7 +126,9 @@ class Activity(object):
         self._add(latest, self._later.data_dir, self._later.wal_dir)
         for period, following in zip(self._periods, self._periods[1:]):
             if not period.is_recorded():
-                self._add(period, *[os.path.join(following.snapshot.dirs[part], self._shard) for part in ("data", "wal")])
+                self._add(
+                    period, *[os.path.join(following.snapshot.dirs[part], self._shard) for part in ("data", "wal")]
+                )
         for period in self._periods:
             self._add(period, period.directory(self._shard), period.directory(self._shard))
 
@@ -136,7 +140,9 @@ class Activity(object):
         for name in names(data_dir, tombstones.SUFFIX):
             path, older = os.path.join(data_dir, name), 0
             with unless_removed():
-                older = sum(1 for _record in tombstones.read(os.path.join(period.snapshot.dirs["data"], self._shard, name)))
+                older = sum(
+                    1 for _record in tombstones.read(os.path.join(period.snapshot.dirs["data"], self._shard, name))
+                )
             with unless_removed():
                 if os.path.getmtime(path) >= period.start:
                     for key, deleted in itertools.islice(tombstones.read(path), older, None):

@@ -39,7 +39,11 @@ COUNTED = {
 def files_of(dirs):
     # type: (Dict[str, str]) -> Dict[str, str]
     """Return the paths of a server's metadata by the names that their copies have."""
-    return {"meta.db": os.path.join(dirs["meta"], "meta.db")} if "meta" in dirs else {part: dirs[part] for part in ("bolt", "sqlite")}
+    return (
+        {"meta.db": os.path.join(dirs["meta"], "meta.db")}
+        if "meta" in dirs
+        else {part: dirs[part] for part in ("bolt", "sqlite")}
+    )
 
 
 def copies_in(directory):
@@ -50,7 +54,9 @@ def copies_in(directory):
 
 def exists(dirs):
     # type: (Dict[str, str]) -> bool
-    return os.path.isfile(dirs.get("bolt", "")) or ("meta" in dirs and os.path.isfile(os.path.join(dirs["meta"], "meta.db")))
+    return os.path.isfile(dirs.get("bolt", "")) or (
+        "meta" in dirs and os.path.isfile(os.path.join(dirs["meta"], "meta.db"))
+    )
 
 
 class Catalog(object):
@@ -106,7 +112,11 @@ class Catalog(object):
         if self.is_v2 and not later.is_v2:
             carried = {BOUNDS.format(os.path.basename(path)) for path in snapshot.manifest["shards"]}
             old, new = ({name: items[name][2:] for name in carried if name in items} for items in (old, new))
-        return {name: "{0} {1}".format(name, "has changed" if name in new else "is gone") for name in old if new.get(name) != old[name]}
+        return {
+            name: "{0} {1}".format(name, "has changed" if name in new else "is gone")
+            for name in old
+            if new.get(name) != old[name]
+        }
 
 
 def _user_items(users):
@@ -143,7 +153,11 @@ def shown(api):
         return set(api.listed())
     metadata = native(read_metadata(api))
     found = set(dict(_user_items(metadata["users"])))
-    found.update(SHARD.format(one["database"], one["policy"], one["id"]) for one in native(read_shards(api)) if one["database"] != INTERNAL)
+    found.update(
+        SHARD.format(one["database"], one["policy"], one["id"])
+        for one in native(read_shards(api))
+        if one["database"] != INTERNAL
+    )
     for database in [one for one in metadata["databases"] if one["name"] != INTERNAL]:
         name = database["name"]
         found.add(DATABASE.format(name))
@@ -182,6 +196,9 @@ def compare(snapshots, dirs):
             before, opened = Catalog(snapshot.dirs), next((Catalog(one) for one in captures if exists(one)), live)
             is_successor = live.cluster_id == opened.cluster_id and live.index > opened.index
             changes = before.changes(live, snapshot)
-            lost.update(changes[name] for name in set(changes).intersection(before.changes(opened, snapshot) if is_successor else changes))
+            lost.update(
+                changes[name]
+                for name in set(changes).intersection(before.changes(opened, snapshot) if is_successor else changes)
+            )
             changed.update(changes.values())
     return sorted(lost), sorted(changed - lost)

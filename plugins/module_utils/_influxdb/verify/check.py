@@ -89,7 +89,9 @@ class Check(job.Job):
             result.update(conflict=self._conflict(task.path, live), size=_size(live))
             if found and is_served(found) and not self.params["cluster"]:
                 result["note"] = self._sampling.note(task, live)
-        result["unserved"] = ["The server set {0} aside as corrupt".format(path) for path in shards.set_aside(directory)]
+        result["unserved"] = [
+            "The server set {0} aside as corrupt".format(path) for path in shards.set_aside(directory)
+        ]
         if found.get("counts"):
             result["unserved"].append("Shard {0}, {1}".format(task.path, found["examples"][min(found["examples"])]))
             result.update(counts=found["counts"], names=found["names"])
@@ -117,7 +119,9 @@ class Check(job.Job):
         if not conflicts:
             return ""
         open_shards = memory.open_shards(self.api)
-        if open_shards is not None and path not in open_shards:  # a shard counts as open unless the server says otherwise
+        if (
+            open_shards is not None and path not in open_shards
+        ):  # a shard counts as open unless the server says otherwise
             return ""
         present = set(list_dir(live.data_dir))
         if "index" not in present or not present & {field_index.INDEX, field_index.LOG}:
@@ -165,7 +169,9 @@ class Check(job.Job):
             "unqueried": self.unqueried_buckets(),
             "unseen": self._unseen(paths),
             "snapshot": placement.plan(self.dirs, self.backup_dir),
-            "size": dict(sizes, seconds=round(self.state["seconds"], 1), is_reported=bool(self.api.shard_sizes("files"))),
+            "size": dict(
+                sizes, seconds=round(self.state["seconds"], 1), is_reported=bool(self.api.shard_sizes("files"))
+            ),
             "baseline": {
                 "level": self.params["level"],
                 "expiry": {path: listed[path] for path in paths},

@@ -64,14 +64,20 @@ class Comparison(object):
         # type: () -> List[str]
         """Return a sentence for each kind of loss. Raises Damaged."""
         try:
-            if (self._captured and self._has_all_files(self._captured_files(), self._captured)) or self._is_live_the_same():
+            if (
+                self._captured and self._has_all_files(self._captured_files(), self._captured)
+            ) or self._is_live_the_same():
                 return []
         except Damaged:
             if not self._is_live_the_same():  # the operator may have restored the file
                 raise
             return []
         self.counts["by_value"] = 1
-        later = Shard(self._captured.dirs, self._shard, self._borrowed()) if self._captured else Shard(self._dirs, self._shard)
+        later = (
+            Shard(self._captured.dirs, self._shard, self._borrowed())
+            if self._captured
+            else Shard(self._dirs, self._shard)
+        )
         activity = Activity(self._periods, self._shard, later)
         try:
             with contextlib.closing(activity), later, Shard(self._snapshot.dirs, self._shard) as before:
@@ -83,7 +89,10 @@ class Comparison(object):
 
     def _borrowed(self):
         # type: () -> Dict[str, str]
-        return {name: file_path(self._captured.snapshot.dirs, self._shard, name) for name in self._captured.unchanged(self._shard)}
+        return {
+            name: file_path(self._captured.snapshot.dirs, self._shard, name)
+            for name in self._captured.unchanged(self._shard)
+        }
 
     def _captured_files(self):
         # type: () -> Dict[str, str]
@@ -92,7 +101,9 @@ class Comparison(object):
         for name, in_snapshot in self._borrowed().items():
             live = file_path(self._dirs, self._shard, name)
             info = status(live, True)
-            paths[name] = live if info and is_same_file(info, self._captured.snapshot.files(self._shard)[name]) else in_snapshot
+            paths[name] = (
+                live if info and is_same_file(info, self._captured.snapshot.files(self._shard)[name]) else in_snapshot
+            )
         return paths
 
     def _is_live_the_same(self):
@@ -103,7 +114,9 @@ class Comparison(object):
         # type: (Dict[str, str], Any) -> bool
         """Return whether some files are those of the snapshot, apart from what the clients of a period have added."""
         with unless_removed():
-            return set(self._expected) <= set(paths) and all(self._is_expected(name, paths[name], period) for name in sorted(paths)[::-1])
+            return set(self._expected) <= set(paths) and all(
+                self._is_expected(name, paths[name], period) for name in sorted(paths)[::-1]
+            )
         return False
 
     def _is_expected(self, name, path, period):
@@ -184,7 +197,9 @@ class Comparison(object):
         """Return the points that were flushed after clients could connect. They count as theirs, because the WAL no longer shows."""
         latest = max([0] + [tsm_file.generation(name) for name in self._expected])
         files = [part for part in new if part[0] and tsm_file.generation(part[0].name) > latest]
-        return column.points_between([part for part in files if part[0].status.st_mtime >= self._periods[0].start], start, end)
+        return column.points_between(
+            [part for part in files if part[0].status.st_mtime >= self._periods[0].start], start, end
+        )
 
     def _count(self, kind, key, time):
         # type: (str, bytes, int) -> None
@@ -196,9 +211,15 @@ class Comparison(object):
         # type: (str, str) -> str
         subject = "1 value is" if self.counts[kind] == 1 else "{0} values are".format(self.counts[kind])
         sentence = "{0} {1}, first in {2}".format(subject, words, self._state[kind])
-        gone = sorted(set(self._expected).difference(self._captured_files() if self._captured else _by_name(self._dirs, self._shard)))
+        gone = sorted(
+            set(self._expected).difference(
+                self._captured_files() if self._captured else _by_name(self._dirs, self._shard)
+            )
+        )
         if gone:
-            sentence += " (gone from the shard, kept in {0}: {1})".format(path_text(self._snapshot.path), ", ".join(gone[:5]))
+            sentence += " (gone from the shard, kept in {0}: {1})".format(
+                path_text(self._snapshot.path), ", ".join(gone[:5])
+            )
         if kind == "missing" and not self._captured and not all(period.is_recorded() for period in self._periods):
             sentence += "; this compares with the current files, so a later delete by a client looks the same"
         return sentence
@@ -213,7 +234,10 @@ def _starts_with(path, other, size):
     # type: (str, str, int) -> bool
     """Return whether a file begins with the whole of another, which has that size."""
     with io.open(path, "rb") as stream, io.open(other, "rb") as prefix:
-        return all(stream.read(len(chunk)) == chunk for chunk in iter(lambda: prefix.read(tsm_file.CHUNK), b"")) and prefix.tell() == size
+        return (
+            all(stream.read(len(chunk)) == chunk for chunk in iter(lambda: prefix.read(tsm_file.CHUNK), b""))
+            and prefix.tell() == size
+        )
 
 
 def _differing_parts(old, new, unchanged):
@@ -229,7 +253,10 @@ def _differing_parts(old, new, unchanged):
     if not others:
         return [[], []]
     first, last = min(block.first for block in others), max(block.last for block in others)
-    return [[part for part in parts if identity(part) not in common or column.reaches(part, first, last)] for parts in (old, new)]
+    return [
+        [part for part in parts if identity(part) not in common or column.reaches(part, first, last)]
+        for parts in (old, new)
+    ]
 
 
 def _are_identical(before, after):
@@ -253,7 +280,9 @@ def _differing(before, was, now):
 def _is_same(old, new):
     # type: (Any, Any) -> bool
     """In Python 1, 1.0 and True are equal."""
-    return old == new and (type(old) is type(new) or not (isinstance(old, (bool, float)) or isinstance(new, (bool, float))))
+    return old == new and (
+        type(old) is type(new) or not (isinstance(old, (bool, float)) or isinstance(new, (bool, float)))
+    )
 
 
 def _classify(time, was, now, changes, flushed):

@@ -132,7 +132,9 @@ class Job(object):
     def subject(self):
         # type: () -> List[Any]
         """Return what must be the same for an interrupted run's results to hold."""
-        options = [self.params.get(name) for name in ("level", "timeout", "backup_dir", "data_dir", "wal_dir", "query_all")]
+        options = [
+            self.params.get(name) for name in ("level", "timeout", "backup_dir", "data_dir", "wal_dir", "query_all")
+        ]
         return native([STATE_FORMAT, self.api.started() or time.time()] + options)
 
     def run(self):
@@ -165,14 +167,25 @@ class Job(object):
         """A task is a path, its bytes and a checksum of its files' status. The largest come first, so that workers end together."""
         files = {path: [info for _path, info in storage_files(self.dirs, os_path(path))] for path in self.shards()}
         tasks = [
-            [path, sum(one.st_size for one in found), zlib.crc32(to_bytes(repr([(one.st_ino, one.st_ctime) for one in found])))]
+            [
+                path,
+                sum(one.st_size for one in found),
+                zlib.crc32(to_bytes(repr([(one.st_ino, one.st_ctime) for one in found]))),
+            ]
             for path, found in files.items()
         ]  # type: List[List[Any]]
         tasks.sort(key=lambda task: (-task[1], task[0]))
         # A retention policy's queries visit all of its shards, so they are the longest task.
         policies = {os.path.dirname(path) for path in files if self.has_series_ids(os_path(path))}
         policy_tasks = [[path, None, 0] for path in sorted(policies)]  # type: List[List[Any]]
-        self.state = {"tasks": policy_tasks + tasks, "memos": {}, "results": {}, "since": time.time(), "seconds": 0, "bytes_before": 0}
+        self.state = {
+            "tasks": policy_tasks + tasks,
+            "memos": {},
+            "results": {},
+            "since": time.time(),
+            "seconds": 0,
+            "bytes_before": 0,
+        }
         return self.state
 
     def _adopt(self, packed):
@@ -190,7 +203,9 @@ class Job(object):
                     self.state["results"][path] = earlier["results"][path]
         except (ValueError, TypeError, KeyError, zlib.error):  # damaged, or from another version of the collection
             return
-        self.state.update(since=earlier["since"], seconds=earlier["seconds"], bytes_before=self._progress()["bytes_done"])
+        self.state.update(
+            since=earlier["since"], seconds=earlier["seconds"], bytes_before=self._progress()["bytes_done"]
+        )
 
     def _work(self, deadline):
         # type: (float) -> None
@@ -217,13 +232,17 @@ class Job(object):
 
     def _progress(self):
         # type: () -> Dict[str, int]
-        sizes, memos = {path: size for path, size, _files in self.state["tasks"] if size is not None}, self.state["memos"]
+        sizes, memos = {path: size for path, size, _files in self.state["tasks"] if size is not None}, self.state[
+            "memos"
+        ]
         done = set(sizes).intersection(self.state["results"])
         return {
             "shards_total": len(sizes),
             "shards_done": len(done),
             "bytes_total": sum(sizes.values()),
-            "bytes_done": sum(size if path in done else min(size, memos.get(path, {}).get("bytes", 0)) for path, size in sizes.items()),
+            "bytes_done": sum(
+                size if path in done else min(size, memos.get(path, {}).get("bytes", 0)) for path, size in sizes.items()
+            ),
             "bytes_before": self.state["bytes_before"],
             "series_done": sum(memo.get("series", 0) for memo in memos.values()),
         }

@@ -89,7 +89,11 @@ def _missing_segments(api, segments, closed_bytes):
     """A start skips the number of an empty last segment, so a gap counts only after a segment that this process has written."""
     if len(segments) == 1 and closed_bytes > max(SEGMENT_SIZE, segments[0][1].st_size):
         return [segments[0][0] - 1]
-    gaps = [(number + 1, info) for (number, info), (following, _info) in zip(segments, segments[1:]) if following > number + 1]
+    gaps = [
+        (number + 1, info)
+        for (number, info), (following, _info) in zip(segments, segments[1:])
+        if following > number + 1
+    ]
     started = [parse_time(row["started"]) for row in (api.query(u"SHOW DIAGNOSTICS FOR 'system'") if gaps else ())]
     return [number for number, info in gaps if started and info.st_mtime * BILLION > started[0]]
 
@@ -97,20 +101,28 @@ def _missing_segments(api, segments, closed_bytes):
 def _damaged_logs(data_dir, shards):
     # type: (str, List[str]) -> Iterator[Tuple[str, str]]
     """A start reads the log of a tsi1 index up to its first invalid entry, and silently forgets the series after it."""
-    indexed = [shard for shard in shards if os.path.isdir(os.path.join(data_dir, os_path(shard).split(os.sep)[0], "_series"))]
+    indexed = [
+        shard for shard in shards if os.path.isdir(os.path.join(data_dir, os_path(shard).split(os.sep)[0], "_series"))
+    ]
     owners = {os.path.realpath(os.path.join(data_dir, os_path(shard), "index")): shard for shard in indexed}
     for process in runtime().processes("influxd"):
         for path, written in _write_positions(process["pid"], ".tsl"):
             shard = owners.get(os.path.dirname(os.path.dirname(path)))
             if shard and _valid_bytes(path) < written:
-                yield shard, "{0} lacks series that the server has written to it, and a restart hides them".format(path_text(path))
+                yield shard, "{0} lacks series that the server has written to it, and a restart hides them".format(
+                    path_text(path)
+                )
 
 
 def _write_positions(pid, suffix):
     # type: (int, str) -> List[Tuple[str, int]]
     targets = runtime().descriptors(pid)
     paths = {name: procfs.original_path(target) for name, target in targets.items()}
-    details = [(path, procfs.try_inspect(pid, "fdinfo/" + name, procfs.read)) for name, path in paths.items() if path.endswith(suffix)]
+    details = [
+        (path, procfs.try_inspect(pid, "fdinfo/" + name, procfs.read))
+        for name, path in paths.items()
+        if path.endswith(suffix)
+    ]
     return [(path, procfs.numbers(text)["pos"]) for path, text in details if text]
 
 

@@ -96,7 +96,9 @@ class Probes(object):
         found = []
         for (time, is_first), stored in points.items():
             named = [(field.decode("utf-8", "replace"), value) for field, value in stored.items()]
-            values = {field: value for field, value in named if not UNQUOTABLE.search(field) and field not in SYSTEM_FIELDS}
+            values = {
+                field: value for field, value in named if not UNQUOTABLE.search(field) and field not in SYSTEM_FIELDS
+            }
             self.unqueryable += len(stored) - len(values)
             found += [Probe(series, measurement, tags, time, values, is_first)] if values else []
         return found
@@ -109,7 +111,9 @@ def _names(series, text):
         parts = text.split(u",")
         return parts[0], tuple(sorted([pair[::2] for pair in [part.partition(u"=") for part in parts[1:]] if pair[2]]))
     measurement, pairs = keys.parse_series(series)
-    return measurement.decode("utf-8"), tuple(sorted((name.decode("utf-8"), value.decode("utf-8")) for name, value in pairs if value))
+    return measurement.decode("utf-8"), tuple(
+        sorted((name.decode("utf-8"), value.decode("utf-8")) for name, value in pairs if value)
+    )
 
 
 class SampleProbes(Probes):

@@ -94,7 +94,9 @@ class Sampling(object):
                 return {}
             note["index_files"] = task.memo["index_files"]
             note["indexed"] = self._reported_series(task.path, note["series"])
-            if note["indexed"] < note["series"]:  # the server did not say, so later passes have no number to compare with
+            if (
+                note["indexed"] < note["series"]
+            ):  # the server did not say, so later passes have no number to compare with
                 return {}
         excerpt = self._excerpt(task, outline)
         if excerpt:

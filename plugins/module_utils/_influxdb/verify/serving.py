@@ -29,7 +29,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-Failure = collections.namedtuple("Failure", ["series", "measurement", "field", "time", "value", "problem", "is_series", "is_field"])
+Failure = collections.namedtuple(
+    "Failure", ["series", "measurement", "field", "time", "value", "problem", "is_series", "is_field"]
+)
 """A stored value that the server does not return. problem: what it does instead.
 
 is_series, is_field: the server returned nothing of this series, or of this field in the whole measurement.
@@ -145,7 +147,11 @@ class ShardQueries(object):
         for probe, mismatches in mismatched:
             if not mismatches:
                 self._served.update((probe.measurement, field) for field in probe.values)
-            elif probe.measurement in failing and (probe.measurement, probe.tags) not in returned and self._reach(probe) == probe.time:
+            elif (
+                probe.measurement in failing
+                and (probe.measurement, probe.tags) not in returned
+                and self._reach(probe) == probe.time
+            ):
                 self._record(probe, mismatches)
             elif self._is_wanted(probe.measurement):
                 self._query_alone(probe)
@@ -173,7 +179,9 @@ class ShardQueries(object):
         for field, why in mismatches:
             is_series = len(failed) == len(probe.values)
             self._failed[probe.measurement] += 1
-            self.failures.append(Failure(probe.series, probe.measurement, field, probe.time, probe.values[field], why, is_series, False))
+            self.failures.append(
+                Failure(probe.series, probe.measurement, field, probe.time, probe.values[field], why, is_series, False)
+            )
 
     def _reach(self, probe):
         # type: (Probe) -> int
@@ -212,7 +220,9 @@ class ShardQueries(object):
             tags = {name: sorted({probe.tags[index][1] for probe in members}) for index, name in enumerate(names)}
             shared[shape, self._where(tags), measurement in separate and measurement] += members
         return [
-            self._select(shape[0], sorted({probe.measurement for probe in members}), where, [probe.time for probe in members])
+            self._select(
+                shape[0], sorted({probe.measurement for probe in members}), where, [probe.time for probe in members]
+            )
             for (shape, where, _own), members in shared.items()
         ]
 
@@ -227,8 +237,12 @@ class ShardQueries(object):
     def _select(self, fields, measurements, where, times, limit=u" LIMIT 1"):
         # type: (Sequence[str], List[str], str, List[int], str) -> str
         first, last, is_current = min(times), max(times), self._api.version >= [1, 0]
-        period = Selection.of((self._database, self._policy), None, first, last + (1 if is_current else 1000), is_current)
-        text = period.select(u",".join(quote(field) + self._field for field in fields), u",".join(map(self._source, measurements)))
+        period = Selection.of(
+            (self._database, self._policy), None, first, last + (1 if is_current else 1000), is_current
+        )
+        text = period.select(
+            u",".join(quote(field) + self._field for field in fields), u",".join(map(self._source, measurements))
+        )
         return u"{0}{1} GROUP BY *{2}".format(text, where, u"" if first == last else limit)
 
     def _rows(self, statements):
@@ -291,7 +305,9 @@ def _mismatches(probe, rows):
                 break
         else:
             is_absent = all(row.get(field) is None for row in found)
-            mismatches.append((field, "the server returns nothing" if is_absent else "the server returns another value"))
+            mismatches.append(
+                (field, "the server returns nothing" if is_absent else "the server returns another value")
+            )
     return sorted(mismatches)
 
 
@@ -299,5 +315,7 @@ def _is_served_as(stored, served):
     # type: (Any, Any) -> bool
     """JSON replaces invalid UTF-8, and writes a large float as an integer with its shortest digits."""
     if isinstance(served, type(u"")):
-        return isinstance(stored, bytes) and stored.decode("utf-8", "replace").replace(u"\ufffd", u"") == served.replace(u"\ufffd", u"")
+        return isinstance(stored, bytes) and stored.decode("utf-8", "replace").replace(
+            u"\ufffd", u""
+        ) == served.replace(u"\ufffd", u"")
     return served is not None and stored == (float(served) if isinstance(stored, float) else served)

@@ -86,11 +86,18 @@ def _accepts_connections(address):
 def _wait_and_capture(snapshot, address, metadata):
     # type: (Snapshot, Tuple[str, int], Dict[str, Any]) -> None
     """A later attempt renames the backup directory and may create another snapshot at the same path."""
-    identity, successor = os.stat(snapshot.activity).st_ino, Snapshot(snapshot.backup_dir, snapshot.number + 1).manifest_path
+    identity, successor = (
+        os.stat(snapshot.activity).st_ino,
+        Snapshot(snapshot.backup_dir, snapshot.number + 1).manifest_path,
+    )
     opened = snapshot.manifest["taken"]
     while time.time() < snapshot.manifest["taken"] + LIFETIME:
         own = status(snapshot.activity, True)
-        if not own or own.st_ino != identity or any(os.path.exists(os.path.join(snapshot.backup_dir, name)) for name in VERDICTS):
+        if (
+            not own
+            or own.st_ino != identity
+            or any(os.path.exists(os.path.join(snapshot.backup_dir, name)) for name in VERDICTS)
+        ):
             return
         if os.path.exists(successor):
             replace(os.path.join(snapshot.activity, "complete"), b"")
@@ -111,7 +118,9 @@ def _read_metadata(snapshot, earlier):
     # type: (Snapshot, Dict[str, Any]) -> Dict[str, Any]
     """Return the version and content of each live file. Without a copy, the verification uses the live metadata."""
     found = {}
-    for name, path in catalog.files_of({part: os_path(path) for part, path in snapshot.manifest["dirs"].items()}).items():
+    for name, path in catalog.files_of(
+        {part: os_path(path) for part, path in snapshot.manifest["dirs"].items()}
+    ).items():
         try:
             with unless_removed():
                 if os.path.getsize(path):
@@ -159,14 +168,18 @@ def _capture_wal(snapshot, shard, opened):
         with unless_removed():
             info = os.stat(os.path.join(directory, name))
             _save(os.path.join(directory, name), os.path.join(snapshot.activity, "wal", shard), info)
-            offsets[name] = info.st_size if info.st_mtime < opened else snapshot.files(shard).get(name, {}).get("size", 0)
+            offsets[name] = (
+                info.st_size if info.st_mtime < opened else snapshot.files(shard).get(name, {}).get("size", 0)
+            )
     return offsets
 
 
 def _capture_data(snapshot, shard):
     # type: (Snapshot, str) -> List[str]
     """Return the TSM files that need no copy. A compaction may replace files meanwhile, so repeat until the listing is stable."""
-    directory, target = os.path.join(os_path(snapshot.manifest["dirs"]["data"]), shard), os.path.join(snapshot.activity, "data", shard)
+    directory, target = os.path.join(os_path(snapshot.manifest["dirs"]["data"]), shard), os.path.join(
+        snapshot.activity, "data", shard
+    )
     for _attempt in range(ATTEMPTS):
         found, unchanged = names(directory, (tsm_file.SUFFIX, tombstones.SUFFIX)), []
         with unless_removed():

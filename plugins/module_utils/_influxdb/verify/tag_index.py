@@ -44,10 +44,16 @@ def wrong_selections(api, task):
         sample = {value for value in values if not UNQUOTABLE.search(value)}
         for condition, pattern in [one for one in groups(sample) if to_native(key + one[0]) not in passed]:
             # The empty name stands for all measurements. With /.*/ the server would scan all of them once for each.
-            selected = api.series(u'SHOW SERIES FROM {0}."" WHERE {1}::tag{2}'.format(quote(policy), quote(key), condition), database)
-            foreign = next((row[0] for one in selected for row in one["values"] if not _meets(row[0], key, pattern)), None)
+            selected = api.series(
+                u'SHOW SERIES FROM {0}."" WHERE {1}::tag{2}'.format(quote(policy), quote(key), condition), database
+            )
+            foreign = next(
+                (row[0] for one in selected for row in one["values"] if not _meets(row[0], key, pattern)), None
+            )
             if foreign:
-                found[to_native(key)] = to_native(u'the condition {0}{1} selects the series "{2}"'.format(quote(key), condition, foreign))
+                found[to_native(key)] = to_native(
+                    u'the condition {0}{1} selects the series "{2}"'.format(quote(key), condition, foreign)
+                )
                 break
             passed[to_native(key + condition)] = True
             task.step()
@@ -58,8 +64,14 @@ def _sample(api, database, policy):
     # type: (Any, str, str) -> Iterator[Tuple[str, List[str]]]
     """Yield each tag key with some of its values."""
     source = policy + u"./.*/"
-    for key in {row["tagKey"] for row in api.query(u"SHOW TAG KEYS FROM " + source, database) if not UNQUOTABLE.search(row["tagKey"])}:
-        listing = api.series(u"SHOW TAG VALUES FROM {0} WITH KEY = {1} LIMIT {2}".format(source, quote(key), SAMPLE), database)
+    for key in {
+        row["tagKey"]
+        for row in api.query(u"SHOW TAG KEYS FROM " + source, database)
+        if not UNQUOTABLE.search(row["tagKey"])
+    }:
+        listing = api.series(
+            u"SHOW TAG VALUES FROM {0} WITH KEY = {1} LIMIT {2}".format(source, quote(key), SAMPLE), database
+        )
         yield key, [row[1] for series in listing for row in series["values"]]
 
 
@@ -81,7 +93,10 @@ def groups(sample):
     """
     if len(sample) <= GROUPS:
         return [(u"=" + literal(value), re.escape(value) + u"$") for value in sorted(sample)]
-    columns = [sorted(set(re.findall(u"[0-9A-Za-z]", u"".join(value[at : at + 1] for value in sample)))) for at in range(POSITIONS)]
+    columns = [
+        sorted(set(re.findall(u"[0-9A-Za-z]", u"".join(value[at : at + 1] for value in sample))))
+        for at in range(POSITIONS)
+    ]
     at = max(range(POSITIONS), key=lambda position: len(columns[position]))
     classes = [u"".join(columns[at][start::GROUPS]) for start in range(1, min(GROUPS, len(columns[at])))]
     patterns = [u"(?s)^.{{{0}}}[{1}]".format(at, characters) for characters in classes]

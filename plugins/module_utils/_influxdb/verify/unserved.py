@@ -59,7 +59,9 @@ class Search(object):
         self._api = api
         database, policy = self._names or ("", "")
         self._queries = serving.ShardQueries(api, database, policy, self._bounds)
-        self.found = task.memo.setdefault(name, {"counts": {}, "examples": {}, "names": "", "deleted": 0, "skipped": [], "next": ""})
+        self.found = task.memo.setdefault(
+            name, {"counts": {}, "examples": {}, "names": "", "deleted": 0, "skipped": [], "next": ""}
+        )
 
     def run(self, probes, relevant=every_failure):
         # type: (Probes, Callable[[List[serving.Failure]], List[serving.Failure]]) -> Dict[str, Any]
@@ -105,7 +107,11 @@ class Search(object):
         self.found["unqueryable"] = self.found.get("unqueryable") or probes.unqueryable
         suspects = {failure.series for failure in relevant(self._queries.take_failures())}
         stored = set()  # type: Set[bytes]
-        failures = [one for one, _writes in job.persistent(lambda: self._failures(suspects, stored), self._pause)] if suspects else []
+        failures = (
+            [one for one, _writes in job.persistent(lambda: self._failures(suspects, stored), self._pause)]
+            if suspects
+            else []
+        )
         for failure in relevant(failures):
             name = to_native(failure.measurement)
             self.found["counts"][name] = self.found["counts"].get(name, 0) + 1
@@ -114,7 +120,10 @@ class Search(object):
         if suspects - stored:
             self.found["deleted"] += len(suspects - stored)
             self.found.setdefault("deleted_example", keys.printable(min(suspects - stored)))
-        limits = ["whether the server returns shard {0} ({1})".format(self._task.path, error) for error in self._queries.limited]
+        limits = [
+            "whether the server returns shard {0} ({1})".format(self._task.path, error)
+            for error in self._queries.limited
+        ]
         self.found["skipped"] = sorted(set(self.found["skipped"] + limits))
 
     def _failures(self, suspects, stored):

@@ -130,10 +130,16 @@ class Verification(job.Job):
         states = task.memo.setdefault("compared", {})
         for position, period in enumerate(self.periods):
             if period.snapshot.files(task.path):
-                comparison = Comparison(self.periods[position:], task, self.dirs, self.whole, states.setdefault(str(position), {}))
-                is_captured = not self._lost_files(task.path, self.snapshots[position + 1 :]) and comparison.use_capture()
+                comparison = Comparison(
+                    self.periods[position:], task, self.dirs, self.whole, states.setdefault(str(position), {})
+                )
+                is_captured = (
+                    not self._lost_files(task.path, self.snapshots[position + 1 :]) and comparison.use_capture()
+                )
                 problems = comparison.run()
-                if problems and (comparison.counts.get("missing") or not self._was_repaired(task.path, period.snapshot)):
+                if problems and (
+                    comparison.counts.get("missing") or not self._was_repaired(task.path, period.snapshot)
+                ):
                     return problems, is_captured
         return [], True
 
@@ -177,13 +183,21 @@ class Verification(job.Job):
                 found = Search(self.api, self.dirs, task, self.pause).run(Probes(outline), relevant)
             else:
                 found = self._sampling.search(task, outline, self.pause, relevant)
-        result.update((name, found.get(name)) for name in ("skipped", "unqueryable", "unqueried", "deleted", "deleted_example"))
+        result.update(
+            (name, found.get(name)) for name in ("skipped", "unqueryable", "unqueried", "deleted", "deleted_example")
+        )
         worse = found["counts"]
-        for counts in [one.get("unserved", {}).get(task.path, {}) for one in self.baselines if "unserved_names" not in one]:
+        for counts in [
+            one.get("unserved", {}).get(task.path, {}) for one in self.baselines if "unserved_names" not in one
+        ]:
             worse = {name: count for name, count in worse.items() if counts.get(name, 0) < min(count, FORMER_CAP)}
         if not worse:
             return []
-        return ["stored data of {0} is not served, first in {1}".format(plural(len(worse), "measurement"), found["examples"][min(worse)])]
+        return [
+            "stored data of {0} is not served, first in {1}".format(
+                plural(len(worse), "measurement"), found["examples"][min(worse)]
+            )
+        ]
 
     def _count(self, task, outline, holder):
         # type: (Any, Outline, Optional[snapshot.Snapshot]) -> None
@@ -209,7 +223,9 @@ class Verification(job.Job):
         before = {name for baseline in self.baselines for name in baseline.get("unserved", {}).get(task.path, {})}
         found = self.wrong_tags(task)
         examples = [example for name, example in sorted(found["tags"].items()) if name not in before]
-        return dict(found, differences=["The index of {0} is wrong: {1}".format(task.path, example) for example in examples])
+        return dict(
+            found, differences=["The index of {0} is wrong: {1}".format(task.path, example) for example in examples]
+        )
 
     def end(self):
         # type: () -> Dict[str, Any]
@@ -217,7 +233,13 @@ class Verification(job.Job):
         if not self.snapshots and not has_baseline:  # the change is verified by query
             return {"comparison": {}, "needs_fingerprint": True}
         has_metadata = self.uses_meta_db() and all(catalog.exists(one.dirs) for one in self.snapshots)
-        record = {"level": self.params["level"], "method": "snapshot", "notes": [], "before": {}, "after": {}}  # type: Dict[str, Any]
+        record = {
+            "level": self.params["level"],
+            "method": "snapshot",
+            "notes": [],
+            "before": {},
+            "after": {},
+        }  # type: Dict[str, Any]
         known = self._known("unlisted")
         disagreements = [sentence for name, sentence in self.metadata_disagreements() if name not in known]
         record.update(differences=disagreements, skipped=self.sentences("skipped"))
@@ -247,7 +269,8 @@ class Verification(job.Job):
             "The start script compacted the series file of {0}, so its tsi1 index will select wrong series; "
             "remove buildtsi -compact-series-file from the script, or run the script with bash".format(path_text(name))
             for name in sorted(indexed)
-            if is_compacted(os.path.join(self.dirs["data"], name)) and not is_compacted(os.path.join(self.snapshots[-1].dirs["data"], name))
+            if is_compacted(os.path.join(self.dirs["data"], name))
+            and not is_compacted(os.path.join(self.snapshots[-1].dirs["data"], name))
         ]
 
     def _add_metadata(self, record):
@@ -275,20 +298,28 @@ class Verification(job.Job):
             record["differences"] += differing[path]
         # A shard that the server no longer lists was dropped or has expired. The metadata comparison decides whether that is a loss.
         if not has_metadata:
-            record["differences"] += ["Shard {0} is gone from the metadata".format(path) for path in unlisted if self._is_forgotten(path)]
+            record["differences"] += [
+                "Shard {0} is gone from the metadata".format(path) for path in unlisted if self._is_forgotten(path)
+            ]
         if not has_metadata and "expiry" not in self.checked:
             record["skipped"] += [UNEXPLAINED.format(path, snapshot.CHECKED) for path in unlisted]
         if unlisted:
-            record["notes"].append("Not compared, because expired, dropped or not in the metadata: {0}".format(name_list(unlisted, 5)))
+            record["notes"].append(
+                "Not compared, because expired, dropped or not in the metadata: {0}".format(name_list(unlisted, 5))
+            )
         if damaged:
             record["partial_accepted"] = not record["skipped"]
             record["skipped"] += ["shard {0}, which was damaged before the change".format(path) for path in damaged]
         results = self.state["results"]
-        self._add_counts(record, [one["counts"] for path, one in results.items() if "counts" in one and path not in excluded])
+        self._add_counts(
+            record, [one["counts"] for path, one in results.items() if "counts" in one and path not in excluded]
+        )
         deleted = {path: count for path, count in self.results("deleted").items() if path not in excluded}
         if deleted:
             note = 'Deleted after the start, and so not queried: {0} series, such as "{1}" in shard {2}'
-            record["notes"].append(note.format(sum(deleted.values()), results[min(deleted)]["deleted_example"], min(deleted)))
+            record["notes"].append(
+                note.format(sum(deleted.values()), results[min(deleted)]["deleted_example"], min(deleted))
+            )
 
     def _is_forgotten(self, path):
         # type: (str) -> bool
@@ -309,12 +340,16 @@ class Verification(job.Job):
             record["after"]["values"] = total["values"] - total["deleted"] - total["missing"]
         if self.whole and self.snapshots:
             unchanged = plural(len(shards) - total["by_value"], "shard")
-            record["notes"].append("{0} matched by checksum, {1} compared value by value".format(unchanged, total["by_value"]))
+            record["notes"].append(
+                "{0} matched by checksum, {1} compared value by value".format(unchanged, total["by_value"])
+            )
         if total["as_stored"]:
             record["notes"].append(AS_STORED.format(plural(total["as_stored"], "large shard")))
         if total["deleted"] or total["overwritten"]:
             deleted = plural(total["deleted"], "value")
-            record["notes"].append("While the server started, clients deleted {0} and overwrote {1}".format(deleted, total["overwritten"]))
+            record["notes"].append(
+                "While the server started, clients deleted {0} and overwrote {1}".format(deleted, total["overwritten"])
+            )
 
     def _was_restarted_from_outside(self):
         # type: () -> bool
@@ -329,21 +364,33 @@ class Verification(job.Job):
 
     def _add_caveats(self, record):
         # type: (Dict[str, Any]) -> None
-        if not self.snapshots and (self.is_rollback or change_record.was_stopped(self.backup_dir) or self._was_restarted_from_outside()):
-            record["skipped"].append("the data from before the restart, because {0} has no snapshot".format(path_text(self.backup_dir)))
+        if not self.snapshots and (
+            self.is_rollback or change_record.was_stopped(self.backup_dir) or self._was_restarted_from_outside()
+        ):
+            record["skipped"].append(
+                "the data from before the restart, because {0} has no snapshot".format(path_text(self.backup_dir))
+            )
             record["partial_accepted"] = False
         elif not self.snapshots:
             record["notes"].append("The server was not restarted")
         for taken in snapshot.unusable(self.backup_dir):
-            record["skipped"].append("the data from before a restart, because {0} cannot be read".format(path_text(taken.manifest_path)))
+            record["skipped"].append(
+                "the data from before a restart, because {0} cannot be read".format(path_text(taken.manifest_path))
+            )
             record["partial_accepted"] = False
         if self._known("unserved"):
             places = name_list(self._known("unserved"), 5)
-            record["notes"].append("Data that was already not served before the change is compared in the files only: {0}".format(places))
+            record["notes"].append(
+                "Data that was already not served before the change is compared in the files only: {0}".format(places)
+            )
         if self.results("unqueryable"):
-            record["notes"].append("Series and fields whose names InfluxQL cannot express are compared in the files only")
+            record["notes"].append(
+                "Series and fields whose names InfluxQL cannot express are compared in the files only"
+            )
         if self.results("unqueried"):
-            note = "Without a DBRP mapping for the token, and so compared only in the files, which the server has open: "
+            note = (
+                "Without a DBRP mapping for the token, and so compared only in the files, which the server has open: "
+            )
             record["notes"].append(note + name_list(self.unqueried_buckets(), 5))
 
 

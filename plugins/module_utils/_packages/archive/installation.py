@@ -32,7 +32,14 @@ def detect(names, service, processes, state_dir, run):
     candidates += [path for one in processes if one["service"] for path in (one["args"][0], one["exe"])]
     # Recovery and rollback need the staged record if a script starts the stopped service, or if the service has a custom name.
     candidates += [one.get("binary", "") for one in staged(os.path.join(state_dir, "stage"))]
-    binary = next((path for path in candidates if os.path.isabs(path) and os.path.basename(path) == program and architecture(path)), "")
+    binary = next(
+        (
+            path
+            for path in candidates
+            if os.path.isabs(path) and os.path.basename(path) == program and architecture(path)
+        ),
+        "",
+    )
     found = fields(binary, run, service) if binary and not _is_packaged(binary, run) else {}
     # A data node and InfluxDB OSS have the same binary and service names.
     if not found.get("version") or (found["name"] == "influxdb") != (names["package"] == "influxdb"):
@@ -44,7 +51,11 @@ def fields(binary, run, service=None):
     # type: (str, Callable[..., Any], Optional[Dict[str, Any]]) -> Dict[str, str]
     """Return name, version and arch of an installed server."""
     found = version(binary, run, service)
-    return {"name": tar_file.package_name(found, os.path.basename(binary)), "version": found, "arch": architecture(binary)}
+    return {
+        "name": tar_file.package_name(found, os.path.basename(binary)),
+        "version": found,
+        "arch": architecture(binary),
+    }
 
 
 def version(binary, run, service=None):

@@ -81,7 +81,9 @@ class ArchiveManager(object):
         found = installation.version(targets[server] + files.NEW, self._run, self._service)
         if found != expected:
             problem = "reports version " + found if found else "does not run on this host"
-            raise FleetError("{0} from {1} {2}".format(server, path, problem), "version " + expected, "use another build")
+            raise FleetError(
+                "{0} from {1} {2}".format(server, path, problem), "version " + expected, "use another build"
+            )
         return [targets[name] for name in names]
 
     def changed_at(self, _name):

@@ -80,7 +80,9 @@ def describe(path):
     if not servers:
         raise FleetError("{0} contains neither influxd nor influxd-meta".format(path), remedy=_REMEDY)
     if len(set(servers.values())) > 1:
-        raise FleetError("influxd and influxd-meta in {0} differ in version or architecture".format(path), remedy=_REMEDY)
+        raise FleetError(
+            "influxd and influxd-meta in {0} differ in version or architecture".format(path), remedy=_REMEDY
+        )
     version, arch = servers[min(servers)]
     return dict(found, name=package_name(version, min(servers)), version=version, arch=arch)
 
@@ -153,7 +155,9 @@ def _validate(path, member, count):
     _limits.UNPACKED.check(path, member.offset_data + member.size)
     link = posixpath.join(posixpath.dirname(member.name), member.linkname) if member.issym() else member.linkname
     if any(name.startswith("/") or ".." in name.split("/") for name in (member.name, posixpath.normpath(link))):
-        raise FleetError("The member {0!r} of {1} points outside the archive".format(member.name[:200], path), remedy=_REMEDY)
+        raise FleetError(
+            "The member {0!r} of {1} points outside the archive".format(member.name[:200], path), remedy=_REMEDY
+        )
     if member.isdev() or member.issparse() or member.size < 0:
         raise FleetError("The member {0!r} of {1} is a special file".format(member.name[:200], path), remedy=_REMEDY)
 
@@ -168,7 +172,9 @@ def _identify(path, member, stream):
     for version in (_linked_version(stream), top.group(1) if top else ""):
         if _release.FORM.match(version):
             return _release.canonical(version), arch
-    raise FleetError("The version of {0} cannot be determined".format(path), remedy="pack the files in a directory influxdb-VERSION")
+    raise FleetError(
+        "The version of {0} cannot be determined".format(path), remedy="pack the files in a directory influxdb-VERSION"
+    )
 
 
 def _linked_version(stream):

@@ -52,7 +52,10 @@ class DebConffiles(Conffiles):
         if self._query("-W", "-f", "${" + REBUILT + "}", name):
             return False
         known = self._md5sums(name)
-        if any(known.get(one.path, one.digest) != one.digest and has_digest(one.location, one.digest) for one in self.listed(name)):
+        if any(
+            known.get(one.path, one.digest) != one.digest and has_digest(one.location, one.digest)
+            for one in self.listed(name)
+        ):
             return True
         path = self._info(name, "conffiles")
         return os.path.exists(path) and os.path.getmtime(path) > self._built_at(name) + BUILD_SLACK
@@ -75,7 +78,10 @@ class DebConffiles(Conffiles):
             conffiles = [entry[0] for entry in self._entries(name)]
             paths = [self._info(name, script) for script in ("preinst", "postinst", "prerm", "postrm")]
             paths += [location for path, location in self._locations(name).items() if path not in conffiles]
-        return max([os.path.getmtime(path) for path in paths if os.path.isfile(path) and not os.path.islink(path)] or [float("inf")])
+        return max(
+            [os.path.getmtime(path) for path in paths if os.path.isfile(path) and not os.path.islink(path)]
+            or [float("inf")]
+        )
 
     def _md5sums(self, name):
         # type: (str) -> Dict[str, str]

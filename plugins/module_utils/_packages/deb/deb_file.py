@@ -35,7 +35,10 @@ def _each_member(path, visit):
     """Call a function for each member, and read the package to its end."""
     # ansible-test prefers AnsibleModule.run_command, but this code also runs without a module.
     process = subprocess.Popen(  # pylint: disable=ansible-bad-function
-        ["dpkg-deb", "--fsys-tarfile", path], stdout=subprocess.PIPE, stderr=subprocess.PIPE, env={"PATH": PATH, "LC_ALL": "C"}
+        ["dpkg-deb", "--fsys-tarfile", path],
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+        env={"PATH": PATH, "LC_ALL": "C"},
     )
     broken = ""
     try:

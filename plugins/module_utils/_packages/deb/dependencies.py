@@ -25,7 +25,12 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 # dpkg checks Depends only after unpacking, so the test package declares it as Pre-Depends.
-TESTED_RELATIONS = (("Pre-Depends", "Pre-Depends"), ("Depends", "Pre-Depends"), ("Conflicts", "Conflicts"), ("Breaks", "Breaks"))
+TESTED_RELATIONS = (
+    ("Pre-Depends", "Pre-Depends"),
+    ("Depends", "Pre-Depends"),
+    ("Conflicts", "Conflicts"),
+    ("Breaks", "Breaks"),
+)
 # The force options make dpkg report all problems instead of the first. A dry run still changes nothing.
 DRY_RUN = ["dpkg", "--force-depends", "--force-conflicts", "--force-breaks", "--force-downgrade"]
 # dpkg would log a dry run as an installation.
@@ -69,7 +74,11 @@ def unmet(package, without, run):
     problems = problems_in(result.out + result.err, package["name"])
     if result.rc != 0 and not problems:
         problems = [{"relation": "", "found": failure_text(result)}]
-    return [one for one in problems if not (one["found"].split(" ")[0] in without and not one["relation"].startswith("depends"))]
+    return [
+        one
+        for one in problems
+        if not (one["found"].split(" ")[0] in without and not one["relation"].startswith("depends"))
+    ]
 
 
 def control_of(package):

@@ -72,7 +72,9 @@ class Dpkg(PackageManager):
         result = self._run(["dpkg-deb", "-W", "--showformat=${Package}\t${Version}", path])
         name, tab, version = result.out.strip().partition("\t")
         if result.rc != 0 or not tab:
-            raise FleetError("{0} is not a Debian package: {1}".format(path, result.err.strip()), remedy="Stage the package again")
+            raise FleetError(
+                "{0} is not a Debian package: {1}".format(path, result.err.strip()), remedy="Stage the package again"
+            )
         return Fields(name, version)
 
     def changed_at(self, name):
@@ -119,7 +121,11 @@ class Dpkg(PackageManager):
         for path in sorted(one for one in listed if listed[one] == one and not one.startswith(DISPENSABLE)):
             location = self.root + path
             change = Change(path, packaged.get(path, LINK), kind_of(location))
-            if change.found not in (LINK, FILE) or change.packaged == change.found == FILE or " {0} ".format(path) in conffiles:
+            if (
+                change.found not in (LINK, FILE)
+                or change.packaged == change.found == FILE
+                or " {0} ".format(path) in conffiles
+            ):
                 continue
             is_newer = 0 < installed_at < os.lstat(location).st_mtime
             if change.found == FILE:
@@ -127,7 +133,9 @@ class Dpkg(PackageManager):
                 continue
             target = os.path.normpath(os.path.join(os.path.dirname(path), os.readlink(location)))
             is_system = os.path.dirname(path) == "/"  # such as /lib on a merged /usr
-            if not is_system and (is_newer or change.packaged != LINK or (os.path.isdir(location) and target not in listed)):
+            if not is_system and (
+                is_newer or change.packaged != LINK or (os.path.isdir(location) and target not in listed)
+            ):
                 changes.append(change)
         return changes
 
@@ -146,7 +154,9 @@ class Dpkg(PackageManager):
     def _divert(self, action, path):
         # type: (str, str) -> None
         arguments = ["--local", "--divert", path + ASIDE, action, path]
-        if "--no-rename" in self._run(["dpkg-divert", "--no-rename"] + arguments).err:  # unknown, and the default, before 1.19.1
+        if (
+            "--no-rename" in self._run(["dpkg-divert", "--no-rename"] + arguments).err
+        ):  # unknown, and the default, before 1.19.1
             self._run(["dpkg-divert"] + arguments)
 
     def install(self, *paths):
@@ -163,7 +173,9 @@ class Dpkg(PackageManager):
 
     def _keeping_holds(self, names, argv, verb, subjects):
         # type: (List[str], List[str], str, Any) -> None
-        held = [line for line in self._run(["dpkg", "--get-selections"] + names).out.splitlines() if line.endswith("hold")]
+        held = [
+            line for line in self._run(["dpkg", "--get-selections"] + names).out.splitlines() if line.endswith("hold")
+        ]
         prefix = ["env", "DPKG_FRONTEND_LOCKED=1"] if self.lock.has_frontend() else []
         with self._changing(names):
             try:

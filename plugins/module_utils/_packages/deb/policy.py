@@ -32,7 +32,14 @@ def pins(package, run):
     with tempfile.NamedTemporaryFile(prefix="dbfleet-") as status:
         status.write(to_bytes(STATUS.format(**package)))
         status.flush()
-        options = ["-o", "Dir::State::status=" + status.name, "-o", "Dir::Cache::pkgcache=", "-o", "Dir::Cache::srcpkgcache="]
+        options = [
+            "-o",
+            "Dir::State::status=" + status.name,
+            "-o",
+            "Dir::Cache::pkgcache=",
+            "-o",
+            "Dir::Cache::srcpkgcache=",
+        ]
         text = run(["apt-cache"] + options + ["policy", package["name"]]).out
     candidate = re.search(r"(?m)^ +Candidate: (\d\S*)", text)
     if candidate and is_newer(package["version"], candidate.group(1), "dpkg"):

@@ -115,7 +115,9 @@ class Debs(object):
         # type: (str) -> List[str]
         """Return the versions available in the node's repositories, newest first."""
         rows = [line.split("|") for line in self.run(["apt-cache", "madison", name]).out.splitlines()]
-        return newest_first([row[1].strip() for row in rows if len(row) > 2 and row[2].strip().endswith("Packages")], "dpkg")
+        return newest_first(
+            [row[1].strip() for row in rows if len(row) > 2 and row[2].strip().endswith("Packages")], "dpkg"
+        )
 
     def download(self, name, version, directory):
         # type: (str, str, str) -> str
@@ -197,7 +199,9 @@ class Debs(object):
         os.chmod(directory, 0o755)
         for path in self._control_files(name):
             shutil.copy2(self.root + path, os.path.join(directory, path.rpartition(".")[2]))
-        _write(os.path.join(directory, "control"), control_fields(self.run(["dpkg-query", "-s", name]).out) + REBUILT_FIELD)
+        _write(
+            os.path.join(directory, "control"), control_fields(self.run(["dpkg-query", "-s", name]).out) + REBUILT_FIELD
+        )
         kept = [path for path in self._conffiles(name) if path in present]
         if kept:
             _write(os.path.join(directory, "conffiles"), "".join(path + "\n" for path in kept))

@@ -51,7 +51,9 @@ def _write(path, copy):
         start = MAGIC + _member(source) + _member(source)
         header = source.read(HEADER)
     size = os.path.getsize(path)
-    if not header.startswith(b"data.tar.") or len(start) + HEADER + _padded(header) < size:  # a signature covers the compressed form
+    if (
+        not header.startswith(b"data.tar.") or len(start) + HEADER + _padded(header) < size
+    ):  # a signature covers the compressed form
         return False
     make_dir(os.path.dirname(copy))
     disk = os.statvfs(os.path.dirname(copy))

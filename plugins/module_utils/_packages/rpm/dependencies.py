@@ -71,7 +71,10 @@ def problem(line):
     if needed:
         wanted = " ".join(part for part in needed.groups()[:2] if part)
         if needed.group(3):
-            return {"relation": "", "found": "{0} needs {1}, which the new version does not provide".format(needed.group(4), wanted)}
+            return {
+                "relation": "",
+                "found": "{0} needs {1}, which the new version does not provide".format(needed.group(4), wanted),
+            }
         return {"relation": "depends on " + needed.group(1), "found": "no installed package provides " + wanted}
     if conflict:
         other = conflict.group(3 if conflict.group(2) else 1)
@@ -82,7 +85,9 @@ def problem(line):
 def _is_met(name, package, run):
     # type: (str, Dict[str, Any], Callable[[List[str]], Any]) -> bool
     """Return whether the package's own files, or a package of another name, meet the dependency."""
-    return name in package["files"] or (name in OTHER_NAMES and run(["rpm", "-q", "--whatprovides", OTHER_NAMES[name]]).rc == 0)
+    return name in package["files"] or (
+        name in OTHER_NAMES and run(["rpm", "-q", "--whatprovides", OTHER_NAMES[name]]).rc == 0
+    )
 
 
 def shared(package, run):
@@ -93,5 +98,7 @@ def shared(package, run):
     others = sorted(name for name in names if name != package["name"] and " " not in name)
     held = [(name, sorted(set(run(["rpm", "-ql", name]).out.splitlines()) & set(present))) for name in others]
     return [
-        {"relation": "conflicts with " + name, "found": "{0} has {1}".format(name, ", ".join(files[:3]))} for name, files in held if files
+        {"relation": "conflicts with " + name, "found": "{0} has {1}".format(name, ", ".join(files[:3]))}
+        for name, files in held
+        if files
     ]

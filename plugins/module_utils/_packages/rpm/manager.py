@@ -86,11 +86,22 @@ class Rpm(PackageManager):
 
     def changed_paths(self, name):
         # type: (str) -> List[Change]
-        rows = [to_native(line).split("\t") for line in self._query("[%{FILENAMES}\t%{FILEMODES}\t%{FILEFLAGS}\t%{FILELINKTOS}\n]", name)]
+        rows = [
+            to_native(line).split("\t")
+            for line in self._query("[%{FILENAMES}\t%{FILEMODES}\t%{FILEFLAGS}\t%{FILELINKTOS}\n]", name)
+        ]
         changes = []
         for path, mode, flags, target in (row for row in rows if len(row) == 4):
-            change = Change(path, LINK if target else DIRECTORY if stat.S_ISDIR(int(mode) & 0xFFFF) else FILE, kind_of(self.root + path))
-            if not change.found or int(flags) & rpm_file.GHOST or (int(flags) & rpm_file.CONFIG and change.packaged == FILE):
+            change = Change(
+                path,
+                LINK if target else DIRECTORY if stat.S_ISDIR(int(mode) & 0xFFFF) else FILE,
+                kind_of(self.root + path),
+            )
+            if (
+                not change.found
+                or int(flags) & rpm_file.GHOST
+                or (int(flags) & rpm_file.CONFIG and change.packaged == FILE)
+            ):
                 continue
             if change.found != change.packaged or (target and os.readlink(self.root + path) != target):
                 changes.append(change)
@@ -102,7 +113,9 @@ class Rpm(PackageManager):
         names = [self.fields(path).name for path in paths]
         is_rebuilt = all(read_json(path + ".json").get("source") == "rebuilt" for path in paths)
         # rpm fails on a directory in place of a link.
-        excluded = ["--excludepath=" + one.path for name in names for one in self.changed_paths(name) if one.found == DIRECTORY]
+        excluded = [
+            "--excludepath=" + one.path for name in names for one in self.changed_paths(name) if one.found == DIRECTORY
+        ]
         with self._changing(names):
             for name in names:
                 self._remove_stale_versions(name)

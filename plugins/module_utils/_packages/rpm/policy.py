@@ -35,7 +35,9 @@ MARK = "# fleet_hold: "
 TEST = ["rpm", "-U", "--test", "--oldpackage", "--replacepkgs", "--replacefiles", "--nodeps", "--ignoresize"]
 GOOD_SIGNATURE = re.compile(r"(?mi)^.*\bsignature\b.*: OK\b")
 """A line of rpm -Kv. Its exit code is also 0 for an unsigned package."""
-REMEDY = "use a signed package and import its key (rpm --import KEY), or sign it with a key that the node trusts (rpmsign)"
+REMEDY = (
+    "use a signed package and import its key (rpm --import KEY), or sign it with a key that the node trusts (rpmsign)"
+)
 
 
 class Policy(object):
@@ -53,9 +55,21 @@ class Policy(object):
         level = self._run(["rpm", "--eval", "%{?_pkgverify_level}"]).out.strip()
         rules = [
             (rpm_file.UNSIGNED, "%_pkgverify_level is " + level, level in ("all", "signature")),
-            (rpm_file.UNSIGNED, "localpkg_gpgcheck is on in " + self._main_file, _is_on(self._main().get("localpkg_gpgcheck"))),
-            (rpm_file.UNSIGNED, "pkg_gpgcheck is on in zypp.conf", _is_on(self._main("/etc/zypp/zypp.conf").get("pkg_gpgcheck"))),
-            (rpm_file.MD5, "the node is in FIPS mode", read_text(self._root + "/proc/sys/crypto/fips_enabled").strip() == "1"),
+            (
+                rpm_file.UNSIGNED,
+                "localpkg_gpgcheck is on in " + self._main_file,
+                _is_on(self._main().get("localpkg_gpgcheck")),
+            ),
+            (
+                rpm_file.UNSIGNED,
+                "pkg_gpgcheck is on in zypp.conf",
+                _is_on(self._main("/etc/zypp/zypp.conf").get("pkg_gpgcheck")),
+            ),
+            (
+                rpm_file.MD5,
+                "the node is in FIPS mode",
+                read_text(self._root + "/proc/sys/crypto/fips_enabled").strip() == "1",
+            ),
         ]
         return {trait: rule for trait, rule, applies in rules if applies}
 
@@ -64,7 +78,9 @@ class Policy(object):
         """Raise FleetError if the node refuses to install a package file."""
         refused = self.refused()
         if rpm_file.MD5 in refused and rpm_file.MD5 in rpm_file.read_traits(path):
-            raise FleetError("its files have MD5 digests, and " + refused[rpm_file.MD5], remedy="use a package with SHA-256 digests")
+            raise FleetError(
+                "its files have MD5 digests, and " + refused[rpm_file.MD5], remedy="use a package with SHA-256 digests"
+            )
         self._require_signature(path, refused.get(rpm_file.UNSIGNED))
         self._require_accepted(path)
 
@@ -89,7 +105,9 @@ class Policy(object):
             entries = [line.strip() for line in read_text(self._root + path).splitlines() if own.match(line.strip())]
             entries = [one for one in entries if MARK + one not in read_text(self._root + path)]
             matching = [one for one in entries if fnmatch.filter(spellings, one.lstrip("!"))]
-            against = [one for one in matching if one[0] == "!"] or ([] if matching else [one for one in entries if one[0] != "!"])
+            against = [one for one in matching if one[0] == "!"] or (
+                [] if matching else [one for one in entries if one[0] != "!"]
+            )
             if against:
                 return ["{0} has the entry {1}, so the next distro-sync would replace it".format(path, against[0])]
         return []
@@ -97,7 +115,11 @@ class Policy(object):
     def _lock_lists(self):
         # type: () -> List[str]
         plugins = [(directory, self._main(directory + "/versionlock.conf")) for directory in LOCK_PLUGINS]
-        return [one.get("locklist", directory + "/versionlock.list") for directory, one in plugins if _is_on(one.get("enabled"))]
+        return [
+            one.get("locklist", directory + "/versionlock.list")
+            for directory, one in plugins
+            if _is_on(one.get("enabled"))
+        ]
 
     def _require_signature(self, path, rule):
         # type: (str, Optional[str]) -> None
@@ -137,7 +159,9 @@ def _sections(path):
     """Read an INI file. ConfigParser raises errors where dnf does not, and an error would hide a rule."""
     found, current = {}, {}  # type: Dict[str, Dict[str, str]], Dict[str, str]
     for line in read_text(path).splitlines():
-        header, setting = re.match(r"\s*\[([^\]]+)\]", line), re.match(r"\s*(\w+)\s*[=:]\s*(.*?)\s*(?:\s[#;].*)?$", line)
+        header, setting = re.match(r"\s*\[([^\]]+)\]", line), re.match(
+            r"\s*(\w+)\s*[=:]\s*(.*?)\s*(?:\s[#;].*)?$", line
+        )
         if header:
             current = found.setdefault(header.group(1), {})
         elif setting:

@@ -116,7 +116,12 @@ class Rpms(object):
         about = rpm_file.read_metadata(path)
         wanted = (entry for entry in self._entries(path) if entry.path in about.conffiles)
         texts = {entry.path: entry.content.read().decode("utf-8", "replace") for entry in wanted}
-        return {"installed_size": about.installed_size, "relations": about.relations, "files": about.files, "conffiles": texts}
+        return {
+            "installed_size": about.installed_size,
+            "relations": about.relations,
+            "files": about.files,
+            "conffiles": texts,
+        }
 
     def _entries(self, path):
         # type: (str) -> Iterator[rpm_file.Entry]
@@ -143,8 +148,15 @@ class Rpms(object):
     def cached(self, name):
         # type: (str) -> List[str]
         """Return the package's files in the yum, dnf or zypper cache, which is usually empty."""
-        found = [os.path.join(directory, one) for top in self._caches for directory, _directories, files in os.walk(top) for one in files]
-        return sorted((path for path in found if fnmatch.fnmatch(os.path.basename(path), name + "-[0-9]*.rpm")), reverse=True)
+        found = [
+            os.path.join(directory, one)
+            for top in self._caches
+            for directory, _directories, files in os.walk(top)
+            for one in files
+        ]
+        return sorted(
+            (path for path in found if fnmatch.fnmatch(os.path.basename(path), name + "-[0-9]*.rpm")), reverse=True
+        )
 
     def available(self, name):
         # type: (str) -> List[str]
@@ -173,10 +185,14 @@ class Rpms(object):
         for argv in DOWNLOADS:
             result = self.run([word.format(**names) for word in argv])
             found = [
-                path for top in (directory, directory + "/*", directory + "/*/*") for path in glob.glob(os.path.join(top, name + "-*.rpm"))
+                path
+                for top in (directory, directory + "/*", directory + "/*/*")
+                for path in glob.glob(os.path.join(top, name + "-*.rpm"))
             ]
             if result.rc == 0 and len(found) == 1:
-                self.policy.require_download(found[0], [source for one, source in self._listed(name) if one == version and source])
+                self.policy.require_download(
+                    found[0], [source for one, source in self._listed(name) if one == version and source]
+                )
                 return found[0]
             if result.rc != 127:
                 why = "{0}: {1}".format(argv[0], (result.err or result.out).strip())
@@ -198,12 +214,18 @@ class Rpms(object):
         others = self._links_and_directories(name)
         listed = [(one.path, one.flags) for one in self._rows(name) if one.path not in others]
         missing = [(path, flags) for path, flags in listed if not os.path.lexists(self.root + path)]
-        lost = [path for path, flags in missing if not flags & (rpm_file.CONFIG | rpm_file.GHOST) and not path.startswith(DISPENSABLE)]
+        lost = [
+            path
+            for path, flags in missing
+            if not flags & (rpm_file.CONFIG | rpm_file.GHOST) and not path.startswith(DISPENSABLE)
+        ]
         if lost:
             raise FleetError("installed files are missing: {0}".format(", ".join(lost[:5])))
         present = [path for path, flags in listed if (path, flags) not in missing and not flags & rpm_file.GHOST]
         present += [path for path in others if kind_of(self.root + path) in (LINK, DIRECTORY)]
-        linked = {path for path, flags in listed if not flags & rpm_file.CONFIG and os.path.islink(self.root + path)}  # packed as files
+        linked = {
+            path for path, flags in listed if not flags & rpm_file.CONFIG and os.path.islink(self.root + path)
+        }  # packed as files
         sources = {path: os.path.realpath(self.root + path) for path in linked if os.path.isfile(self.root + path)}
         return [(path, sources.get(path, self.root + path)) for path in sorted(present)]
 
@@ -211,8 +233,16 @@ class Rpms(object):
         # type: (str) -> Dict[str, Tuple[int, str]]
         """Return their recorded modes and link targets, except for ghosts and for links that are configuration files."""
         table = self._table(name, "FILENAMES", "FILEMODES", "FILEFLAGS", "FILELINKTOS")
-        rows = [(path, int(mode) & 0xFFFF, int(flags), target) for path, mode, flags, target in table if not int(flags) & rpm_file.GHOST]
-        return {path: (mode, link) for path, mode, flags, link in rows if stat.S_ISDIR(mode) or (link and not flags & rpm_file.CONFIG)}
+        rows = [
+            (path, int(mode) & 0xFFFF, int(flags), target)
+            for path, mode, flags, target in table
+            if not int(flags) & rpm_file.GHOST
+        ]
+        return {
+            path: (mode, link)
+            for path, mode, flags, link in rows
+            if stat.S_ISDIR(mode) or (link and not flags & rpm_file.CONFIG)
+        }
 
     def _as_recorded(self, name, directory):
         # type: (str, str) -> Dict[str, str]
@@ -241,10 +271,20 @@ class Rpms(object):
             if programs:
                 header[tag] = programs if len(programs) > 1 else programs[0]
         for _field, tag in rpm_file.RELATIONS:
-            rows = [row for row in self._table(name, tag + "NAME", tag + "FLAGS", tag + "VERSION") if not row[0].startswith("rpmlib(")]
+            rows = [
+                row
+                for row in self._table(name, tag + "NAME", tag + "FLAGS", tag + "VERSION")
+                if not row[0].startswith("rpmlib(")
+            ]
             if rows:
                 names, flags, values = zip(*rows)
-                header.update({tag + "NAME": list(names), tag + "FLAGS": [int(one) for one in flags], tag + "VERSION": list(values)})
+                header.update(
+                    {
+                        tag + "NAME": list(names),
+                        tag + "FLAGS": [int(one) for one in flags],
+                        tag + "VERSION": list(values),
+                    }
+                )
         try:
             rpm_file.write(package, header, list(self._to_pack(name, sources, self._as_recorded(name, directory))))
         except ValueError as error:
@@ -260,7 +300,9 @@ class Rpms(object):
             if one.path in recorded:
                 yield one._replace(source=recorded[one.path])
             elif sources.get(one.path, location) != location:
-                yield one._replace(source=sources[one.path], flags=one.flags | (rpm_file.NOREPLACE if exists else rpm_file.MISSINGOK))
+                yield one._replace(
+                    source=sources[one.path], flags=one.flags | (rpm_file.NOREPLACE if exists else rpm_file.MISSINGOK)
+                )
             elif one.path in sources or (exists and one.flags & rpm_file.GHOST):
                 yield one._replace(source=location)
 

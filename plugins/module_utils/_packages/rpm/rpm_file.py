@@ -125,7 +125,11 @@ RELATIONS = (("Requires", "REQUIRE"), ("Provides", "PROVIDE"), ("Conflicts", "CO
 LESS, GREATER, EQUAL = 2, 4, 8
 RPMLIB = 1 << 24
 """Marks an rpmlib() dependency, which names a feature of rpm itself."""
-REQUIRED_FEATURES = (("CompressedFileNames", "3.0.4-1"), ("FileDigests", "4.6.0-1"), ("PayloadFilesHavePrefix", "4.0-1"))
+REQUIRED_FEATURES = (
+    ("CompressedFileNames", "3.0.4-1"),
+    ("FileDigests", "4.6.0-1"),
+    ("PayloadFilesHavePrefix", "4.0-1"),
+)
 """The rpm features that packages written here need."""
 
 CPIO, LARGE_CPIO = b"07070", b"07070X"
@@ -222,12 +226,18 @@ class Metadata(object):
         epoch = "{0}:".format(header["EPOCH"][0]) if "EPOCH" in header else ""
         self.version = "{0}{1}-{2}".format(epoch, header["VERSION"], header["RELEASE"])
         self.installed_size = header.get("LONGSIZE", header.get("SIZE", [0]))[0]
-        self.relations = {field: text for field, text in ((name, _relations(header, tag)) for name, tag in RELATIONS) if text}
+        self.relations = {
+            field: text for field, text in ((name, _relations(header, tag)) for name, tag in RELATIONS) if text
+        }
         directories = header.get("DIRNAMES", [])
-        self.paths = [directories[index] + name for index, name in zip(header.get("DIRINDEXES", []), header.get("BASENAMES", []))]
+        self.paths = [
+            directories[index] + name for index, name in zip(header.get("DIRINDEXES", []), header.get("BASENAMES", []))
+        ]
         known = list(zip(self.paths, header.get("FILEMODES", []), header.get("FILEFLAGS", [])))
         self.files = [path for path, mode, _flags in known if not stat.S_ISDIR(mode)]
-        self.conffiles = [path for path, mode, flags in known if stat.S_ISREG(mode) and flags & CONFIG and not flags & GHOST]
+        self.conffiles = [
+            path for path, mode, flags in known if stat.S_ISREG(mode) and flags & CONFIG and not flags & GHOST
+        ]
 
 
 def _relations(header, tag):
@@ -349,7 +359,13 @@ def relation_tags(relations):
         parts = [(part.split(" ") + ["", ""])[:3] for part in relations.get(field, "").split(", ") if part]
         if parts:
             signs = [sum(flags[sign] for sign in part[1]) for part in parts]
-            found.update({tag + "NAME": [part[0] for part in parts], tag + "FLAGS": signs, tag + "VERSION": [part[2] for part in parts]})
+            found.update(
+                {
+                    tag + "NAME": [part[0] for part in parts],
+                    tag + "FLAGS": signs,
+                    tag + "VERSION": [part[2] for part in parts],
+                }
+            )
     return found
 
 
@@ -359,8 +375,19 @@ def _common(header):
     names = header.get("REQUIRENAME", []) + ["rpmlib({0})".format(name) for name, _version in REQUIRED_FEATURES]
     flags = header.get("REQUIREFLAGS", []) + [RPMLIB | LESS | EQUAL] * len(REQUIRED_FEATURES)
     versions = header.get("REQUIREVERSION", []) + [version for _name, version in REQUIRED_FEATURES]
-    common = {"SUMMARY": header["NAME"], "DESCRIPTION": "", "LICENSE": "", "GROUP": "", "OS": "linux", "RPMVERSION": "4.8.0"}
-    common.update(BUILDHOST=BUILD_HOST, BUILDTIME=[int(time.time())], SOURCERPM="{NAME}-{VERSION}-{RELEASE}.src.rpm".format(**header))
+    common = {
+        "SUMMARY": header["NAME"],
+        "DESCRIPTION": "",
+        "LICENSE": "",
+        "GROUP": "",
+        "OS": "linux",
+        "RPMVERSION": "4.8.0",
+    }
+    common.update(
+        BUILDHOST=BUILD_HOST,
+        BUILDTIME=[int(time.time())],
+        SOURCERPM="{NAME}-{VERSION}-{RELEASE}.src.rpm".format(**header),
+    )
     common.update(header, REQUIRENAME=names, REQUIREFLAGS=flags, REQUIREVERSION=versions)
     return dict(common, PAYLOADFORMAT="cpio", PAYLOADCOMPRESSOR="gzip", PAYLOADFLAGS="1")
 
@@ -369,7 +396,9 @@ def _write_archive(path, files):
     # type: (str, List[File]) -> Tuple[List[Packed], int]
     """Write the archive, and return the packed files and the uncompressed size."""
     done = []
-    with open(path, "wb") as raw, gzip.GzipFile("", "wb", 1, raw, 0) as packed:  # the fastest level, because the node is serving
+    with open(path, "wb") as raw, gzip.GzipFile(
+        "", "wb", 1, raw, 0
+    ) as packed:  # the fastest level, because the node is serving
         counted = _CountingStream(packed)
         for number, one in enumerate(sorted(files), 1):
             found = os.lstat(one.source)
@@ -454,8 +483,12 @@ def _pack(values, tags, region):
     # type: (Dict[str, Any], Dict[str, Tuple[int, int]], int) -> bytes
     """Serialize a header. rpm requires entries sorted by tag and enclosed in a region."""
     index, store = [], b""
-    for number, kind, value in sorted((tags[name] + (value,) for name, value in values.items()), key=lambda entry: entry[0]):
-        kind = STRING if kind == STRINGS and not isinstance(value, list) else kind  # a script interpreter without arguments
+    for number, kind, value in sorted(
+        (tags[name] + (value,) for name, value in values.items()), key=lambda entry: entry[0]
+    ):
+        kind = (
+            STRING if kind == STRINGS and not isinstance(value, list) else kind
+        )  # a script interpreter without arguments
         data, count = _packed_value(kind, value)
         if kind in NUMBERS:
             store += b"\0" * (-len(store) % struct.calcsize(NUMBERS[kind]))
@@ -485,7 +518,11 @@ def _write_file(target, name, header, archive, unpacked):
         digest = None
     for data in _chunks(archive) if digest else ():
         digest.update(data)
-    signature = {"SHA1": hashlib.sha1(header).hexdigest(), "SIZE": [len(header) + os.path.getsize(archive)], "PAYLOADSIZE": [unpacked]}
+    signature = {
+        "SHA1": hashlib.sha1(header).hexdigest(),
+        "SIZE": [len(header) + os.path.getsize(archive)],
+        "PAYLOADSIZE": [unpacked],
+    }
     if digest:
         signature["MD5"] = digest.digest()
     signed = _pack(signature, SIGNATURE, SIGNATURE_REGION)

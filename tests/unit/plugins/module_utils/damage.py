@@ -37,7 +37,9 @@ def damaged(draw, content, positions=None):
     at = draw(st.sampled_from(positions or range(len(content))))
     flipped = st.integers(0, 7).map(lambda bit: bytes(bytearray([ord(content[at : at + 1]) ^ 1 << bit])))
     patch = draw(st.one_of(flipped, st.sampled_from(PATCHES), st.binary(min_size=1, max_size=8)))
-    inserted, removed = draw(st.sampled_from([(patch, len(patch))] * 5 + [(b"", len(content)), (patch, 0), (b"", len(patch))]))
+    inserted, removed = draw(
+        st.sampled_from([(patch, len(patch))] * 5 + [(b"", len(content)), (patch, 0), (b"", len(patch))])
+    )
     return content[:at] + inserted + content[at + removed :]
 
 

@@ -59,7 +59,9 @@ def question(method, path, query, user="", body="", node=""):
         body = json.loads(body)
     except ValueError:
         pass
-    asked.update([(name, value) for name, value in (("node", node), ("query", query), ("user", user), ("body", body)) if value])
+    asked.update(
+        [(name, value) for name, value in (("node", node), ("query", query), ("user", user), ("body", body)) if value]
+    )
     return asked
 
 
@@ -87,7 +89,9 @@ class Recording(object):
             stream.write(u",".join(_shown(exchange) for exchange in self.exchanges))
             stream.write(u"\n]")
             if self.programs:
-                stream.write(u',\n"programs": [\n{0}\n]'.format(u",\n".join(_dumped(program) for program in self.programs)))
+                stream.write(
+                    u',\n"programs": [\n{0}\n]'.format(u",\n".join(_dumped(program) for program in self.programs))
+                )
             stream.write(u"}\n")
 
     def run_command(self, argv):
@@ -190,7 +194,9 @@ class Replay(object):
 
     def _find(self, asked):
         exchanges = self.recording.exchanges
-        end = next((number for number in range(self._place, len(exchanges)) if is_change(exchanges[number])), len(exchanges))
+        end = next(
+            (number for number in range(self._place, len(exchanges)) if is_change(exchanges[number])), len(exchanges)
+        )
         if is_change(asked):
             found = exchanges[end : end + 1]
             found = found if found and _asked(found[0]) == asked else []
@@ -239,7 +245,9 @@ class _Handler(BaseHTTPRequestHandler):
         user = pairs.pop("u", u"") or _user(self.headers.get("Authorization"))
         pairs.pop("p", None)
         asked = question(self.command, path, pairs, user, body.decode("utf-8"), self.server.node)
-        passed = {name: self.headers[name] for name in ("Authorization", "Accept", "Content-Type") if self.headers.get(name)}
+        passed = {
+            name: self.headers[name] for name in ("Authorization", "Accept", "Content-Type") if self.headers.get(name)
+        }
         answer = self.server.answerer.answer(asked, (self.command, self.path, passed, body or None))
         content = answer.text.encode("utf-8")
         self.send_response(answer.status)

@@ -26,19 +26,30 @@ run_module(execute, {"password": {"no_log": True}, "facts": {"type": "dict"}})
 
 def output_of(**arguments):
     process = subprocess.Popen([sys.executable, "-c", MODULE], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-    return process.communicate(json.dumps({"ANSIBLE_MODULE_ARGS": dict(arguments, _ansible_verbosity=4)}).encode())[0].decode()
+    return process.communicate(json.dumps({"ANSIBLE_MODULE_ARGS": dict(arguments, _ansible_verbosity=4)}).encode())[
+        0
+    ].decode()
 
 
 @pytest.mark.parametrize("password", ["admin", "telegraf_production", "1"])
 def test_a_password_does_not_alter_facts(password):
-    facts = {"names": {"errors": ["admin", "telegraf_production"]}, "count": 1, "differences": ['User "admin": 1 value']}
+    facts = {
+        "names": {"errors": ["admin", "telegraf_production"]},
+        "count": 1,
+        "differences": ['User "admin": 1 value'],
+    }
     result = json.loads(output_of(password=password, facts=facts))
     assert {key: result[key] for key in facts} == facts
 
 
 @pytest.mark.parametrize("password", ["admin", "couchdb", "access_log", "1234"])
 def test_names_survive_a_failure_and_data_is_never_a_message(password):
-    names = {"nodes": ["couchdb@db1", "n1:couchdb@db1", "db:1234"], "user": "admin", "path": "/opt/couchdb/access_log", "count": 1234}
+    names = {
+        "nodes": ["couchdb@db1", "n1:couchdb@db1", "db:1234"],
+        "user": "admin",
+        "path": "/opt/couchdb/access_log",
+        "count": 1234,
+    }
     query = "SELECT admin + 1234 INTO couchdb FROM access_log"
     data = {"metadata": {"queries": {"access_log": [query]}}, "databases": {"access_log": {"query": query}}}
     data["usage"] = {"uses": [{"refusal": query}]}
@@ -72,7 +83,11 @@ def test_the_invocation_has_no_secret_anywhere():
         (u"long s\xe9cret", {"nodes": [{"error": u"xlong s\xe9cretx"}]}, {"nodes": [{"error": "x********x"}]}),
         ("pw", {"any": ["Refused pw. What to do: x"]}, {"any": ["Refused ********. What to do: x"]}),
         ("admin", {"urls": ["http://admin:admin@db"]}, {"urls": ["http://admin:********@db"]}),
-        ("server", {"failed": True, "reason": "server", "stderr": "server"}, {"failed": True, "reason": "server", "stderr": "********"}),
+        (
+            "server",
+            {"failed": True, "reason": "server", "stderr": "server"},
+            {"failed": True, "reason": "server", "stderr": "********"},
+        ),
     ],
 )
 def test_where_secrets_are_masked(secret, result, expected):

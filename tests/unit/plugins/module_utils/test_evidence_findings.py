@@ -11,6 +11,8 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import is_gap
 
 
-@pytest.mark.parametrize(("id_", "expected"), [("service-unchecked", True), ("not-checked", True), ("update-unchecked", False)])
+@pytest.mark.parametrize(
+    ("id_", "expected"), [("service-unchecked", True), ("not-checked", True), ("update-unchecked", False)]
+)
 def test_only_a_check_without_evidence_is_a_gap(id_, expected):
     assert is_gap({"id": id_}) is expected

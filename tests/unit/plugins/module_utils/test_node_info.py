@@ -189,7 +189,9 @@ def test_environment_files_of_old_systemd_and_patterns(tmp_path):
     assert systemd(text, tmp_path)["environment_files"] == ["/etc/influxdb/env.d/a", "/etc/influxdb/env.d/b"]
 
 
-@pytest.mark.parametrize("state, active", [("reloading", True), ("activating", False), ("failed", False), ("inactive", False)])
+@pytest.mark.parametrize(
+    "state, active", [("reloading", True), ("activating", False), ("failed", False), ("inactive", False)]
+)
 def test_a_service_between_crashes_is_not_active(tmp_path, state, active):
     assert systemd(UNIT.replace("ActiveState=active", "ActiveState=" + state), tmp_path)["active"] is active
 
@@ -304,11 +306,20 @@ def test_processes_of_a_service(tmp_path, pid, cgroup, mine):
 
 
 def test_state_of_a_node_never_touched(tmp_path):
-    expected = dict(dict.fromkeys(["container", "lock", "swap", "installation", "join", "journal"]), exists=False, backups=[], unproved=[])
-    assert run_state.state(str(tmp_path / "none")) == dict(expected, service_unverified=False, changes=[], open={}, unreadable=[])
+    expected = dict(
+        dict.fromkeys(["container", "lock", "swap", "installation", "join", "journal"]),
+        exists=False,
+        backups=[],
+        unproved=[],
+    )
+    assert run_state.state(str(tmp_path / "none")) == dict(
+        expected, service_unverified=False, changes=[], open={}, unreadable=[]
+    )
 
 
-@pytest.mark.parametrize(("verified", "recorded", "expected"), [(False, 90, True), (True, 90, False), (False, 110, False)])
+@pytest.mark.parametrize(
+    ("verified", "recorded", "expected"), [(False, 90, True), (True, 90, False), (False, 110, False)]
+)
 def test_a_service_is_unverified_from_the_swap_until_its_comparison_passes(tmp_path, verified, recorded, expected):
     put(tmp_path, "swap.json", '{"id": "s1", "finished": true}')
     os.utime(str(tmp_path / "swap.json"), (100, 100))
@@ -413,7 +424,10 @@ def test_disk_of_a_directory_that_is_not_there_yet(tmp_path):
         (u"x = {Password='a b', port=8086}", u'x = {Password="***", port=8086}'),
         (u'{"admin_token": "abc", "path": "/var"}', u'{"admin_token": "***", "path": "/var"}'),
         (u"secret{0} = 'a'".format(u"x" * 300), u'secret{0} = "***"'.format(u"x" * 300)),
-        (u'token-enabled = true\nsecret = ""\nbroker = "http://me:pw@host"', u'token-enabled = true\nsecret = ""\nbroker = "http://me:***@host"'),
+        (
+            u'token-enabled = true\nsecret = ""\nbroker = "http://me:pw@host"',
+            u'token-enabled = true\nsecret = ""\nbroker = "http://me:***@host"',
+        ),
         (u"gr\u00fcn", u"gr\u00fcn"),
     ],
 )
@@ -422,7 +436,9 @@ def test_secrets_in_files_are_masked(tmp_path, text, masked):
     assert base64.b64decode(nodes.file(str(tmp_path / "it.conf"))["content"]).decode("utf-8") == masked
 
 
-@pytest.mark.parametrize("text", [u"secret = '''\nabc'''", u'secret = """\nabc"""', u'secret = "abc"'.encode("utf-16").decode("latin-1")])
+@pytest.mark.parametrize(
+    "text", [u"secret = '''\nabc'''", u'secret = """\nabc"""', u'secret = "abc"'.encode("utf-16").decode("latin-1")]
+)
 def test_a_file_that_cannot_be_masked_is_not_returned(tmp_path, text):
     (tmp_path / "it.conf").write_bytes(text.encode("latin-1"))
     found = nodes.file(str(tmp_path / "it.conf"))

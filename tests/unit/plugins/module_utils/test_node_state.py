@@ -16,7 +16,14 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._node_state import
 
 OLDER, OLD, NEW, NEWER = VERSIONS = "2.1.1", "2.7.12", "2.9.1", "2.10.0"
 CHANGE, CONVERSION = "influxdb2-2.7.12-2.9.1", "influxdb_to_2-1.8.10-2.7.12"
-NAMES = {"ok": "consistent", "rep": "replaced", "down": "downgraded", "undo": "downgraded", "by": "bypassed", "gone": "removed"}
+NAMES = {
+    "ok": "consistent",
+    "rep": "replaced",
+    "down": "downgraded",
+    "undo": "downgraded",
+    "by": "bypassed",
+    "gone": "removed",
+}
 TABLE = {
     # Rows: installed is nothing, then VERSIONS. Columns: running likewise. "undo": a rollback finishes the job.
     None: """
@@ -69,7 +76,9 @@ def test_every_combination(phase, installed, running, cell):
         assert found.name == ("stranded" if is_stranded else NAMES[cell])
         assert bool(found.undo) == bool(cell == "undo" and backups) == ("rollback" in found.remedy)
         assert bool(found.message and found.remedy) == (found.name in FINDINGS)
-        assert found.is_sound == (found.name in ("consistent", "bypassed") or (found.name == "downgraded" and installed == running))
+        assert found.is_sound == (
+            found.name in ("consistent", "bypassed") or (found.name == "downgraded" and installed == running)
+        )
         assert state(installed, running, *changes, foreign="a proxy", **more).name == "foreign"
         assert state(installed, running, *changes, unfinished=True, **more).name == "unfinished"
 
@@ -113,7 +122,9 @@ def test_the_data_of_1_x_under_an_empty_2_x():
     assert found.name == "stranded" and "intact in /srv/data" in found.message
 
 
-@pytest.mark.parametrize("version,change", [("2.6.12", "haproxy-2.6.12_1-2.6.12_2"), ("1.6.7rc0", "influxdb-1.3.9-1.6.7rc0")])
+@pytest.mark.parametrize(
+    "version,change", [("2.6.12", "haproxy-2.6.12_1-2.6.12_2"), ("1.6.7rc0", "influxdb-1.3.9-1.6.7rc0")]
+)
 def test_revisions_and_release_candidates_are_no_drift(version, change):
     assert state(version, version, applied(change)).name == "consistent"
 
@@ -125,5 +136,7 @@ def test_no_rollback_is_advised_that_preflight_would_refuse():
 
 @pytest.mark.parametrize("running", ["", OLD, NEW])
 def test_a_version_that_hides_data_is_neither_kept_nor_rolled_back_to(running):
-    found = state_of(Evidence(OLD, running, None, "", False, [applied(CHANGE)], [CHANGE]), lambda *versions: versions == (OLD, NEW))
+    found = state_of(
+        Evidence(OLD, running, None, "", False, [applied(CHANGE)], [CHANGE]), lambda *versions: versions == (OLD, NEW)
+    )
     assert (found.name, found.is_sound, found.undo) == ("stranded", False, None)

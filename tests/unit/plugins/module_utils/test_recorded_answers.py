@@ -41,7 +41,11 @@ def test_influxdb(release):
     """Every release counts the same, but for a point before 1970, which 0.10 cannot count."""
     found = told(influxdb.ask, "influxdb", release)
     counts = {
-        (bucket["database"], None if bucket["policy"] in ("default", "autogen") else bucket["policy"], bucket["start"]): bucket["counts"]
+        (
+            bucket["database"],
+            None if bucket["policy"] in ("default", "autogen") else bucket["policy"],
+            bucket["start"],
+        ): bucket["counts"]
         for bucket in found["points"]["buckets"]
     }
     expected = dict(influxdb.COUNTS)
@@ -88,7 +92,13 @@ def test_influxdb_legacy():
     assert [found[release]["again"]["equal"] for release in found] == [True, True, True]
     assert found["0.8.3"]["unmigrated"]["difference_count"] == 6
     assert (found["0.8.3"]["migrates"], found["0.8.3"]["idle"]) == (True, True)
-    assert [space["name"] for space in found["0.8.3"]["spaces"]["spaces"]] == ["short", "long", "short", "long", "short"]
+    assert [space["name"] for space in found["0.8.3"]["spaces"]["spaces"]] == [
+        "short",
+        "long",
+        "short",
+        "long",
+        "short",
+    ]
     assert {found[release]["refused"] for release in ("0.7.3", "0.8.3")} == {"credentials"}
 
 
@@ -111,6 +121,13 @@ def test_couchdb(release):
     assert [copies["name"] for copies in found["copies"]] == list(couchdb.NODES)
     assert (found["sync"]["in_sync"], found["sync of one"]["in_sync"]) == (True, True)
     assert [changed for changed, _node in found["states"]] == [True, False, True, True, False]
-    assert [node["up"]["status"] for _changed, node in found["states"]] == ["maintenance_mode"] * 2 + ["nolb", "ok", "ok"]
-    assert [(compared["equal"], compared["differences"]["missing"]) for compared in found["compared"]] == [(True, 0), (False, 3)]
+    assert [node["up"]["status"] for _changed, node in found["states"]] == ["maintenance_mode"] * 2 + [
+        "nolb",
+        "ok",
+        "ok",
+    ]
+    assert [(compared["equal"], compared["differences"]["missing"]) for compared in found["compared"]] == [
+        (True, 0),
+        (False, 3),
+    ]
     assert found["secured"] == [True, False]

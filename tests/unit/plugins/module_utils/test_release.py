@@ -26,7 +26,19 @@ UPSTREAM = {
 }
 """How vendors and servers write a release, and how it is written here."""
 
-PACKAGERS = ["", "-1", "-0", "-1+b13", "-1+deb10u1", "+dfsg1-4", "+dfsg-1ubuntu0.1", "-1build1", "-1.el7", "~bookworm", "-1~jammy"]
+PACKAGERS = [
+    "",
+    "-1",
+    "-0",
+    "-1+b13",
+    "-1+deb10u1",
+    "+dfsg1-4",
+    "+dfsg-1ubuntu0.1",
+    "-1build1",
+    "-1.el7",
+    "~bookworm",
+    "-1~jammy",
+]
 """What packagers add."""
 
 
@@ -45,7 +57,13 @@ def test_other_text_is_unchanged(text):
 
 @pytest.mark.parametrize(
     "text, expected",
-    [("1.8.10-c1.1.2", "1.1.2"), ("1.2.4_c1.2.5-1", "1.2.5"), ("1.3.9-1", "1.3.9"), ("1.6.7~rc0", "1.6.7rc0"), ("1.1.2", "1.1.2")],
+    [
+        ("1.8.10-c1.1.2", "1.1.2"),
+        ("1.2.4_c1.2.5-1", "1.2.5"),
+        ("1.3.9-1", "1.3.9"),
+        ("1.6.7~rc0", "1.6.7rc0"),
+        ("1.1.2", "1.1.2"),
+    ],
 )
 def test_of_two_numbers_the_second_names_the_version(text, expected):
     assert number(text) == expected

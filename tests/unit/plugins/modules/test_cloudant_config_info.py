@@ -14,12 +14,22 @@ from ansible_collections.dbfleet.upgrade.plugins.modules import cloudant_config_
 
 
 def test_files_come_in_the_order_in_which_couchdb_reads_them(tmp_path):
-    for name in ("local.d/b.ini", "local.d/a.ini", "local.d/a.ini.bak", "local.ini", "default.d/z.ini", "default.ini", "vm.args"):
+    for name in (
+        "local.d/b.ini",
+        "local.d/a.ini",
+        "local.d/a.ini.bak",
+        "local.ini",
+        "default.d/z.ini",
+        "default.ini",
+        "vm.args",
+    ):
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_text(u"of " + name)
     found = cloudant_config_info.info(str(tmp_path))
     names = ["default.ini", "default.d/z.ini", "local.ini", "local.d/a.ini", "local.d/b.ini"]
-    assert found["files"] == [{"path": str(tmp_path / name), "content": "of " + name, "writable": True} for name in names]
+    assert found["files"] == [
+        {"path": str(tmp_path / name), "content": "of " + name, "writable": True} for name in names
+    ]
     assert found["vm_args"] == "of vm.args"
 
 
@@ -36,6 +46,8 @@ def test_a_directory_without_configuration_has_no_files(tmp_path):
 
 def test_an_oversized_file_fails_without_a_traceback(tmp_path):
     (tmp_path / "local.ini").write_bytes(b";" * ((4 << 20) + 1))
-    process = subprocess.Popen([sys.executable, "-m", cloudant_config_info.__name__], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    process = subprocess.Popen(
+        [sys.executable, "-m", cloudant_config_info.__name__], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    )
     output = process.communicate(json.dumps({"ANSIBLE_MODULE_ARGS": {"etc_dir": str(tmp_path)}}).encode())[0]
     assert "local.ini exceeds the limit of 4 MiB" in json.loads(output.decode())["msg"]

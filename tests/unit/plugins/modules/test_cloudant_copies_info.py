@@ -26,12 +26,19 @@ PATH = "/shards%2F00000000-ffffffff%2Fdefault%2Fdb.1480000000"
 PASSWORD = "of the administrator"
 GOOD = "Basic " + base64.b64encode(("admin:" + PASSWORD).encode("ascii")).decode("ascii")
 
-MAP = {"_id": "default/db", "shard_suffix": [ord(char) for char in ".1480000000"], "by_range": {"00000000-ffffffff": [NAME]}}
+MAP = {
+    "_id": "default/db",
+    "shard_suffix": [ord(char) for char in ".1480000000"],
+    "by_range": {"00000000-ffffffff": [NAME]},
+}
 OPEN = ("/", "/_up")
 CLUSTERED = {
     "/": {"couchdb": "Welcome", "version": "2.0.0", "vendor": {"name": "IBM Cloudant", "version": "1.1.0"}},
     "/_up": {"status": "ok"},
-    "/_membership": {"all_nodes": [NAME, "cloudant@db2.example.com"], "cluster_nodes": [NAME, "cloudant@db2.example.com"]},
+    "/_membership": {
+        "all_nodes": [NAME, "cloudant@db2.example.com"],
+        "cluster_nodes": [NAME, "cloudant@db2.example.com"],
+    },
     "/_node/cloudant@db1.example.com/_system": {"internal_replication_jobs": 3, "uptime": 7},
 }
 NODE_LOCAL = {

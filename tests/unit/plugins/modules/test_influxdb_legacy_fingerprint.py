@@ -72,7 +72,9 @@ class Transport(object):
         pairs = list(query) + [("u", "root"), ("p", "root")]
         target = to_text(path + "?" + urlencode([(name, to_bytes(value)) for name, value in pairs]))
         response = self._api.respond(Request(to_text(method), target, {}, json.dumps(body).encode("ascii")))
-        return Response(response.status, response.content.decode("utf-8"), extract_version(response.headers["X-Influxdb-Version"]))
+        return Response(
+            response.status, response.content.decode("utf-8"), extract_version(response.headers["X-Influxdb-Version"])
+        )
 
 
 class Running(object):
@@ -122,12 +124,24 @@ def fill(server):
     server.node.raft.propose("save_cluster_admin", user=dict(user, name=u"root 1"))
     server.node.raft.propose("create_query", database=u"test", query=u"select * from cpu into all")
     weeks = [START + number * WEEK for number in range(10)]
-    server.write(u"test", u"cpu", [(week + second * SECOND, {u"value": 1.5, u"n": second}) for week in weeks for second in range(5)])
+    server.write(
+        u"test",
+        u"cpu",
+        [(week + second * SECOND, {u"value": 1.5, u"n": second}) for week in weeks for second in range(5)],
+    )
     server.write(u"test", u"Longterm", [(week, {u"v": True}) for week in weeks])
-    server.write(u"test", u"events", [(START, {u"msg": u"a"}), (START, {u"user": u"b"}), (START + 1, {u"msg": u"c", u"user": u""})])
-    server.write(u"root", u"disk", [(START, {u"used.percent": 1.0}), (START + SECOND, {u"used.percent": 2.0, u"1": u"x"})])
+    server.write(
+        u"test",
+        u"events",
+        [(START, {u"msg": u"a"}), (START, {u"user": u"b"}), (START + 1, {u"msg": u"c", u"user": u""})],
+    )
+    server.write(
+        u"root", u"disk", [(START, {u"used.percent": 1.0}), (START + SECOND, {u"used.percent": 2.0, u"1": u"x"})]
+    )
     for number, name in enumerate(ODD_NAMES):
-        server.write(u"test", name, [(START + WEEK + number, {name: number, u"v": 1}), (START + WEEK - 1000, {name: u"x"})])
+        server.write(
+            u"test", name, [(START + WEEK + number, {name: number, u"v": 1}), (START + WEEK - 1000, {name: u"x"})]
+        )
 
 
 @pytest.fixture(scope="module")
@@ -192,7 +206,12 @@ def test_all_is_counted(old):
 
 def test_a_migration_that_went_well_is_equal(old, migrated):
     result = migrated.compare(old[1])
-    assert (result["equal"], result["differences"], result["difference_count"], result["additions"]) == (True, [], 0, [])
+    assert (result["equal"], result["differences"], result["difference_count"], result["additions"]) == (
+        True,
+        [],
+        0,
+        [],
+    )
     assert result["fingerprint"]["digest"] == old[1]["digest"]
 
 
@@ -206,7 +225,14 @@ def test_spaces_with_shards_of_two_lengths_are_counted_apart(start, short, compl
     before = server.fingerprint()["fingerprint"]
     server = start("0.8.3")
     for name, regex, length in ((u"short", u"/.*/", short), (u"long", u"^[A-Z]", u"30d")):
-        space = {"name": name, "regex": regex, "shardDuration": length, "retentionPolicy": u"inf", "replicationFactor": 1, "split": 1}
+        space = {
+            "name": name,
+            "regex": regex,
+            "shardDuration": length,
+            "retentionPolicy": u"inf",
+            "replicationFactor": 1,
+            "split": 1,
+        }
         server.client.create_space("root", space)
     server.migrate()
     question = 'select count("v") from /^(Capital|small)/ where time > {0}u and time < {1}u'
@@ -244,14 +270,21 @@ def test_a_shard_that_is_only_marked_is_a_loss(old, start):
     server.migrate()
     found = lost(server.compare(old[1], max_differences=100))
     for column in ("n", "value"):
-        what = 'series "cpu", column "{0}", times from 2014-05-01T00:00:00Z and before 2014-05-08T00:00:00Z'.format(column)
+        what = 'series "cpu", column "{0}", times from 2014-05-01T00:00:00Z and before 2014-05-08T00:00:00Z'.format(
+            column
+        )
         assert [what, "5 values before, 0 after"] in found
-    assert ['series "disk"', "2 rows before, none after"] in found and not [what for what, _numbers in found if "Longterm" in what]
+    assert ['series "disk"', "2 rows before, none after"] in found and not [
+        what for what, _numbers in found if "Longterm" in what
+    ]
 
 
 def test_lost_points_are_reported_by_bucket_and_column(old, migrated):
     client = migrated.client
-    client.query("test", "delete from cpu where time > {0}u and time < {1}u".format(START + WEEK + 1, START + WEEK + 3 * SECOND - 1))
+    client.query(
+        "test",
+        "delete from cpu where time > {0}u and time < {1}u".format(START + WEEK + 1, START + WEEK + 3 * SECOND - 1),
+    )
     result = migrated.compare(old[1])
     assert [numbers for _what, numbers in lost(result)] == ["5 values before, 3 after"] * 2
     client.query("test", "drop series events")
@@ -264,7 +297,9 @@ def test_one_value_of_a_row_that_stays_is_a_loss(old, start):
     server.node.coordinator.delete(u"test", u"events")
     points = [(moment, number, {u"user": values.get(u"user", u"x")}) for moment, number, values in points]
     server.node.coordinator.write(u"test", u"events", points)
-    assert [what.split(", times")[0] for what, _numbers in lost(server.compare(old[1]))] == ['series "events", column "msg"']
+    assert [what.split(", times")[0] for what, _numbers in lost(server.compare(old[1]))] == [
+        'series "events", column "msg"'
+    ]
 
 
 def test_metadata_that_is_gone_or_new(old, migrated):
@@ -286,7 +321,9 @@ def test_times_before_1970_are_counted(start):
     server.migrate()
     assert server.compare(taken)["equal"] is True
     server.node.coordinator.delete(u"test", u"old", -WEEK, -WEEK)
-    assert lost(server.compare(taken)) == [['series "old", column "v", before 1970-01-08T00:00:00Z', "4 values before, 3 after"]]
+    assert lost(server.compare(taken)) == [
+        ['series "old", column "v", before 1970-01-08T00:00:00Z', "4 values before, 3 after"]
+    ]
 
 
 @pytest.mark.parametrize("bucket", ["6h", "1d", "30d", "1y"])
@@ -299,7 +336,9 @@ def test_since_counts_later_writes(start):
     server = start("0.8.3")
     server.migrate()
     later = START + 20 * WEEK
-    server.write(u"test", u"cpu", [(later - 2, {u"value": 1}), (later, {u"value": 1}), (later + 9 * WEEK, {u"value": 1})])
+    server.write(
+        u"test", u"cpu", [(later - 2, {u"value": 1}), (later, {u"value": 1}), (later + 9 * WEEK, {u"value": 1})]
+    )
     taken = server.fingerprint(since="2014-09-18T00:00:00Z")["fingerprint"]
     assert (taken["rows"], taken["since"]) == ({"test": {"cpu": 2}}, "2014-09-18T00:00:00Z")
 
@@ -348,7 +387,11 @@ def test_every_value_is_verified_after_migration_whatever_the_page_size(start, m
     server.write(u"test", u"cpu", [(START + 5, {u"value": 7})])
     monkeypatch.setattr(fingerprint_values, "PAGE", 4)
     result = server.compare(before)
-    assert (result["differences"], result["not_compared"], result["verified_values"]) == ([], [], before["totals"]["values"])
+    assert (result["differences"], result["not_compared"], result["verified_values"]) == (
+        [],
+        [],
+        before["totals"]["values"],
+    )
 
 
 @pytest.mark.parametrize("moment", [START, 4 * 10**15])
@@ -370,7 +413,14 @@ def test_a_budget_that_is_reached_is_listed(start):
 @pytest.mark.parametrize(("days", "expected"), [(30, (1, 0, 0)), (31, (0, 1, 0)), (33, (0, 0, 2))])
 def test_data_may_vanish_once_its_shard_space_expires_it(start, days, expected):
     server, day = start("0.8.3"), WEEK // 7
-    space = {"name": "s", "regex": "/.*/", "retentionPolicy": "30d", "shardDuration": "1d", "replicationFactor": 1, "split": 1}
+    space = {
+        "name": "s",
+        "regex": "/.*/",
+        "retentionPolicy": "30d",
+        "shardDuration": "1d",
+        "replicationFactor": 1,
+        "split": 1,
+    }
     server.client.create_space("empty", space)
     server.write(u"empty", u"a", [(START, {u"v": 1}), (START + 2 * day, {u"v": 1})])
     before = server.fingerprint(values=True)["fingerprint"]
@@ -383,7 +433,9 @@ class RemoteShards(Transport):
     """A member of a 0.7 cluster. The members that own the shards get its queries without the time range."""
 
     def send(self, method, path, query=(), body=None, anonymous=False):
-        query = [(name, re.sub(r" where time.*?(?= limit |$)", "", value) if name == "q" else value) for name, value in query]
+        query = [
+            (name, re.sub(r" where time.*?(?= limit |$)", "", value) if name == "q" else value) for name, value in query
+        ]
         response = super(RemoteShards, self).send(method, path, query, body, anonymous)
         return response._replace(text=re.sub(r'"serverIds": ?\[1\]', '"serverIds": [2, 3]', response.text))
 

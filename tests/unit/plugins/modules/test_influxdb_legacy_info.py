@@ -48,7 +48,10 @@ def test_0_8_reports_its_spaces_in_their_order(running, folders):
     result = info(running, folders, ["metadata", "shards"])
     assert (result["changed"], result["version"], result["version_tuple"]) == (False, "0.8.3", [0, 8, 3])
     spaces = result["metadata"].pop("shard_spaces")
-    assert [(space["name"], space["shard_duration"]) for space in spaces] == [("long_term", "30d"), ("short_term", "7d")]
+    assert [(space["name"], space["shard_duration"]) for space in spaces] == [
+        ("long_term", "30d"),
+        ("short_term", "7d"),
+    ]
     assert result["metadata"] == {
         "databases": ["other", "test"],
         "users": {"other": [], "test": ["paul", "reader"]},
@@ -80,7 +83,11 @@ def test_0_7_has_two_kinds_of_shards_and_no_spaces(running, folders):
         "end": 1401926400,
         "servers": [1],
     }
-    assert [(shard["id"], shard["space"]) for shard in result["shards"]] == [(1, "short_term"), (5, "long_term"), (13, "short_term")]
+    assert [(shard["id"], shard["space"]) for shard in result["shards"]] == [
+        (1, "short_term"),
+        (5, "long_term"),
+        (13, "short_term"),
+    ]
     assert ("GET", "/cluster/shard_spaces") not in running.node.asked
 
 
@@ -120,7 +127,12 @@ def test_a_migration_that_began_yesterday_runs(running, folders):
 
 def test_directories_that_are_missing_are_empty(running, folders, tmp_path):
     folders.path, folders.log_file = str(tmp_path / "none"), str(tmp_path / "none.txt")
-    assert info(running, folders, ["storage"])["storage"] == {"raft": False, "old_shards": [], "new_shards": [], "migrating": None}
+    assert info(running, folders, ["storage"])["storage"] == {
+        "raft": False,
+        "old_shards": [],
+        "new_shards": [],
+        "migrating": None,
+    }
 
 
 def test_an_unsupported_version_is_reported(running, folders):

@@ -70,7 +70,8 @@ def test_check_mode_predicts_what_comes_and_sends_nothing(running):
 
 
 @pytest.mark.parametrize(
-    "changes", [{}, {"shard_duration": "168h"}, {"regex": ".*", "retention_policy": "inf"}, {"split": 1, "replication_factor": 1}]
+    "changes",
+    [{}, {"shard_duration": "168h"}, {"regex": ".*", "retention_policy": "inf"}, {"split": 1, "replication_factor": 1}],
 )
 def test_an_equivalent_space_is_unchanged(running, changes):
     result = change(running, name="short_term", **changes)
@@ -171,7 +172,10 @@ def test_many_databases_get_the_same_space_and_those_that_have_it_are_left_alone
     predicted = change(running, check_mode=True, name="short_term", database=BOTH, regex="/.*/")
     assert running.node.changes() == []
     assert predicted == change(running, name="short_term", database=BOTH + ["other"], regex="/.*/")
-    assert [(space["database"], space["name"]) for space in predicted["spaces"]] == [("other", "short_term"), ("test", "short_term")]
+    assert [(space["database"], space["name"]) for space in predicted["spaces"]] == [
+        ("other", "short_term"),
+        ("test", "short_term"),
+    ]
     assert [space["database"] for space in predicted["before"]] == ["test"]
     assert running.node.changes() == [("POST", "/cluster/shard_spaces/other")]
     assert change(running, name="short_term", database=BOTH)["changed"] is False
@@ -216,13 +220,18 @@ def test_spaces_and_findings_are_shown(running):
     running.node.spaces = [SHORT_TERM, LONG_TERM]
     result = read_spaces(connect(running.params()), None, None)
     assert [space["name"] for space in result["spaces"]] == ["short_term", "long_term"]
-    assert [(one["kind"], one["database"]) for one in result["findings"]] == [("no-catch-all", "other"), ("unreachable", "test")]
+    assert [(one["kind"], one["database"]) for one in result["findings"]] == [
+        ("no-catch-all", "other"),
+        ("unreachable", "test"),
+    ]
     assert result["changed"] is False and PASSWORD not in json.dumps(result)
     only = read_spaces(connect(running.params()), "other", None)
     assert (only["spaces"], len(only["findings"])) == ([], 1)
 
 
-@pytest.mark.parametrize(("database", "data_age", "reason"), [("nosuchdb", None, "database"), ("test", "old", "duration")])
+@pytest.mark.parametrize(
+    ("database", "data_age", "reason"), [("nosuchdb", None, "database"), ("test", "old", "duration")]
+)
 def test_invalid_options_are_reported(running, database, data_age, reason):
     with pytest.raises(FleetError) as caught:
         read_spaces(connect(running.params()), database, data_age)
@@ -258,7 +267,9 @@ def test_a_mistyped_name_does_not_hide_the_data(running):
 def test_a_space_that_hides_a_part_of_the_data_is_warned_of(running):
     assert not any("hides" in text for text in change(running, True, name="cpu", regex="/^cpu/")["warnings"])
     running.node.shards = [dict(SHARD, spaceName="short_term")]
-    assert any("hides the existing points" in text for text in change(running, True, name="cpu", regex="/^cpu/")["warnings"])
+    assert any(
+        "hides the existing points" in text for text in change(running, True, name="cpu", regex="/^cpu/")["warnings"]
+    )
 
 
 def test_check_mode_predicts_a_change_before_0_8_is_installed(running):

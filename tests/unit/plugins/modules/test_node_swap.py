@@ -22,9 +22,26 @@ FILE = {"src": "/stage/a", "dest": "/etc/a", "owner": None, "group": None, "mode
 
 
 def parameters(**changes):
-    values = {"id": "influxdb-1.3.9-1.4.3", "state": "swapped", "run": "r", "package": PACKAGE, "rollback_package": None}
-    values.update(files=[], keep=[], metastore=None, shards=None, rollback="auto", stop_first=False, serving=True, put_back="if_needed")
-    values.update(folders=[], keep_unit=False, left_by_new=[], displaced=[], snapshot=None, preserve=[], rollback_files=[])
+    values = {
+        "id": "influxdb-1.3.9-1.4.3",
+        "state": "swapped",
+        "run": "r",
+        "package": PACKAGE,
+        "rollback_package": None,
+    }
+    values.update(
+        files=[],
+        keep=[],
+        metastore=None,
+        shards=None,
+        rollback="auto",
+        stop_first=False,
+        serving=True,
+        put_back="if_needed",
+    )
+    values.update(
+        folders=[], keep_unit=False, left_by_new=[], displaced=[], snapshot=None, preserve=[], rollback_files=[]
+    )
     values.update(roll_forward=False, conversion=None, token=None)
     values.update(service="influxdb", ready=READY, rollback_ready=None)
     values.update(changes)

@@ -30,7 +30,9 @@ def converted(tmpdir, phase="converted", backup=BACKUP, old=None):
     old = {part: node.path(name) for part, name in (old or OLD).items()}
     node.write(BACKUP + "/swap/before.json", {"folders": [{"path": path, "below": True} for path in old.values()]})
     new = {"bolt": node.path(LIVE), "data": node.path("data"), "wal": node.path("wal")}
-    node.write(backup + "/conversion.json", {"format": 1, "phase": phase, "time": time.time() - 60, "old": old, "new": new})
+    node.write(
+        backup + "/conversion.json", {"format": 1, "phase": phase, "time": time.time() - 60, "old": old, "new": new}
+    )
     return node
 
 
@@ -70,7 +72,9 @@ def test_the_data_that_a_rollback_moved_aside_is_not_live_although_it_has_a_snap
     node, moved = Node(tmpdir), "engine/data.dbfleet-newer-1"
     node.write(moved + "/b/autogen/1/1.tsm")
     node.write(moved + ".dbfleet-snapshots/one/b/autogen/1/1.tsm")
-    node.write(BACKUP + "/conversion.json", {"format": 1, "phase": "returned", "new": {"data": node.path("engine/data")}})
+    node.write(
+        BACKUP + "/conversion.json", {"format": 1, "phase": "returned", "new": {"data": node.path("engine/data")}}
+    )
     tmpdir.ensure_dir(BACKUP, "snapshots", "9").join("data").mksymlinkto(node.path(moved + ".dbfleet-snapshots/one"))
     node.clean(remove_newer_data=True)
     assert not [name for name in node.files() if name.startswith("engine/")]

@@ -20,4 +20,8 @@ def test_files_and_rebuilt_packages_are_listed(tmpdir):
         "rpm": "bash builder\nhaproxy {0}\n".format(BUILD_HOST),
     }
     found = footprint.find(str(tmpdir.join("state")), lambda argv: Result(0, listed[argv[0]], ""), str(tmpdir))
-    assert [(one["kind"], one["name"].split()[0]) for one in found] == [("file", guard), ("package", "haproxy"), ("package", "influxdb")]
+    assert [(one["kind"], one["name"].split()[0]) for one in found] == [
+        ("file", guard),
+        ("package", "haproxy"),
+        ("package", "influxdb"),
+    ]

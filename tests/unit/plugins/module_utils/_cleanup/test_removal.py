@@ -43,7 +43,12 @@ NEWER = [
     "data.dbfleet-aside/db/rp/10",
     "data.dbfleet-aside/db/_series-3/4/1.tsm",
 ]
-FOREIGN = ["state/transfer/finished.json", "state/influxdb_to_enterprise.json", "state/backup/mine-2024-01/x", "data2.dbfleet-newer-1/x"]
+FOREIGN = [
+    "state/transfer/finished.json",
+    "state/influxdb_to_enterprise.json",
+    "state/backup/mine-2024-01/x",
+    "data2.dbfleet-newer-1/x",
+]
 
 
 class Node(object):

@@ -72,7 +72,9 @@ def test_only_a_new_refusal_or_the_silence_of_a_steady_writer_is_a_problem(befor
 
 
 def test_a_counter_vouches_only_for_the_program():
-    assert look_again(usage(logged(STEADY)), lambda: usage(counted(1)), NOW)["notes"] == ["Served again: Telegraf (/write)"]
+    assert look_again(usage(logged(STEADY)), lambda: usage(counted(1)), NOW)["notes"] == [
+        "Served again: Telegraf (/write)"
+    ]
 
 
 def test_a_drained_node_is_silent():
@@ -101,7 +103,11 @@ def test_a_counter_that_has_not_risen_since_preflight_is_not_watched():
         (usage(logged(STEADY)), usage(logged([NOW], refusal="HTTP 503") + logged([NOW + 1])), ""),
         (usage(logged([5])), usage([]), "no such request"),
         (usage(logged(STEADY) + logged(STEADY, address="10.0.0.8")), usage(counted(1)), "only that one of them"),
-        (usage(logged(STEADY)), usage(logged([NOW], refusal="HTTP 401") + logged([NOW + 1])), "others now get HTTP 401"),
+        (
+            usage(logged(STEADY)),
+            usage(logged([NOW], refusal="HTTP 401") + logged([NOW + 1])),
+            "others now get HTTP 401",
+        ),
         (usage([], ["the log was off"]), usage(logged([NOW])), "the log was off"),
         (usage([]), usage([], ["the log is off"]), "the log is off"),
         (usage([]), dict(usage([]), sources=[]), "neither a log nor counters"),
@@ -115,7 +121,9 @@ def test_a_client_that_is_not_known_to_be_served_is_not_checked(before, after, c
 
 def test_a_nameless_refusal_does_not_hide_a_writer_that_has_stopped():
     old_refusal = [dict(new_use(1, True, endpoint="/write", refusal="HTTP 404"), volume=1)]
-    [problem] = look_again(usage(logged(STEADY) + old_refusal), lambda: usage(old_refusal), NOW, clock=Clock())["problems"]
+    [problem] = look_again(usage(logged(STEADY) + old_refusal), lambda: usage(old_refusal), NOW, clock=Clock())[
+        "problems"
+    ]
     assert "have stopped" in problem
 
 

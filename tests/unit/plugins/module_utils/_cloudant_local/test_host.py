@@ -52,12 +52,16 @@ def test_a_missing_binary_is_a_response(host):
 
 def test_a_command_outlives_the_session_of_the_caller(host):
     code = "import os; print(os.getsid(0) == os.getpid(), os.getppid())"
-    assert host.execute([sys.executable, "-c", code]).out.strip("()\n").replace(",", "") == "True {0}".format(os.getpid())
+    assert host.execute([sys.executable, "-c", code]).out.strip("()\n").replace(",", "") == "True {0}".format(
+        os.getpid()
+    )
 
 
 def test_a_command_that_does_not_end_resumes_and_is_waited_for(tmp_path):
     host = Host(str(tmp_path), 1)
-    process = subprocess.Popen([sys.executable, "-c", "input()"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    process = subprocess.Popen(
+        [sys.executable, "-c", "input()"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT
+    )
     ticks = procfs.process(process.pid).ticks
     write_json(str(tmp_path / "installer.running"), {"pid": process.pid, "ticks": ticks, "command": ["cast", "x"]})
     slept = []
@@ -174,7 +178,13 @@ def test_a_process_that_is_gone_needs_no_signal(host):
 
 @pytest.mark.parametrize(
     "content, complaint",
-    [(None, "There is no file"), (b"<html>", "executable"), (b"", "executable"), (b"#!/bin/sh\n", None), (b"\x7fELF..", None)],
+    [
+        (None, "There is no file"),
+        (b"<html>", "executable"),
+        (b"", "executable"),
+        (b"#!/bin/sh\n", None),
+        (b"\x7fELF..", None),
+    ],
 )
 def test_an_installer_is_a_binary(tmp_path, content, complaint):
     path = tmp_path / "installer.bin"
@@ -190,7 +200,9 @@ def test_an_installer_is_a_binary(tmp_path, content, complaint):
 
 def test_an_installer_where_nothing_can_be_run_is_refused(tmp_path, monkeypatch):
     (tmp_path / "x").write_bytes(b"#!")
-    monkeypatch.setattr(os, "statvfs", lambda path: type("Found", (), {"f_flag": 9, "f_bavail": 9, "f_frsize": 9, "f_blocks": 9}))
+    monkeypatch.setattr(
+        os, "statvfs", lambda path: type("Found", (), {"f_flag": 9, "f_bavail": 9, "f_frsize": 9, "f_blocks": 9})
+    )
     with pytest.raises(FleetError, match="noexec"):
         check_installer(str(tmp_path / "x"))
 

@@ -59,7 +59,9 @@ class Machine(Host):
     """A simulated Cloudant Local host in a directory. It is killed after a given number of side effects or command steps."""
 
     def __init__(self, folder, kind="db"):
-        super(Machine, self).__init__(str(folder / "state"), 30, root=str(folder / "root"), query=self.answer, sleep=lambda seconds: None)
+        super(Machine, self).__init__(
+            str(folder / "state"), 30, root=str(folder / "root"), query=self.answer, sleep=lambda seconds: None
+        )
         self.folder = folder
         self.name = "cloudant-dbnode" if kind == "db" else "cloudant-lbnode"
         self.packages = {"cloudant-cast", self.name}
@@ -143,7 +145,11 @@ class Machine(Host):
 
     def answer(self, argv, _environ=None):
         assert argv[:3] == ["haproxy", "-c", "-f"]
-        return Result(1, "", "[ALERT] unknown keyword in geheim\n") if self.refuses == open(argv[3]).read() else Result(0, "", "")
+        return (
+            Result(1, "", "[ALERT] unknown keyword in geheim\n")
+            if self.refuses == open(argv[3]).read()
+            else Result(0, "", "")
+        )
 
     # Commands
 
@@ -221,9 +227,14 @@ class Machine(Host):
         assert maintenance
         self.cut()
         users = "".join("{0} = {1}\n".format(*user) for user in sorted(told["users"].items()))
-        local = "; made by CAST\n[couchdb]\nuuid = {0}\nmaintenance_mode = true\n[new]\nb = 2\n[admins]\n{1}".format(told["uuid"], users)
+        local = "; made by CAST\n[couchdb]\nuuid = {0}\nmaintenance_mode = true\n[new]\nb = 2\n[admins]\n{1}".format(
+            told["uuid"], users
+        )
         self.put("/opt/cloudant/etc/local.ini", local, 0o640)
-        self.put("/opt/cloudant/etc/vm.args", "-name cloudant@{0}\n-setcookie {1}\n".format(self.host, self.cookie or told["cookie"]))
+        self.put(
+            "/opt/cloudant/etc/vm.args",
+            "-name cloudant@{0}\n-setcookie {1}\n".format(self.host, self.cookie or told["cookie"]),
+        )
 
     def _restart(self):
         self.epmd = [43]
@@ -235,7 +246,9 @@ class Machine(Host):
         if self.deaf >= 0:
             raise IOError("no answer")
         config = self.config()
-        return "The node is {0} maintenance mode.\n".format("IN" if config[("couchdb", "maintenance_mode")] == "true" else "OUT of")
+        return "The node is {0} maintenance mode.\n".format(
+            "IN" if config[("couchdb", "maintenance_mode")] == "true" else "OUT of"
+        )
 
     def config(self, found=None):
         """The values that the server started with, or would have from these files."""
@@ -357,7 +370,9 @@ def test_files_come_back_with_owner_and_mode(machine):
     assert found["/opt/cloudant/etc/metrics.ini"] == ("[metrics]\n", 0o620)
     assert found["/opt/cloudant/etc/key.pem"] == ("/etc/ssl/key.pem", None)
     assert found["/opt/cloudant/etc/local.d/10-own.ini"][1] == 0o600
-    assert found["/opt/cloudant/etc/local.ini"][0].startswith("; made by CAST\n[couchdb]\nuuid = 0123\nmaintenance_mode = true\n[new]\n")
+    assert found["/opt/cloudant/etc/local.ini"][0].startswith(
+        "; made by CAST\n[couchdb]\nuuid = 0123\nmaintenance_mode = true\n[new]\n"
+    )
     assert found["/opt/cloudant/etc/local.ini"][1] == 0o640
     assert "/opt/cloudant/etc/default.d/old.ini" not in found
 
@@ -400,7 +415,9 @@ def test_private_files_stay_private(machine):
 def test_without_a_changed_file_nothing_is_restarted(machine):
     for name in ("metrics.ini", "local.d/10-own.ini", "key.pem"):
         os.unlink(machine.path("/opt/cloudant/etc/" + name))
-    local = LOCAL[: LOCAL.index("[couch_httpd_auth]")] + "[admins]\nadmin = {0}\ncloudant = {1}\n".format(ADMIN, CLOUDANT)
+    local = LOCAL[: LOCAL.index("[couch_httpd_auth]")] + "[admins]\nadmin = {0}\ncloudant = {1}\n".format(
+        ADMIN, CLOUDANT
+    )
     machine.put("/opt/cloudant/etc/local.ini", local)
     install(machine)
     assert CAST + " node restart" not in machine.ran

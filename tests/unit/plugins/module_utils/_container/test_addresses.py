@@ -18,7 +18,10 @@ class Engine(object):
     def __init__(self, name, used=(), **pool):
         self.name = name
         members = {number: {"IPv4Address": "10.0.0.{0}/24".format(number)} for number in used}
-        self.network = {"IPAM": {"Config": [{"Subnet": "fd00::/64"}, dict(pool, Subnet="10.0.0.0/24")]}, "Containers": members}
+        self.network = {
+            "IPAM": {"Config": [{"Subnet": "fd00::/64"}, dict(pool, Subnet="10.0.0.0/24")]},
+            "Containers": members,
+        }
 
     def inspect(self, _kind, _name):
         return self.network
@@ -70,13 +73,17 @@ def test_a_new_address_is_predicted_where_it_has_neighbors(engine, server, chang
 )
 def test_neighbors_that_keep_an_address(tmpdir, text, depends_on, is_stranded):
     tmpdir.mkdir("conf.d").join("a.conf").write(text)
-    neighbors = addresses.survey(Engine("podman"), container("db"), [container("app", depends_on=depends_on)])["neighbors"]
+    neighbors = addresses.survey(Engine("podman"), container("db"), [container("app", depends_on=depends_on)])[
+        "neighbors"
+    ]
     assert neighbors == (["app"] if is_stranded else [])
 
 
 @pytest.mark.parametrize("required,expected", [("db.service", ["app"]), ("other-db.service", [])])
 def test_a_unit_that_would_be_restarted_with_the_server(monkeypatch, required, expected):
-    monkeypatch.setattr(addresses, "run_command", lambda _argv: Result(0, "Requires=a.mount {0}\nPartOf=\n".format(required), ""))
+    monkeypatch.setattr(
+        addresses, "run_command", lambda _argv: Result(0, "Requires=a.mount {0}\nPartOf=\n".format(required), "")
+    )
     server, neighbor = container("db"), container("app")
     for described in (server, neighbor):
         described["Config"]["Labels"][addresses.UNIT_LABEL] = described["Name"] + ".service"
@@ -84,14 +91,24 @@ def test_a_unit_that_would_be_restarted_with_the_server(monkeypatch, required, e
 
 
 def test_udp_senders_are_found_in_the_flows_of_the_kernel(monkeypatch, tmpdir):
-    ports = {"1/udp": [{"HostPort": "8289"}], "2/udp": [{"HostPort": "33075"}], "3/tcp": [{"HostPort": "8086"}], "4/udp": None}
+    ports = {
+        "1/udp": [{"HostPort": "8289"}],
+        "2/udp": [{"HostPort": "33075"}],
+        "3/tcp": [{"HostPort": "8086"}],
+        "4/udp": None,
+    }
     server = dict(container("db"), NetworkSettings={"Ports": ports})
     monkeypatch.setattr(addresses, "FLOWS", str(tmpdir / "flows"))
     assert addresses.stranded_udp_ports(Engine("podman"), server) == ["33075", "8289"]
-    tmpdir.join("flows").write("ipv4 2 udp 17 29 src=1 dst=2 sport=33075 dport=8289 [UNREPLIED] src=3 dst=1 sport=8089 dport=33075 use=2\n")
+    tmpdir.join("flows").write(
+        "ipv4 2 udp 17 29 src=1 dst=2 sport=33075 dport=8289 [UNREPLIED] src=3 dst=1 sport=8089 dport=33075 use=2\n"
+    )
     assert addresses.stranded_udp_ports(Engine("podman"), server) == ["8289"]
     assert addresses.stranded_udp_ports(Engine("docker"), server) == []
-    assert addresses.stranded_udp_ports(Engine("podman"), dict(server, HostConfig={"NetworkMode": "container:infra"})) == []
+    assert (
+        addresses.stranded_udp_ports(Engine("podman"), dict(server, HostConfig={"NetworkMode": "container:infra"}))
+        == []
+    )
 
 
 def test_udp_senders_reach_a_fixed_address(monkeypatch, tmpdir):
@@ -110,4 +127,6 @@ def test_a_link_asks_for_no_restart():
 
 def test_compose_can_give_podman_a_fixed_address(tmpdir):
     tmpdir.join("compose.yml").write("ipv4_address: 10.0.0.4")
-    assert not addresses.survey(Engine("podman"), container("db"), [container("app")], [str(tmpdir / "compose.yml")])["networks"]
+    assert not addresses.survey(Engine("podman"), container("db"), [container("app")], [str(tmpdir / "compose.yml")])[
+        "networks"
+    ]

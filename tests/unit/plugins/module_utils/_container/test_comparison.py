@@ -61,7 +61,9 @@ def recording(monkeypatch):
         if engine is not reached:
             return real_send(engine, method, path, body)
         reached.append((method, path))
-        return docker_api.Response(404 if "/images/new" in path else 200, [("Api-Version", "1.45")], b'{"Name": "/app"}')
+        return docker_api.Response(
+            404 if "/images/new" in path else 200, [("Api-Version", "1.45")], b'{"Name": "/app"}'
+        )
 
     monkeypatch.setattr(docker_api, "send", send)
     recording = recorder.Recording(reached, RUNNING)
@@ -83,10 +85,17 @@ def test_only_reads_reach_the_engine(recording):
     created = send("POST", "/containers/create?name=" + ID[:12] + "_db", {"HostConfig": {"NetworkMode": "front"}})
     new = docker_api.parsed(created.body)["Id"]
     send("POST", "/networks/back/connect", {"Container": new, "EndpointConfig": {"Aliases": ["tsdb", new[:12]]}})
-    assert not recording.is_complete and send("POST", "/containers/" + ID + "/stop").status == 500 and recording.is_complete
+    assert (
+        not recording.is_complete
+        and send("POST", "/containers/" + ID + "/stop").status == 500
+        and recording.is_complete
+    )
 
     assert {method for method, _path in recording.reached} == {"GET", "HEAD"}
-    assert recording.side_effects == ["the container app, which would be stopped or changed", "the network back, which would be removed"]
+    assert recording.side_effects == [
+        "the container app, which would be stopped or changed",
+        "the network back, which would be removed",
+    ]
     (request,) = recording.requests
     assert (request.name, request.networks) == ("db", {"front": {"Aliases": []}, "back": {"Aliases": ["tsdb"]}})
 
@@ -94,7 +103,9 @@ def test_only_reads_reach_the_engine(recording):
 def test_a_body_may_come_in_chunks(recording):
     with closing(socket.socket(socket.AF_UNIX)) as client:
         client.connect(recording.client.socket()[len("unix://") :])
-        client.sendall(b"POST /containers/create HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n4\r\n{\"A\"\r\n3\r\n:1}\r\n0\r\n\r\n")
+        client.sendall(
+            b"POST /containers/create HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n4\r\n{\"A\"\r\n3\r\n:1}\r\n0\r\n\r\n"
+        )
         assert client.recv(12) == b"HTTP/1.1 201"
     assert recording.requests[0].body == {"A": 1}
 
@@ -111,7 +122,11 @@ class Engine(object):
         self.calls.append((arguments, environ))
         self.created = {}
         if arguments[0] != "rm":
-            self.created = dict(copy.deepcopy(RUNNING), Name="/db" + probe_container.ENDING, Config={"Labels": {probe_container.MARK: ""}})
+            self.created = dict(
+                copy.deepcopy(RUNNING),
+                Name="/db" + probe_container.ENDING,
+                Config={"Labels": {probe_container.MARK: ""}},
+            )
             self.created["Mounts"] = [{"Type": "volume", "Name": ID, "Destination": "/data", "RW": True}]
 
     attempt = call
@@ -130,23 +145,41 @@ def test_the_probe_container_of_a_command_gets_no_data_label_or_secret(runtime):
     line = "docker run --name db --label a=b --env PW=secret --volume ./d:/data:ro --mount src=v,dst=/v --mount type=tmpfs,dst=/t influxdb"
     described = probe_container.of_command(runtime, run_options.parse(line.split(), ""), "old", {"X": "1"}, "/nowhere")
     arguments, environ = runtime.engine.calls[0]
-    assert " ".join(arguments) == "create --name db-dbfleet-probe --label=DBFLEET_TEST --env PW --mount type=tmpfs,dst=/t old"
+    assert (
+        " ".join(arguments)
+        == "create --name db-dbfleet-probe --label=DBFLEET_TEST --env PW --mount type=tmpfs,dst=/t old"
+    )
     assert environ == {"PW": "secret", "X": "1"} and not runtime.engine.created
     named = description.settings(described)
     assert [named["the " + name] for name in ("name", "label a", "mount at /data", "mount at /v")] == [
-        "db", "=b", "/nowhere/d, read-only", "the volume v"
+        "db",
+        "=b",
+        "/nowhere/d, read-only",
+        "the volume v",
     ]
 
 
 def test_the_probe_container_of_a_request_gets_no_data_label_or_network(runtime, monkeypatch):
     monkeypatch.setattr(docker_api, "post", lambda engine, path, body: engine.call([path], body))
-    host_config = {"NetworkMode": "n", "Binds": ["data:/data:Z"], "Mounts": [{"Type": "bind", "Source": "/nowhere", "Target": "/b"}]}
-    request = docker_create.Request("db", {"HostConfig": host_config, "Labels": {"a": "b"}}, {"n": {"Aliases": ["tsdb"]}}, "")
+    host_config = {
+        "NetworkMode": "n",
+        "Binds": ["data:/data:Z"],
+        "Mounts": [{"Type": "bind", "Source": "/nowhere", "Target": "/b"}],
+    }
+    request = docker_create.Request(
+        "db", {"HostConfig": host_config, "Labels": {"a": "b"}}, {"n": {"Aliases": ["tsdb"]}}, ""
+    )
     named = description.settings(probe_container.of_request(runtime, request, "old"))
     body = runtime.engine.calls[0][1]
-    assert body["HostConfig"] == {"NetworkMode": "bridge", "Binds": [], "Mounts": [], "Links": None} and "a" not in body["Labels"]
+    assert (
+        body["HostConfig"] == {"NetworkMode": "bridge", "Binds": [], "Mounts": [], "Links": None}
+        and "a" not in body["Labels"]
+    )
     assert [named["the " + name] for name in ("label a", "mount at /data", "mount at /b", "aliases on n")] == [
-        "=b", "the volume data", "/nowhere", "tsdb"
+        "=b",
+        "the volume data",
+        "/nowhere",
+        "tsdb",
     ]
 
 
@@ -159,7 +192,9 @@ def test_a_successor_gets_the_option_z_only_with_its_final_name():
 
 
 def definition_with(forecast, expected=(), is_serving=True):
-    runtime = Fake(described=lambda: (RUNNING, {"Config": {}}), server=lambda: is_serving, selection={"expected": expected})
+    runtime = Fake(
+        described=lambda: (RUNNING, {"Config": {}}), server=lambda: is_serving, selection={"expected": expected}
+    )
     return Fake(container=runtime, engine=None, forecast=forecast, follows_image=lambda: ["the variable TAG"])
 
 
@@ -169,7 +204,11 @@ def test_differences_are_weighed_and_show_no_secret():
     differences = comparison.compare(definition_with(lambda _running: comparison.Forecast(other, ["the network n"])))
     texts = differences.texts(differences.vital, {"the name": ["NAME"]})
     assert texts == ["the name (db -> other; depends on NAME)", "the variable PW", "the network n"]
-    assert (differences.acceptable, differences.harmless, differences.gap) == (["the setting Memory"], ["the setting LogConfig"], "")
+    assert (differences.acceptable, differences.harmless, differences.gap) == (
+        ["the setting Memory"],
+        ["the setting LogConfig"],
+        "",
+    )
 
 
 @pytest.mark.parametrize(
@@ -203,7 +242,9 @@ def test_a_resumed_change_is_compared_before_the_stop():
     runtime = definition_with(None).container
     vars(runtime).update(inspect=lambda: RUNNING, engine=Fake(inspect=lambda _kind, name: {"Id": name}))
     definition = Definition(runtime, RUNNING)
-    vars(definition).update(reference=lambda: "old", forecast=lambda _running: comparison.Forecast({}, ["the network n"]))
+    vars(definition).update(
+        reference=lambda: "old", forecast=lambda _running: comparison.Forecast({}, ["the network n"])
+    )
     definition.require_compared()
     definition.reference = lambda: "new"
     with pytest.raises(FleetError, match="the network n"):
@@ -242,7 +283,13 @@ def test_a_failed_forecast_is_an_error_unless_the_server_is_down():
 
 
 def service_with(usage, **service):
-    project = Fake(files=[], environ={}, service="db", model=lambda: {"services": {"db": service}}, run=lambda _words: Result(0, usage, ""))
+    project = Fake(
+        files=[],
+        environ={},
+        service="db",
+        model=lambda: {"services": {"db": service}},
+        run=lambda _words: Result(0, usage, ""),
+    )
     return compose.Compose(Fake(engine=None), RUNNING, project)
 
 
@@ -272,7 +319,9 @@ def test_a_directory_that_was_replaced_on_the_host_is_a_problem(monkeypatch, tmp
 
     def problem(source):
         mount = {"Type": "bind", "Source": source, "Destination": used, "RW": True}
-        return mounts.describe(None, dict(RUNNING, Mounts=[mount], State={"Running": True, "Pid": os.getpid()}))[0]["problem"]
+        return mounts.describe(None, dict(RUNNING, Mounts=[mount], State={"Running": True, "Pid": os.getpid()}))[0][
+            "problem"
+        ]
 
     assert problem(used) == ""
     assert "no longer at" in problem(str(tmpdir.mkdir("new"))) and "no longer at" in problem(str(tmpdir / "gone"))
@@ -281,10 +330,17 @@ def test_a_directory_that_was_replaced_on_the_host_is_a_problem(monkeypatch, tmp
 def test_the_variable_behind_a_difference_is_found_by_trying_it():
     def model_with(name="", value=""):
         ports = [{"target": 8086, "published": value if name == "PORT" else "8086"}, {"target": 8088}]
-        return {"services": {"db": {"ports": ports, "environment": {"A": name == "B", "PASSED": None}}, "app": {"user": name == "UID"}}}
+        return {
+            "services": {
+                "db": {"ports": ports, "environment": {"A": name == "B", "PASSED": None}},
+                "app": {"user": name == "UID"},
+            }
+        }
 
     service = service_with("")
-    vars(service._project).update(model=model_with, model_with_variable=model_with, used_variables=lambda: {"PORT", "B", "UID"})
+    vars(service._project).update(
+        model=model_with, model_with_variable=model_with, used_variables=lambda: {"PORT", "B", "UID"}
+    )
     expected = {
         "the published port 8086/tcp": ["PORT"],
         "the published port 8088/tcp": [],
@@ -298,7 +354,9 @@ def test_the_variable_behind_a_difference_is_found_by_trying_it():
 
 @pytest.mark.parametrize("requested,is_same", [("10.0.0.2", True), ("10.0.0.3", False)])
 def test_podman_shows_a_requested_address_only_by_having_it(requested, is_same):
-    running = dict(RUNNING, State={"Running": True, "Pid": 5}, NetworkSettings={"Networks": {"n": {"IPAddress": "10.0.0.2"}}})
+    running = dict(
+        RUNNING, State={"Running": True, "Pid": 5}, NetworkSettings={"Networks": {"n": {"IPAddress": "10.0.0.2"}}}
+    )
     endpoint = {"IPAMConfig": {"IPv4Address": requested}}
     probe_container._as_podman_shows({"HostConfig": {}, "NetworkSettings": {"Networks": {"n": endpoint}}}, {}, running)
     assert (endpoint["IPAMConfig"] is None) == is_same
@@ -314,13 +372,27 @@ def test_the_output_of_docker_compose_1_is_read():
 def test_a_units_command_is_read_from_its_files(monkeypatch, tmpdir):
     tmpdir.join("db.env").write("ON=127.0.0.1\nOPTIONS=-l a=b\n")
     tmpdir.join("db.service").write(
-        "[Service]\nEnvironmentFile={0}/db.env\nWorkingDirectory=/srv\nExecStartPre=-/usr/bin/docker rm -f run\n".format(tmpdir)
+        "[Service]\nEnvironmentFile={0}/db.env\nWorkingDirectory=/srv\nExecStartPre=-/usr/bin/docker rm -f run\n".format(
+            tmpdir
+        )
         + 'ExecStart=/usr/bin/env docker run --name %N -e "A=b c" \\\n $OPTIONS -p ${ON}:1:1 influxdb\n'
     )
     shown = "Id=made-up-db.service\nFragmentPath={0}/db.service\n".format(tmpdir)
     monkeypatch.setattr(unit_command, "run_command", lambda argv: Result(0, shown if argv[1] == "show" else "", ""))
     (invocation,) = unit_command.creating(Engine(), "made-up-db.service")
-    assert invocation.words == ["docker", "run", "--name", "made-up-db", "-e", "A=b c", "-l", "a=b", "-p", "127.0.0.1:1:1", "influxdb"]
+    assert invocation.words == [
+        "docker",
+        "run",
+        "--name",
+        "made-up-db",
+        "-e",
+        "A=b c",
+        "-l",
+        "a=b",
+        "-p",
+        "127.0.0.1:1:1",
+        "influxdb",
+    ]
     assert (invocation.directory, invocation.environ["ON"]) == ("/srv", "127.0.0.1")
 
 

@@ -29,13 +29,28 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime.layout import Layout
 
 OLD, NEW, HEX = "influxdb:1.8.10", "influxdb:1.12.4", "a" * 64
-IMAGE = {"Id": "old", "Config": {"Env": ["INFLUXDB_VERSION=1.8.10"], "Cmd": ["influxd"], "Entrypoint": ["/e.sh"], "Labels": {"v": "1"}}}
-DATA = {"Type": "volume", "Name": "p_data", "Source": "/var/lib/docker/volumes/p_data/_data", "Destination": "/data", "RW": True}
+IMAGE = {
+    "Id": "old",
+    "Config": {"Env": ["INFLUXDB_VERSION=1.8.10"], "Cmd": ["influxd"], "Entrypoint": ["/e.sh"], "Labels": {"v": "1"}},
+}
+DATA = {
+    "Type": "volume",
+    "Name": "p_data",
+    "Source": "/var/lib/docker/volumes/p_data/_data",
+    "Destination": "/data",
+    "RW": True,
+}
 
 
 def container(**config):
     own = dict(IMAGE["Config"], Image=OLD, Hostname=HEX[:12], Env=["INFLUXDB_VERSION=1.8.10", "PW=a$b"])
-    found = {"Id": HEX, "Name": "/db", "Config": dict(own, **config), "Mounts": [DATA], "State": {"Running": True, "Pid": 5}}
+    found = {
+        "Id": HEX,
+        "Name": "/db",
+        "Config": dict(own, **config),
+        "Mounts": [DATA],
+        "State": {"Running": True, "Pid": 5},
+    }
     return copy.deepcopy(dict(found, HostConfig={"NetworkMode": "bridge"}, NetworkSettings={}))
 
 
@@ -52,26 +67,40 @@ class Store(object):
 
 @pytest.mark.parametrize(
     "text,version,is_moving",
-    [("influxdb", "", True), ("host:5000/influxdb:2.9-alpine", "", True), ("influxdb:2.9.1-alpine", "2.9.1", False),
-     ("influxdb:prod-17", "", False), ("influxdb:2@sha256:" + HEX, "", False)],
+    [
+        ("influxdb", "", True),
+        ("host:5000/influxdb:2.9-alpine", "", True),
+        ("influxdb:2.9.1-alpine", "2.9.1", False),
+        ("influxdb:prod-17", "", False),
+        ("influxdb:2@sha256:" + HEX, "", False),
+    ],
 )
 def test_references(text, version, is_moving):
     assert (str(parse(text)), parse(text).version, parse(text).is_moving) == (text, version, is_moving)
 
 
-@pytest.mark.parametrize("used,expected", [("registry.example/library/", "registry.example/library/"), ("someone/", "")])
+@pytest.mark.parametrize(
+    "used,expected", [("registry.example/library/", "registry.example/library/"), ("someone/", "")]
+)
 def test_a_short_name_means_the_registry_in_use(used, expected):
     assert str(parse(NEW).spelled_like(parse(used + OLD))) == expected + NEW
 
 
-@pytest.mark.parametrize("text", ['image: "influxdb:@"  # was 1.8.10\r\n', "image: influxdb:${TAG:-@}", "# TAG=1.8.10\nTAG=@"])
+@pytest.mark.parametrize(
+    "text", ['image: "influxdb:@"  # was 1.8.10\r\n', "image: influxdb:${TAG:-@}", "# TAG=1.8.10\nTAG=@"]
+)
 def test_compose_edits_leave_comments_alone(text):
     assert set(compose_files.candidates(text.replace("@", "1.8.10"), OLD, NEW)) == {text.replace("@", "1.12.4")}
 
 
 @pytest.mark.parametrize(
     "text",
-    ["include: [none.yml, a/db.yml]", "include:\n  - path: ${PART}/db.yml", "include: ['${FILE}']", "include:\n- ${OTHER:-a}/db.yml # x"],
+    [
+        "include: [none.yml, a/db.yml]",
+        "include:\n  - path: ${PART}/db.yml",
+        "include: ['${FILE}']",
+        "include:\n- ${OTHER:-a}/db.yml # x",
+    ],
 )
 def test_included_files_are_found(tmpdir, text):
     tmpdir.join("compose.yml").write(text + "\n# b.yml")
@@ -117,7 +146,9 @@ def test_only_the_edits_of_others_make_a_script_unknown(tmpdir, monkeypatch):
     assert definition._edited_since_start(container()) == definition.files[:1]
 
 
-@pytest.mark.parametrize("text", ["\nImage=db.image", "\nImage=influxdb:1.8.10\nExecStartPre=podman run influxdb:1.7.0"])
+@pytest.mark.parametrize(
+    "text", ["\nImage=db.image", "\nImage=influxdb:1.8.10\nExecStartPre=podman run influxdb:1.7.0"]
+)
 def test_a_unit_without_one_clear_image_is_refused(tmpdir, text):
     with pytest.raises(FleetError, match="write only"):
         unit_of(tmpdir, text).edits(NEW)
@@ -136,8 +167,14 @@ def test_a_rollback_keeps_a_setting_that_is_the_new_default():
 
 
 def test_what_a_successor_lacks_is_named():
-    other = dict(container(Env=IMAGE["Config"]["Env"]), Mounts=[dict(DATA, Name="empty")], HostConfig={"NetworkMode": "host"})
-    assert plain.differences(container(), IMAGE, other, IMAGE) == ["the mount at /data", "the network mode", "the variable PW"]
+    other = dict(
+        container(Env=IMAGE["Config"]["Env"]), Mounts=[dict(DATA, Name="empty")], HostConfig={"NetworkMode": "host"}
+    )
+    assert plain.differences(container(), IMAGE, other, IMAGE) == [
+        "the mount at /data",
+        "the network mode",
+        "the variable PW",
+    ]
 
 
 USAGE = """
@@ -157,7 +194,11 @@ def test_podman_gets_no_secret_on_its_command_line():
     engine, calls = Store(), []
     engine.call = lambda arguments, environ=None: calls.append((" ".join(arguments), environ)) or USAGE
     podman_create.create(engine, podman_create.command_like(engine, model, plain.own_config(model, IMAGE), "next", NEW))
-    expected = "create --name next --tty --read-only=True --volume /srv/d:/data:Z --env PW --volume={0}:/x {1} -e x".format(HEX, NEW)
+    expected = (
+        "create --name next --tty --read-only=True --volume /srv/d:/data:Z --env PW --volume={0}:/x {1} -e x".format(
+            HEX, NEW
+        )
+    )
     assert calls[-1] == (expected, {"PW": "a$b"})
 
 
@@ -168,23 +209,35 @@ def test_an_unknown_short_option_is_refused():
 
 @pytest.mark.parametrize(
     "name,options,source,problem",
-    [("v", {}, DATA["Source"], ""), (HEX, {}, DATA["Source"], "the anon"), ("v", {"type": "nfs"}, DATA["Source"], "the nfs "),
-     ("v", {"type": "none", "o": "bind", "device": "/share/d"}, "/share/d", "a mount ")],
+    [
+        ("v", {}, DATA["Source"], ""),
+        (HEX, {}, DATA["Source"], "the anon"),
+        ("v", {"type": "nfs"}, DATA["Source"], "the nfs "),
+        ("v", {"type": "none", "o": "bind", "device": "/share/d"}, "/share/d", "a mount "),
+    ],
 )
 def test_mounts_that_do_not_last(monkeypatch, name, options, source, problem):
     monkeypatch.setattr(mounts.procfs, "mounts", lambda: {"/": "ext4", "/share": "cifs"})
     found = mounts.describe(Store(**{name: {"Options": options}}), dict(container(), Mounts=[dict(DATA, Name=name)]))[0]
-    assert (found["source"], found["problem"][:8]) == (os.path.realpath(source), problem) and "volumes" not in found["outside"]
+    assert (found["source"], found["problem"][:8]) == (os.path.realpath(source), problem) and "volumes" not in found[
+        "outside"
+    ]
 
 
 @pytest.mark.parametrize(
-    "labels,args,count", [({}, [], 1), ({}, ["--label-enable"], 0), ({surroundings.WATCHTOWER + "enable": "false"}, [], 0)]
+    "labels,args,count",
+    [({}, [], 1), ({}, ["--label-enable"], 0), ({surroundings.WATCHTOWER + "enable": "false"}, [], 0)],
 )
 def test_watchtower_counts_unless_it_skips_the_container(labels, args, count):
-    assert len(surroundings.updaters(container(Labels=labels), [dict(container(Image="a/watchtower"), Args=args)])) == count
+    assert (
+        len(surroundings.updaters(container(Labels=labels), [dict(container(Image="a/watchtower"), Args=args)]))
+        == count
+    )
 
 
-@pytest.mark.parametrize("group,user,words", [("kubepods.slice", "own", "Kubernetes"), ("user.slice", "other", "rootless")])
+@pytest.mark.parametrize(
+    "group,user,words", [("kubepods.slice", "own", "Kubernetes"), ("user.slice", "other", "rootless")]
+)
 def test_other_systems_are_refused_by_name(monkeypatch, group, user, words):
     monkeypatch.setattr(discovery, "_engines", lambda *_arguments: [])
     monkeypatch.setattr(discovery, "named", lambda _program: [5])
@@ -211,7 +264,10 @@ def test_owners_return_also_after_a_repeated_change(tmpdir):
 
 @pytest.mark.parametrize(
     "name,text",
-    [("container.json", '{"name": "couch", "program": "beam.smp"}'), ("stage/a.deb.json", '{"name": "influxdb2", "source": "file"}')],
+    [
+        ("container.json", '{"name": "couch", "program": "beam.smp"}'),
+        ("stage/a.deb.json", '{"name": "influxdb2", "source": "file"}'),
+    ],
 )
 def test_the_state_of_another_server_is_refused(monkeypatch, tmpdir, name, text):
     engine = Store()

@@ -31,7 +31,11 @@ DIGEST = "sha256:" + "d" * 64
 
 
 def image(id_, layer="", **config):
-    return {"Id": id_, "Config": dict({"Env": ["INFLUXDB_VERSION=2.7.12"]}, **config), "RootFS": {"Layers": [layer or id_]}}
+    return {
+        "Id": id_,
+        "Config": dict({"Env": ["INFLUXDB_VERSION=2.7.12"]}, **config),
+        "RootFS": {"Layers": [layer or id_]},
+    }
 
 
 OLD, REBUILT = image("old"), image("rebuilt")
@@ -170,9 +174,13 @@ def test_a_swap_tells_two_images_of_one_version_apart(monkeypatch, tmpdir):
     old, new = revisions.revision_of(OLD), revisions.revision_of(REBUILT)
     definition = Definition(Engine({"influxdb:2.7.12": OLD}), "influxdb:2.7.12")
     change_id = "influxdb2-2.7.12_{0}-2.7.12_{1}".format(old, new)
-    packages = swap(monkeypatch, tmpdir, definition, change_id, record("influxdb:2.7.12", version="2.7.12+image." + old))
+    packages = swap(
+        monkeypatch, tmpdir, definition, change_id, record("influxdb:2.7.12", version="2.7.12+image." + old)
+    )
     assert (packages.installed("").version, packages.changed_at("")) == ("2.7.12+image." + old, 0)
-    definition.engine.local["influxdb:2.7.12"] = REBUILT  # a pull, after which the old container must not pass for the new one
+    definition.engine.local["influxdb:2.7.12"] = (
+        REBUILT  # a pull, after which the old container must not pass for the new one
+    )
     assert (packages.installed("").version, packages.changed_at("")) == ("2.7.12+image." + new, float("inf"))
 
 
@@ -192,14 +200,18 @@ def test_a_swap_tells_two_images_of_one_version_apart(monkeypatch, tmpdir):
 )
 def test_only_the_running_image_is_nothing_to_do(target, local, registry, check_mode, expected):
     container = Container(Engine({target: local} if local else {}, {target: registry} if registry else {}))
-    is_replaced = revisions.compare(container, OLD, "2.7.12", {"image": target, "version": "2.7.12", "pull": True}, check_mode)
+    is_replaced = revisions.compare(
+        container, OLD, "2.7.12", {"image": target, "version": "2.7.12", "pull": True}, check_mode
+    )
     assert is_replaced == (expected is not OLD)
     assert container.selection["target_revision"] == (revisions.revision_of(expected) if expected else "unknown")
 
 
 def test_another_version_is_not_pulled_before_staging():
     container = Container(Engine({}, {"influxdb:2.9.1": REBUILT}))
-    assert revisions.compare(container, OLD, "2.7.12", {"image": "influxdb:2.9.1", "version": None, "pull": True}, False)
+    assert revisions.compare(
+        container, OLD, "2.7.12", {"image": "influxdb:2.9.1", "version": None, "pull": True}, False
+    )
     assert not container.engine.local and "target_revision" not in container.selection
 
 
@@ -218,7 +230,9 @@ def test_roots_logins_are_found_from_any_session(monkeypatch, tmpdir):
     home = str(tmpdir / "root")
     assert logins.other_logins("podman", {"HOME": home}, home) == [{"REGISTRY_AUTH_FILE": str(session)}]
     after_su = {"HOME": "/home/ops", "XDG_RUNTIME_DIR": str(tmpdir / "1000")}
-    assert logins.other_logins("podman", after_su, home) == [{"REGISTRY_AUTH_FILE": str(path)} for path in (session, docker)]
+    assert logins.other_logins("podman", after_su, home) == [
+        {"REGISTRY_AUTH_FILE": str(path)} for path in (session, docker)
+    ]
     assert logins.other_logins("docker", after_su, home) == [{"DOCKER_CONFIG": docker.dirname}]
 
 
@@ -247,7 +261,9 @@ def test_a_server_must_find_the_same_files_on_the_host(running, new, expected):
 
 def test_influxdb_is_asked_for_its_paths():
     printed = '[meta]\n  dir = "/m"\n\n[data]\n  wal-dir = "/w"\n  dir = "/d"\n\n[http]\n  bind-address = ":9086"\n'
-    answer = locations.ask("influxdb", os.getpid(), lambda *_arguments: Result(0, 'bind-address = ":8088"\n' + printed, ""))
+    answer = locations.ask(
+        "influxdb", os.getpid(), lambda *_arguments: Result(0, 'bind-address = ":8088"\n' + printed, "")
+    )
     assert (answer.data, answer.ports) == ({"metadata": "/m", "shards": "/d", "WAL": "/w"}, [9086])
     with pytest.raises(FleetError, match="does not print"):
         locations.ask("influxdb2", os.getpid(), lambda *_arguments: Result(0, "", ""))
@@ -316,7 +332,9 @@ def test_a_failure_of_the_engine_is_not_blamed_on_the_image(monkeypatch):
     engine = Engine({})
     engine.error_of = lambda result: result.err
     assert isolated.command_result(engine, Result(126, isolated.ENTERED + "a", "")) == (126, "a", "")
-    monkeypatch.setattr(entry_test, "_run", lambda *_arguments: isolated.command_result(engine, Result(126, "no cgroup", "")))
+    monkeypatch.setattr(
+        entry_test, "_run", lambda *_arguments: isolated.command_result(engine, Result(126, "no cgroup", ""))
+    )
     assert entry_test.run(None, OLD, [0, 0], "") == ({"start_unchecked": "podman exec failed: no cgroup"}, [0, 0])
 
 
@@ -327,7 +345,9 @@ def test_no_live_file_is_writable_or_relabelled_in_the_test(tmpdir):
     layout = Layout([mount(data, "/a"), mount(data, "/b"), mount(data, "/c", False)], str(tmpdir / "view"))
     volumes = isolated.copy_mounts(layout, str(copies), [0, 0], [0, 0])
     assert volumes == [str(copies / "0") + ":/a", str(copies / "0") + ":/b", str(data) + ":/c:ro"]
-    assert [path.basename for path in copies.visit() if path.isfile()] == ["meta.db"] and data.join("meta/meta.db").stat().nlink == 1
+    assert [path.basename for path in copies.visit() if path.isfile()] == ["meta.db"] and data.join(
+        "meta/meta.db"
+    ).stat().nlink == 1
 
     described = {"Name": "/db", "Config": {}, "HostConfig": {"Binds": ["data:/a:Z"]}, "NetworkSettings": {}}
     options = isolated.options(described, {}, volumes)
@@ -336,13 +356,25 @@ def test_no_live_file_is_writable_or_relabelled_in_the_test(tmpdir):
 
 def test_the_test_gets_no_variable_that_podman_took_from_the_old_image():
     own = {"Env": ["HOME=/root", "A=1", "TOKEN=*******"]}
-    assert isolated.own_variables({"Config": {"CreateCommand": []}}, own, {"TOKEN": "t", "B": "2"}) == {"A": "1", "TOKEN": "t"}
+    assert isolated.own_variables({"Config": {"CreateCommand": []}}, own, {"TOKEN": "t", "B": "2"}) == {
+        "A": "1",
+        "TOKEN": "t",
+    }
 
 
 def test_a_test_server_gets_what_its_own_entry_point_makes(tmpdir):
-    path, running = str(tmpdir / "new.image"), {"INFLUXDB_VERSION": "2.7.12", "OWN": "1", "GONE": "1", "EXPORTED": "old"}
+    path, running = str(tmpdir / "new.image"), {
+        "INFLUXDB_VERSION": "2.7.12",
+        "OWN": "1",
+        "GONE": "1",
+        "EXPORTED": "old",
+    }
     write_json(path, {"id": "new"})
-    assert successor.of(Container(None, environ=running), path).environ == {"OWN": "1", "GONE": "1", "EXPORTED": "old"}  # as 0.3.0 left it
+    assert successor.of(Container(None, environ=running), path).environ == {
+        "OWN": "1",
+        "GONE": "1",
+        "EXPORTED": "old",
+    }  # as 0.3.0 left it
 
     successor.save(str(tmpdir), "old", successor.Start(running, ["influxd"], "/", "/opt/config.yml"), b"old")
     start = successor.Start({"OWN": "1", "GONE": "1", "NEW": "1"}, ["influxd", "run"], "/", "/etc/config.toml")
@@ -350,9 +382,14 @@ def test_a_test_server_gets_what_its_own_entry_point_makes(tmpdir):
     edited = {"INFLUXDB_VERSION": "2.7.12", "OWN": "2", "EXPORTED": "old"}
     result = successor.of(Container(None, environ=edited), path)
     assert (result.environ, result.args) == ({"OWN": "2", "NEW": "1"}, ["influxd", "run"])
-    assert result.config_file.endswith(".toml") and tmpdir.join(os.path.relpath(result.config_file, str(tmpdir))).read() == "new"
+    assert (
+        result.config_file.endswith(".toml")
+        and tmpdir.join(os.path.relpath(result.config_file, str(tmpdir))).read() == "new"
+    )
 
 
-@pytest.mark.parametrize("tag,variant", [("alpine", "alpine"), ("2.7-alpine", "alpine"), ("3.5.2.1", ""), ("3.5.2-1", ""), ("my-tag", "")])
+@pytest.mark.parametrize(
+    "tag,variant", [("alpine", "alpine"), ("2.7-alpine", "alpine"), ("3.5.2.1", ""), ("3.5.2-1", ""), ("my-tag", "")]
+)
 def test_variants(tag, variant):
     assert parse("a:" + tag).variant == variant

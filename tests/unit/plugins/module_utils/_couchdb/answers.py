@@ -34,9 +34,7 @@ NODE_LOCAL = "http://db:5986"
 
 def recorded(*titles):
     """Return the recorded requests with these titles, each with its response."""
-    return {
-        RECORDED[title]["request"]: Response(RECORDED[title]["code"], RECORDED[title]["text"]) for title in titles
-    }
+    return {RECORDED[title]["request"]: Response(RECORDED[title]["code"], RECORDED[title]["text"]) for title in titles}
 
 
 def answer(document, code=200):
@@ -113,7 +111,14 @@ class FakeNode(object):
         return self._of_database(unquote(head), rest)
 
     def _welcome(self):
-        return answer({"couchdb": "Welcome", "version": self.version, "uuid": "a", "vendor": {"name": "The Apache Software Foundation"}})
+        return answer(
+            {
+                "couchdb": "Welcome",
+                "version": self.version,
+                "uuid": "a",
+                "vendor": {"name": "The Apache Software Foundation"},
+            }
+        )
 
     def _up(self):
         status = {"true": "maintenance_mode", "nolb": "nolb"}.get(self.flag[self.reads], "ok")

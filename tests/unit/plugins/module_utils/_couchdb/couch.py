@@ -37,7 +37,13 @@ def server(host, **changes):
 
 def pair(**more):
     """The options of a module that works on a database of two servers."""
-    params = {"source": server("old"), "target": server("new"), "target_database": None, "databases": None, "parallel": 2}
+    params = {
+        "source": server("old"),
+        "target": server("new"),
+        "target_database": None,
+        "databases": None,
+        "parallel": 2,
+    }
     return dict(params, **more)
 
 
@@ -90,7 +96,13 @@ class Database(object):
             row = {"seq": shown, "id": name, "changes": [{"rev": revision} for revision in revisions]}
             rows.append(json.dumps(dict(row, deleted=True) if deleted else row))
         last = json.dumps(self._numbered(self.last))
-        return '{"results":[\n' + (",\n" if self._numbered(1) == 1 else ",\r\n").join(rows) + '\n],\n"last_seq":' + last + "}\n"
+        return (
+            '{"results":[\n'
+            + (",\n" if self._numbered(1) == 1 else ",\r\n").join(rows)
+            + '\n],\n"last_seq":'
+            + last
+            + "}\n"
+        )
 
 
 class Couch(object):
@@ -184,7 +196,9 @@ class Couch(object):
         if part == "_revs_diff":
             return answer(database.unknown(body))
         if part == "_all_docs" and method == "GET":
-            names = [name for name in sorted(database.bodies) if name.startswith(json.loads(query.get("startkey", '""')))]
+            names = [
+                name for name in sorted(database.bodies) if name.startswith(json.loads(query.get("startkey", '""')))
+            ]
             return answer({"rows": [{"id": name, "doc": database.bodies[name]} for name in names]})
         if part == "_all_docs":
             rows = [{"id": name, "doc": database.bodies[name]} for name in body["keys"] if name in database.bodies]
@@ -209,7 +223,9 @@ class Couch(object):
             return answer({"error": "conflict", "reason": "Document update conflict."}, 409)
         else:
             # The server notes who wrote it.
-            database.put(name, "1-a", **dict({key: value for key, value in body.items() if key != "_id"}, owner="admin"))
+            database.put(
+                name, "1-a", **dict({key: value for key, value in body.items() if key != "_id"}, owner="admin")
+            )
         return answer({"ok": True})
 
 

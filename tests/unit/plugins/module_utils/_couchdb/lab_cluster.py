@@ -111,7 +111,9 @@ class Client(object):
 
     def welcome(self):
         cloudant = self.cluster.version == "2.0.0"
-        vendor = {"name": "IBM Cloudant", "version": "1.1.0"} if cloudant else {"name": "The Apache Software Foundation"}
+        vendor = (
+            {"name": "IBM Cloudant", "version": "1.1.0"} if cloudant else {"name": "The Apache Software Foundation"}
+        )
         return {"couchdb": "Welcome", "version": self.cluster.version, "vendor": vendor}
 
     def up(self):
@@ -119,7 +121,10 @@ class Client(object):
         return {"status": status, "code": 200 if status == "ok" else 404}
 
     def membership(self):
-        return {"all_nodes": self.cluster.connected.get(self.name, self.cluster.names), "cluster_nodes": self.cluster.names}
+        return {
+            "all_nodes": self.cluster.connected.get(self.name, self.cluster.names),
+            "cluster_nodes": self.cluster.names,
+        }
 
     def node_name(self):
         return None if self.cluster.version == "2.0.0" else self.name

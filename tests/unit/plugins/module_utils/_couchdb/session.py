@@ -130,7 +130,10 @@ class Normal(object):
         if isinstance(found, dict) and "internal_replication_jobs" in found:
             others = sorted(found.get("distribution", {}))
             found = collections.OrderedDict(
-                [("internal_replication_jobs", 0), ("distribution", collections.OrderedDict((name, {}) for name in others))]
+                [
+                    ("internal_replication_jobs", 0),
+                    ("distribution", collections.OrderedDict((name, {}) for name in others)),
+                ]
             )
         return json.dumps(found, ensure_ascii=False, separators=(",", ":")) + ("\n" if text.endswith("\n") else "")
 

@@ -65,7 +65,10 @@ class HAProxy(requests.Session):
     def csv(self):
         sessions = self.sessions.pop(0) if len(self.sessions) > 1 else self.sessions[0]
         shown = {"maint": "MAINT", "drain": "DRAIN" if self.checks == "UP" else "DOWN", "ready": self.checks}
-        rows = [("influxdb", name, sessions, 9, shown[state], 1, 1, 0, 0, 0, 2) for name, state in sorted(self.states.items())]
+        rows = [
+            ("influxdb", name, sessions, 9, shown[state], 1, 1, 0, 0, 0, 2)
+            for name, state in sorted(self.states.items())
+        ]
         rows.append(("influxdb", "BACKEND", 0, 9, "UP", 1, 1, 0, 0, 0, 1))
         return "# " + "".join(",".join(str(cell) for cell in row) + ",\n" for row in [COLUMNS] + rows)
 
@@ -91,7 +94,10 @@ def ensure(monkeypatch):
         times = [0.0]
         monkeypatch.setattr(statistics.http_session, "new_session", lambda: balancer)
         return server.ensure(
-            dict(PARAMS, state=state, **changes), check_mode, lambda: times[0], lambda pause: times.__setitem__(0, times[0] + pause)
+            dict(PARAMS, state=state, **changes),
+            check_mode,
+            lambda: times[0],
+            lambda pause: times.__setitem__(0, times[0] + pause),
         )
 
     return ask
@@ -100,7 +106,12 @@ def ensure(monkeypatch):
 def test_server_is_drained_and_reenabled(ensure):
     balancer = HAProxy()
     found = ensure(balancer, "drain")
-    assert (found["changed"], found["former"], found["server"]["status"], found["others_up"]) == (True, "ready", "DRAIN", ["data2"])
+    assert (found["changed"], found["former"], found["server"]["status"], found["others_up"]) == (
+        True,
+        "ready",
+        "DRAIN",
+        ["data2"],
+    )
     assert sorted(balancer.asked[0].split("&")) == ["action=drain", "b=influxdb", "s=data1"]
     assert not ensure(balancer, "drain")["changed"]
     found = ensure(balancer, "ready", url="http://lb:8404/stats;csv")

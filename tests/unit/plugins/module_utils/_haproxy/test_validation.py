@@ -25,7 +25,8 @@ def test_unit_provides_environment_arguments_and_directory(tmp_path):
     (tmp_path / "env").write_bytes(b'PORT=80\nEXTRA="-f conf.d -L lb1 -S /run/master.sock"\n')
     shown = (
         "ExecStart={ path=/usr/sbin/haproxy ; argv[]=/usr/sbin/haproxy -Ws -f $CONFIG -p /run/pid $EXTRA ; pid=1 }\n"
-        "Environment=CONFIG=/a.cfg PORT=1\nEnvironmentFiles=%s/env (ignore_errors=yes)\nWorkingDirectory=/srv\n" % tmp_path
+        "Environment=CONFIG=/a.cfg PORT=1\nEnvironmentFiles=%s/env (ignore_errors=yes)\nWorkingDirectory=/srv\n"
+        % tmp_path
     )
     start = service_start("haproxy", "/stage/usr/sbin/haproxy", None, systemctl(shown))
     assert (start.environment["PORT"], start.environment["SITE"], start.directory) == ("80", "east", "/srv")
@@ -34,7 +35,9 @@ def test_unit_provides_environment_arguments_and_directory(tmp_path):
 
 def test_script_start_is_read_from_the_process():
     argv = ["/bin/sh", "-c", "echo; read x", "-q", "-sf", "12", "--", "a", "b"]
-    process = subprocess.Popen(argv, env={"PORT": "80", "HAPROXY_MWORKER_REEXEC": "1"}, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    process = subprocess.Popen(
+        argv, env={"PORT": "80", "HAPROXY_MWORKER_REEXEC": "1"}, stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    )
     try:
         process.stdout.readline()
         start = service_start("haproxy", "/usr/sbin/haproxy", process.pid, systemctl(""))

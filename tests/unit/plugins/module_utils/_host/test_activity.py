@@ -103,7 +103,11 @@ def test_a_trial_server_that_only_logs_times_out(start, tmpdir):
         trial_server(start(LOGS), tmpdir).await_start()
 
 
-COPIES = [sys.executable, "-c", PRELUDE + "for n in range(20): open(os.devnull, 'wb').write(b'x' * (1 << 20)); time.sleep(0.1)"]
+COPIES = [
+    sys.executable,
+    "-c",
+    PRELUDE + "for n in range(20): open(os.devnull, 'wb').write(b'x' * (1 << 20)); time.sleep(0.1)",
+]
 
 
 def test_a_backup_that_copies_outlasts_the_default_timeout():

@@ -22,7 +22,9 @@ FIRST, SECOND = "influxdb-1.3.9-1.4.3", "influxdb-1.4.3-1.8.10"
 def swap(tmpdir, name, run, outcome, stop="ok", **more):
     change_record.save(str(tmpdir))
     tmpdir.ensure_dir("backup", name, "swap")
-    tmpdir.join("swap.json").write(json.dumps(dict(more, id=name, run=run, outcome=outcome, steps=[{"name": "stop", "status": stop}])))
+    tmpdir.join("swap.json").write(
+        json.dumps(dict(more, id=name, run=run, outcome=outcome, steps=[{"name": "stop", "status": stop}]))
+    )
 
 
 def phases(tmpdir):

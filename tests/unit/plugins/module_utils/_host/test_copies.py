@@ -106,5 +106,9 @@ def test_a_path_that_is_a_link_is_backed_up_under_its_own_name(source, tmp_path)
     os.symlink("gone", str(tmp_path / "dangling"))
     paths = [str(tmp_path / name) for name in ("meta", "etc/link", "masked", "dangling")]
     result = node_copies.keep(paths, str(tmp_path / "copies"), None, False)
-    assert [os.path.relpath(entry["path"], str(tmp_path)) for entry in result["files"]] == ["meta/a.conf", "meta/sub dir/b", "etc/link"]
+    assert [os.path.relpath(entry["path"], str(tmp_path)) for entry in result["files"]] == [
+        "meta/a.conf",
+        "meta/sub dir/b",
+        "etc/link",
+    ]
     assert (result["files"][-1]["bytes"], result["files"][-1]["mode"], result["absent"]) == (6, "0640", paths[-1:])

@@ -28,16 +28,14 @@ IN_THE_END = """Errors were encountered while processing:
 
 DPKG = [
     (
-        UNPACKED
-        + """dpkg: error processing archive /var/lib/dbfleet/stage/influxdb_1.8.10-1_amd64.deb (--install):
+        UNPACKED + """dpkg: error processing archive /var/lib/dbfleet/stage/influxdb_1.8.10-1_amd64.deb (--install):
  trying to overwrite '/usr/bin/influx', which is also in package influxdb-client 1.6.7~rc0-1+b13
 dpkg-deb: error: paste subprocess was killed by signal (Broken pipe)
 """,
         "trying to overwrite '/usr/bin/influx', which is also in package influxdb-client 1.6.7~rc0-1+b13",
     ),
     (
-        UNPACKED
-        + """dpkg: dependency problems prevent configuration of influxdb:
+        UNPACKED + """dpkg: dependency problems prevent configuration of influxdb:
  influxdb depends on curl; however:
   Package curl is not installed.
  influxdb depends on tzdata (>= 9999); however:
@@ -50,8 +48,7 @@ dpkg: error processing package influxdb (--install):
         "tzdata on system is 2026b-0+deb12u1; dependency problems - leaving unconfigured",
     ),
     (
-        SET_UP
-        + """Failed to enable unit: Unit file /etc/systemd/system/influxdb.service is masked.
+        SET_UP + """Failed to enable unit: Unit file /etc/systemd/system/influxdb.service is masked.
 dpkg: error processing package influxdb (--install):
  installed influxdb package post-installation script subprocess returned error exit status 1
 """,
@@ -59,8 +56,7 @@ dpkg: error processing package influxdb (--install):
         "script subprocess returned error exit status 1",
     ),
     (
-        PREPARED
-        + """dpkg: error processing archive influxdb_1.8.10-1_amd64.deb (--install):
+        PREPARED + """dpkg: error processing archive influxdb_1.8.10-1_amd64.deb (--install):
  new influxdb package pre-installation script subprocess returned error exit status 7
 """,
         "new influxdb package pre-installation script subprocess returned error exit status 7",
@@ -72,15 +68,13 @@ dpkg: error processing package influxdb (--install):
         "package architecture (armhf) does not match system (amd64)",
     ),
     (
-        UNPACKED
-        + """dpkg: error processing archive influxdb_1.8.10-1_amd64.deb (--install):
+        UNPACKED + """dpkg: error processing archive influxdb_1.8.10-1_amd64.deb (--install):
  cannot copy extracted data for './usr/bin/influxd' to '/usr/bin/influxd.dpkg-new': failed to write (No space left on device)
 """,
         "cannot copy extracted data for './usr/bin/influxd' to '/usr/bin/influxd.dpkg-new': failed to write (No space left on device)",
     ),
     (
-        SET_UP
-        + """Installing new version of config file /etc/influxdb/influxdb.conf ...
+        SET_UP + """Installing new version of config file /etc/influxdb/influxdb.conf ...
 dpkg: error processing package influxdb (--install):
  unable to install '/etc/influxdb/influxdb.conf.dpkg-new' as '/etc/influxdb/influxdb.conf': Device or resource busy
 """,
@@ -128,8 +122,14 @@ KEYWORD = "[ALERT]    (1) : config : parsing [/etc/haproxy/haproxy.cfg:2] : unkn
         ([STARTING, BUSY], BUSY),
         ([STARTING, HARMLESS, BUSY, STARTING], BUSY),
         ([RAFT], RAFT),
-        (["goroutine 1 [running]:", "panic: runtime error: index out of range", "main.main()"], "panic: runtime error: index out of range"),
-        (["[I] 2026-11-21T01:16:58Z text service=store", "[E] 2026-11-21T01:16:59Z disk is gone"], "[E] 2026-11-21T01:16:59Z disk is gone"),
+        (
+            ["goroutine 1 [running]:", "panic: runtime error: index out of range", "main.main()"],
+            "panic: runtime error: index out of range",
+        ),
+        (
+            ["[I] 2026-11-21T01:16:58Z text service=store", "[E] 2026-11-21T01:16:59Z disk is gone"],
+            "[E] 2026-11-21T01:16:59Z disk is gone",
+        ),
         (
             [
                 "[NOTICE]   (1) : haproxy version is 2.6.12-1+deb12u3",
@@ -140,7 +140,11 @@ KEYWORD = "[ALERT]    (1) : config : parsing [/etc/haproxy/haproxy.cfg:2] : unkn
             KEYWORD,
         ),
         (
-            ["[info] 2026-12-17 Preflight check: Asserting Admin Account", "%%%%%%", "  No Admin Account Found, aborting startup.  "],
+            [
+                "[info] 2026-12-17 Preflight check: Asserting Admin Account",
+                "%%%%%%",
+                "  No Admin Account Found, aborting startup.  ",
+            ],
             "No Admin Account Found, aborting startup.",
         ),
         ([STARTING, ""], ""),
@@ -161,7 +165,11 @@ def test_error_line(lines, expected):
             "backup: dial tcp 127.0.0.1:8088: connect: connection refused\n",
             "backup failed: dial tcp 127.0.0.1:8088: connect: connection refused",
         ),
-        ("Using metastore snapshot: /b/meta.00\n", "restore: invalid metadata file\n", "restore: invalid metadata file"),
+        (
+            "Using metastore snapshot: /b/meta.00\n",
+            "restore: invalid metadata file\n",
+            "restore: invalid metadata file",
+        ),
         ("", "lstat /nosuch: no such file or directory\n", "lstat /nosuch: no such file or directory"),
         ("Conversion aborted.\n", "", "Conversion aborted."),
         ("", "", "no message"),

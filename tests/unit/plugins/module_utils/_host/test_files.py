@@ -123,12 +123,16 @@ class TestCopyAndMirror(object):
         assert tree_listing(str(copy)) == tree_listing(str(folder))
         assert os.stat(str(copy / "meta.db")).st_ino == inode
 
-    @pytest.mark.parametrize("change", [
-        lambda path: put(path, "metadatA+", 0o600),
-        lambda path: os.utime(path, (1000, 1000)),
-        lambda path: os.chmod(path, 0o644),
-        os.unlink,
-    ], ids=["size", "time", "mode", "gone"])
+    @pytest.mark.parametrize(
+        "change",
+        [
+            lambda path: put(path, "metadatA+", 0o600),
+            lambda path: os.utime(path, (1000, 1000)),
+            lambda path: os.chmod(path, 0o644),
+            os.unlink,
+        ],
+        ids=["size", "time", "mode", "gone"],
+    )
     def test_a_settled_file_that_was_changed_after_all_is_copied_again(self, folder, tmp_path, change):
         now = time.time()
         os.utime(str(folder / "meta.db"), (now - 100, now - 100))
@@ -147,13 +151,17 @@ class TestCopyAndMirror(object):
         mirror_entry(str(folder / "meta.db"), str(tmp_path / "single"))
         assert get(tmp_path / "single") == "metadata"
 
-    @pytest.mark.parametrize("change", [
-        lambda folder: put(folder / "meta.db", "metadatA", 0o600),
-        lambda folder: os.chmod(str(folder / "meta.db"), 0o644),
-        lambda folder: os.unlink(str(folder / "link")),
-        lambda folder: put(folder / "snapshots" / "2", ""),
-        lambda folder: os.chmod(str(folder / "snapshots"), 0o755),
-    ], ids=["content", "mode", "link", "new file", "folder"])
+    @pytest.mark.parametrize(
+        "change",
+        [
+            lambda folder: put(folder / "meta.db", "metadatA", 0o600),
+            lambda folder: os.chmod(str(folder / "meta.db"), 0o644),
+            lambda folder: os.unlink(str(folder / "link")),
+            lambda folder: put(folder / "snapshots" / "2", ""),
+            lambda folder: os.chmod(str(folder / "snapshots"), 0o755),
+        ],
+        ids=["content", "mode", "link", "new file", "folder"],
+    )
     def test_every_difference_is_seen(self, folder, change):
         before = tree_listing(str(folder))
         change(folder)

@@ -53,7 +53,11 @@ def test_a_start_is_allowed_again_without_a_reload(tmpdir):
 
 
 def test_only_the_files_of_a_live_holder_stay(tmpdir):
-    for name in ("dbfleet-held.conf", "dbfleet-held-99999999.stop.conf", "dbfleet-held-{0}.start.conf".format(os.getppid())):
+    for name in (
+        "dbfleet-held.conf",
+        "dbfleet-held-99999999.stop.conf",
+        "dbfleet-held-{0}.start.conf".format(os.getppid()),
+    ):
         last = tmpdir.ensure(name)
     hold.UnitHold(str(tmpdir), lambda: None).release()
     assert tmpdir.listdir() == [last]

@@ -99,4 +99,6 @@ def test_secrets_are_masked_at_any_depth():
     masked = journal.mask_secrets(data)
     assert masked == {"a": [{"Password": "***", "n": 1}], "my_secret_key": "***", "api-token": "***", "key": "kept"}
     assert data["a"][0]["Password"] == "x"
-    assert json.dumps(journal.entry("r", "p", "note", "", data, 0)["data"], sort_keys=True) == json.dumps(masked, sort_keys=True)
+    assert json.dumps(journal.entry("r", "p", "note", "", data, 0)["data"], sort_keys=True) == json.dumps(
+        masked, sort_keys=True
+    )

@@ -86,7 +86,10 @@ class TestProcesses(object):
 class TestPrograms(object):
     def test_output_goes_to_the_log_and_a_daemon_does_not_hold_the_caller(self, tmp_path):
         log = str(tmp_path / "log")
-        job = launch(["sh", "-c", "echo said; echo complained >&2; sleep 60 & echo $! > {0}; exit 3".format(tmp_path / "pid")], log)
+        job = launch(
+            ["sh", "-c", "echo said; echo complained >&2; sleep 60 & echo $! > {0}; exit 3".format(tmp_path / "pid")],
+            log,
+        )
         assert finish(job, 10) == 3
         assert Log(log).tail(0) == ["said", "complained"]
         os.kill(int((tmp_path / "pid").read_text()), 9)

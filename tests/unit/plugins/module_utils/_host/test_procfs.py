@@ -101,7 +101,11 @@ def test_container_processes_are_skipped_and_their_containers_named(proc):
             os.symlink(namespace, os.path.join(proc.path, str(pid), "ns", "pid"))
     assert [one["pid"] for one in procfs.find("influxd", proc.path)] == [5, 7]
     assert containers.names("influxd", None, proc.path) == ["of process 6"]
-    for group, name in (("/system.slice/docker-{0}.scope", "docker"), ("/docker/{0}", "docker"), ("/m/libpod-{0}.scope/c", "podman")):
+    for group, name in (
+        ("/system.slice/docker-{0}.scope", "docker"),
+        ("/docker/{0}", "docker"),
+        ("/m/libpod-{0}.scope/c", "podman"),
+    ):
         with open(os.path.join(proc.path, "6", "cgroup"), "w") as stream:
             stream.write("0::" + group.format("a" * 64))
         assert containers.names("influxd", lambda argv: Result(0, "/{0}\n".format(argv[2]), ""), proc.path) == [name]

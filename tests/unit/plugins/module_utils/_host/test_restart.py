@@ -41,7 +41,10 @@ class Proc(object):
         os.makedirs(os.path.join(self.folder, "7"))
         self.put("7/cmdline", "\0".join(ARGS) + "\0")
         self.put("7/environ", "PATH=/usr/bin\0LANG=C\0")
-        self.put("7/limits", "Limit   Soft Limit   Hard Limit   Units\nMax open files            65536                65536     files\n")
+        self.put(
+            "7/limits",
+            "Limit   Soft Limit   Hard Limit   Units\nMax open files            65536                65536     files\n",
+        )
 
     def put(self, name, text):
         path = os.path.join(self.folder, name)
@@ -52,7 +55,9 @@ class Proc(object):
     def differs(self, unit=None, files=(), process=None):
         shown = dict(listed(dict(UNIT, **(unit or {}))), EnvironmentFiles=[path[len(self.root) :] for path in files])
         text = "".join("{0}={1}\n".format(key, value) for key in shown for value in shown[key])
-        return restart.differences(shown, dict(PROCESS, **(process or {})), lambda _argv: Result(0, text, ""), self.root)
+        return restart.differences(
+            shown, dict(PROCESS, **(process or {})), lambda _argv: Result(0, text, ""), self.root
+        )
 
 
 def listed(unit):
@@ -66,7 +71,10 @@ def test_a_service_that_would_start_as_it_runs(proc):
 @pytest.mark.parametrize(
     ("unit", "words"),
     [
-        ({"ExecStart": COMMAND.format("-config /etc/influxdb/prod.conf")}, "would start with -config /etc/influxdb/prod.conf"),
+        (
+            {"ExecStart": COMMAND.format("-config /etc/influxdb/prod.conf")},
+            "would start with -config /etc/influxdb/prod.conf",
+        ),
         ({"ExecStart": COMMAND.format("")}, "would start with no arguments"),
         ({"ExecStart": COMMAND.format("-config /etc/influxdb/influxdb.conf -password hush")}, "-password ***"),
         ({"User": "tsdb"}, "runs as user influxdb, and would start as tsdb"),
@@ -85,7 +93,9 @@ def test_unit_changes_since_the_start(proc, unit, words):
     [
         {"User": "", "Group": ""},
         {"LimitNOFILE": "infinity"},
-        {"ExecStart": "{ path=/usr/lib/start.sh ; argv[]=/usr/lib/start.sh ; ignore_errors=no }"},  # calls it in its own way
+        {
+            "ExecStart": "{ path=/usr/lib/start.sh ; argv[]=/usr/lib/start.sh ; ignore_errors=no }"
+        },  # calls it in its own way
     ],
 )
 def test_equivalent_settings_are_not_differences(proc, unit):
@@ -99,7 +109,9 @@ def test_a_binary_that_is_a_script_runs_as_an_argument_of_its_interpreter(proc):
 
 
 def test_environment_files_are_read_as_systemd_does(proc):
-    opts = proc.put("opts", "# INFLUXD_OPTS=-x\nINFLUXD_OPTS=\"-pidfile /run/i.pid\"\nINFLUXDB_HTTP_AUTH_ENABLED='true'\n")
+    opts = proc.put(
+        "opts", "# INFLUXD_OPTS=-x\nINFLUXD_OPTS=\"-pidfile /run/i.pid\"\nINFLUXDB_HTTP_AUTH_ENABLED='true'\n"
+    )
     proc.put("7/cmdline", "\0".join(ARGS + ["-pidfile", "/run/i.pid"]) + "\0")
     proc.put("7/environ", "INFLUXD_OPTS=-pidfile /run/i.pid\0INFLUXDB_HTTP_AUTH_ENABLED=true\0")
     assert proc.differs(files=[opts]) == []
@@ -134,7 +146,9 @@ def test_units_that_cannot_start(unit, expected):
     assert blockers(listed(unit)) == [expected]
 
 
-@pytest.mark.parametrize(("namespace", "expected"), [("host", ["it runs without ProtectSystem of its unit"]), ("own", [])])
+@pytest.mark.parametrize(
+    ("namespace", "expected"), [("host", ["it runs without ProtectSystem of its unit"]), ("own", [])]
+)
 def test_a_sandbox_that_was_loaded_after_the_start(proc, namespace, expected):
     for pid, name in (("1", "host"), ("7", namespace)):
         os.makedirs(os.path.join(proc.folder, pid, "ns"))
@@ -172,7 +186,10 @@ def test_units_that_can_start(unit):
 def test_a_launcher_may_change_a_variable(proc, running, is_edited, expected):
     path = proc.put("default", "GODEBUG=a=1\nexport GOGC=50\n")
     proc.put("7/environ", "GODEBUG=" + running)
-    assert proc.differs({"ExecStart": LAUNCHER}, [path], {"started": os.path.getctime(path) + (-1 if is_edited else 1)}) == expected
+    assert (
+        proc.differs({"ExecStart": LAUNCHER}, [path], {"started": os.path.getctime(path) + (-1 if is_edited else 1)})
+        == expected
+    )
 
 
 def test_a_launcher_may_drop_privileges_and_raise_the_limit(proc):
@@ -195,12 +212,17 @@ def test_files_that_the_server_writes(proc, flag):
     ],
 )
 def test_a_unit_that_was_not_reloaded(proc, line, expected):
-    proc.put("unit", "[Service]\nUser=influxdb\nPrivateTmp=true\nExecStart={0} $INFLUXD_OPTS\n{1}\n".format(" ".join(ARGS), line))
+    proc.put(
+        "unit",
+        "[Service]\nUser=influxdb\nPrivateTmp=true\nExecStart={0} $INFLUXD_OPTS\n{1}\n".format(" ".join(ARGS), line),
+    )
     assert proc.differs({"NeedDaemonReload": "yes", "FragmentPath": "/proc/unit", "PrivateTmp": "yes"}) == expected
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs another user than the file's owner")
-@pytest.mark.parametrize("mode,user,is_denied", [(0o744, "nobody", True), (0o755, "nobody", False), (0o744, "root", False)])
+@pytest.mark.parametrize(
+    "mode,user,is_denied", [(0o744, "nobody", True), (0o755, "nobody", False), (0o744, "root", False)]
+)
 def test_the_units_user_must_be_able_to_execute_its_command(tmpdir, mode, user, is_denied):
     tmpdir.ensure("usr/bin/influxd").chmod(mode)
     found = unit_start.denied(listed(dict(UNIT, User=user)), {"pid": 7, "user": user}, str(tmpdir))
@@ -209,5 +231,10 @@ def test_the_units_user_must_be_able_to_execute_its_command(tmpdir, mode, user, 
 
 def test_start_commands_leave_out_those_that_may_fail():
     optional = "{ path=/bin/rm ; argv[]=/bin/rm /lock ; ignore_errors=yes }"
-    shown = "ExecStartPre={0}\nExecStartPre={1}\nExecStart={2}\nExecStartPost=\n".format(optional, LAUNCHER, COMMAND.format("-config /c"))
-    assert unit_start.start_commands("db", lambda _argv: Result(0, shown, "")) == [["/start.sh"], ["/usr/bin/influxd", "-config", "/c"]]
+    shown = "ExecStartPre={0}\nExecStartPre={1}\nExecStart={2}\nExecStartPost=\n".format(
+        optional, LAUNCHER, COMMAND.format("-config /c")
+    )
+    assert unit_start.start_commands("db", lambda _argv: Result(0, shown, "")) == [
+        ["/start.sh"],
+        ["/usr/bin/influxd", "-config", "/c"],
+    ]

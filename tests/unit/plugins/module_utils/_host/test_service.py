@@ -112,7 +112,9 @@ def test_systemd_queries_only_needed_properties():
 
 @pytest.mark.parametrize("word,enabled", [("enabled", True), ("disabled", False), ("static", None), ("", None)])
 def test_systemd_enabled(word, enabled):
-    assert service(Systemd, Programs({"systemctl is-enabled influxdb": Result(1, word + "\n", "")})).enabled() is enabled
+    assert (
+        service(Systemd, Programs({"systemctl is-enabled influxdb": Result(1, word + "\n", "")})).enabled() is enabled
+    )
 
 
 def test_systemd_forgets_crashes_before_a_start():

@@ -49,7 +49,11 @@ def unmet(monkeypatch):
         (":", {"write": ["./new/log"]}, []),
         ("mkdir d", {"write": ["d/new/log"]}, ["its user nobody cannot write to d"]),
         ("ln -s unmounted d", {"write": ["./d"]}, ["its user nobody cannot write to ./d"]),
-        ("mkdir lost+found; touch a.couch a.bak", {"write": ["."], "suffixes": [".couch"]}, ["its user nobody cannot write to ./a.couch"]),
+        (
+            "mkdir lost+found; touch a.couch a.bak",
+            {"write": ["."], "suffixes": [".couch"]},
+            ["its user nobody cannot write to ./a.couch"],
+        ),
     ],
 )
 def test_files_are_tried_as_the_services_user(unmet, script, needs, expected):
@@ -67,7 +71,9 @@ def test_an_address_that_the_host_no_longer_has(unmet):
 
 
 def test_a_certificate_needs_its_own_key(unmet):
-    create = "openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=x -keyout $n.key -out $n.crt"
+    create = (
+        "openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=x -keyout $n.key -out $n.crt"
+    )
     assert unmet("for n in a b; do " + create + "; done; chmod 644 *", certificate="a.crt", key="a.key") == []
     assert unmet("cat a.key a.crt > both", certificate="both") == []
     assert unmet(":", certificate="b.crt", key="a.key") == ["a.key is not the key of b.crt"]

@@ -27,12 +27,16 @@ ON_DISK = {"AUTH": "false", "TWO": "a b"}
 LOADED = "DropInPaths=/etc/systemd/system/db.service.d/a.conf /etc/systemd/system/db.service.d/b.conf\n"
 
 
-@pytest.mark.parametrize(("state", "expected"), [(LOADED, {"AUTH": "true"}), (LOADED + "NeedDaemonReload=yes", ON_DISK), ("", ON_DISK)])
+@pytest.mark.parametrize(
+    ("state", "expected"), [(LOADED, {"AUTH": "true"}), (LOADED + "NeedDaemonReload=yes", ON_DISK), ("", ON_DISK)]
+)
 def test_the_files_count_if_systemd_has_not_read_them(tmpdir, state, expected):
     for name, text in FILES.items():
         tmpdir.join(name).write(text, ensure=True)
     shown = "Id=db.service\nEnvironment=AUTH=true\nEnvironmentFiles=/etc/default/db (ignore_errors=yes)\n" + state
-    found = at_next_start("db.service", lambda argv: Result(0, "LANG=C\n" if "show-environment" in argv else shown, ""), str(tmpdir))
+    found = at_next_start(
+        "db.service", lambda argv: Result(0, "LANG=C\n" if "show-environment" in argv else shown, ""), str(tmpdir)
+    )
     assert found == dict(expected, LANG="C", FILE="file")
 
 
@@ -43,13 +47,18 @@ def test_the_files_count_if_systemd_has_not_read_them(tmpdir, state, expected):
 def test_systemd_and_init_scripts_read_a_file_differently(tmpdir, shown, version, expected):
     tmpdir.join("default").write("export GOGC=50\n# comment \\\nA='1'\n")
     outputs = {"show": shown, "--version": "systemd {0}".format(version), "show-environment": ""}
-    assert at_next_start("db", lambda argv: Result(0, outputs[argv[1]], ""), str(tmpdir), [str(tmpdir / "default")]) == expected
+    assert (
+        at_next_start("db", lambda argv: Result(0, outputs[argv[1]], ""), str(tmpdir), [str(tmpdir / "default")])
+        == expected
+    )
 
 
 def test_drop_ins_outlast_the_packaged_unit_and_its_file(tmpdir):
     for name, text in FILES.items():
         tmpdir.join(name).write(text, ensure=True)
-    found = with_another_unit("db", lambda argv: Result(0, "Id=db.service" * ("show" in argv), ""), ["TWO"], str(tmpdir))
+    found = with_another_unit(
+        "db", lambda argv: Result(0, "Id=db.service" * ("show" in argv), ""), ["TWO"], str(tmpdir)
+    )
     directory = str(tmpdir / "etc/systemd/system/db.service.d")
     assert found == {"AUTH": ("false", directory + "/b.conf"), "FILE": ("unit", directory + "/a.conf")}
 

@@ -14,7 +14,10 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.urls import 
 @pytest.mark.parametrize(
     ("line", "masked"),
     [
-        ('error="Post http://relay:p@ss@db:9092/write: refused"', 'error="Post http://relay:********@db:9092/write: refused"'),
+        (
+            'error="Post http://relay:p@ss@db:9092/write: refused"',
+            'error="Post http://relay:********@db:9092/write: refused"',
+        ),
         ("to https://token@db and http://db/?p=secret now", "to https://********@db and http://db/?******** now"),
         ("to http://relay:it's\"it@db now", "to http://relay:********@db now"),
         ("listening on http://127.0.0.1:8086/ping", "listening on http://127.0.0.1:8086/ping"),

@@ -82,7 +82,8 @@ def test_requests_share_a_connection_until_the_server_ends_it(serve):
 
 
 @pytest.mark.parametrize(
-    "changes,trusted", [({"ca_path": OWN}, True), ({"ca_path": ANOTHER}, False), ({"validate_certs": False}, True), ({}, False)]
+    "changes,trusted",
+    [({"ca_path": OWN}, True), ({"ca_path": ANOTHER}, False), ({"validate_certs": False}, True), ({}, False)],
 )
 def test_certificate_verification_can_be_disabled(serve, changes, trusted):
     port = serve(1, tls=True)[0]

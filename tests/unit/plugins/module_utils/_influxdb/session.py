@@ -113,7 +113,9 @@ def ask(params):
         told[username] = read_info(client, [], username is not None)
         told[username]["reason"] = _refusal(client)
     for level in LEVELS:
-        options = dict(known, level=level, until="", row_budget=1000, baseline=None, max_differences=20, databases=None, samples=0)
+        options = dict(
+            known, level=level, until="", row_budget=1000, baseline=None, max_differences=20, databases=None, samples=0
+        )
         options["compare_metadata"] = True
         taken = fingerprint(options, connect(options), lambda: NOW)["fingerprint"]
         told[level] = taken

@@ -19,7 +19,14 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influx
 
 RECORDED = os.path.join(files.FIXTURES, "influxdb", "datadir-0.10.3.tar.gz")
 CONVERTED = os.path.join(files.FIXTURES, "influxdb-0.10.3", "datadir-converted.tar.gz")
-SHARDS = ["db_b1/default/1", "db_b1/default/2", "db_b1/default/3", "db_bz1/default/4", "db_bz1/default/5", "db_bz1/default/6"]
+SHARDS = [
+    "db_b1/default/1",
+    "db_b1/default/2",
+    "db_b1/default/3",
+    "db_bz1/default/4",
+    "db_bz1/default/5",
+    "db_bz1/default/6",
+]
 ONE = SHARDS[2]
 
 SUMMARY = """

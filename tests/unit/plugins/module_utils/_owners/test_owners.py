@@ -19,10 +19,18 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._owners.hold impor
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.manager import Rpm
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.policy import Policy
 
-DEB = {"manager": "dpkg", "installed": True, "name": "influxdb", "version": "1.8.10-1", "status": "install ok installed"}
+DEB = {
+    "manager": "dpkg",
+    "installed": True,
+    "name": "influxdb",
+    "version": "1.8.10-1",
+    "status": "install ok installed",
+}
 RPM = dict(DEB, manager="rpm", status="installed")
 SERVICE = {"name": "influxdb", "exists": True, "environment_files": [], "unit_files": []}
-SYSTEM = dict.fromkeys(["/run/systemd/system/x", "/usr/sbin/cron", "/proc/stat", "/etc/debian_version", "/usr/bin/puppet"], "")
+SYSTEM = dict.fromkeys(
+    ["/run/systemd/system/x", "/usr/sbin/cron", "/proc/stat", "/etc/debian_version", "/usr/bin/puppet"], ""
+)
 CONFIG = "/etc/influxdb/influxdb.conf"
 DISABLED = "/var/cache/puppet/state/agent_disabled.lock"
 VERSIONLOCK = {"/etc/dnf/plugins/versionlock.conf": "[main]\nenabled = 1\nlocklist = /locks\n", "/usr/bin/dnf": ""}
@@ -47,11 +55,18 @@ def cron(command, name="job"):
 
 
 def monit(check):
-    return {"/proc/7/cmdline": "/usr/bin/monit\0-c\0/etc/monitrc\0", "/etc/monitrc": "include /m/*", "/m/a": "check process a\n" + check}
+    return {
+        "/proc/7/cmdline": "/usr/bin/monit\0-c\0/etc/monitrc\0",
+        "/etc/monitrc": "include /m/*",
+        "/m/a": "check process a\n" + check,
+    }
 
 
 def pin(version, priority, name="db"):
-    return {"/etc/apt/preferences.d/" + name: "Package: influx*\nPin: version {0}\nPin-Priority: {1}\n".format(version, priority)}
+    return {
+        "/etc/apt/preferences.d/"
+        + name: "Package: influx*\nPin: version {0}\nPin-Priority: {1}\n".format(version, priority)
+    }
 
 
 def no_output(_argv):
@@ -75,7 +90,10 @@ PUPPET = unit("puppet.service", "ExecStart=/usr/bin/puppet agent --no-daemonize"
         ([cron("/usr/bin/chef-client")], ""),
         ([cron("gzip chef-client")], ""),
         ([{"/var/spool/cron/crontabs/root": "@hourly cf-agent\n#@daily chef-client"}], "CFEngine"),
-        ([unit("a.timer"), {"/lib/systemd/system/a.service": "ExecStart=/a", "/a": "ansible-pull -U x"}], "ansible-pull"),
+        (
+            [unit("a.timer"), {"/lib/systemd/system/a.service": "ExecStart=/a", "/a": "ansible-pull -U x"}],
+            "ansible-pull",
+        ),
         ([{"/proc/7/cmdline": "python3\0/usr/bin/salt-minion\0"}], "Salt"),
         ([{"/proc/7/cmdline": "salt-minion\0", "/proc/7/status": "NSpid:\t7\t1\n"}], ""),
         ([{CONFIG: b"# \xff\xc3\xbc\n# Ansible managed"}], "Ansible"),
@@ -95,7 +113,9 @@ PUPPET = unit("puppet.service", "ExecStart=/usr/bin/puppet agent --no-daemonize"
 )
 def test_only_enabled_owners_are_found(tmp_path, files, name):
     put(tmp_path, SYSTEM, *files)
-    assert ", ".join(one["name"] for one in survey.describe(DEB, SERVICE, [], no_output, str(tmp_path))["found"]) == name
+    assert (
+        ", ".join(one["name"] for one in survey.describe(DEB, SERVICE, [], no_output, str(tmp_path))["found"]) == name
+    )
 
 
 ALLOWED = 'Unattended-Upgrade::Origins-Pattern {"origin=Influx*,site=repo.invalid";};'
@@ -143,9 +163,15 @@ def test_the_unattended_version_follows_apt(tmp_path, config, files, version):
     ("files", "command"),
     [
         ([unit("dnf-automatic.timer"), {"/etc/dnf/automatic.conf": "apply_updates = no"}], ""),
-        ([unit("dnf-automatic-install.timer"), {"/etc/dnf/automatic.conf": "upgrade_type=security"}], "dnf -C -q check-update --security"),
+        (
+            [unit("dnf-automatic-install.timer"), {"/etc/dnf/automatic.conf": "upgrade_type=security"}],
+            "dnf -C -q check-update --security",
+        ),
         ([{"/etc/yum/yum-cron.conf": "apply_updates = yes"}], ""),
-        ([{"/etc/yum/yum-cron.conf": "apply_updates=1\nexclude=a", "/var/lock/subsys/yum-cron": ""}], "yum -C -q check-update --exclude=a"),
+        (
+            [{"/etc/yum/yum-cron.conf": "apply_updates=1\nexclude=a", "/var/lock/subsys/yum-cron": ""}],
+            "yum -C -q check-update --exclude=a",
+        ),
         ([cron("yum -y update >/dev/null 2>&1")], "yum -C -q check-update"),
         ([cron("yum -y update openssl")], ""),
     ],
@@ -164,7 +190,14 @@ def execute(root, state, installed, check_mode=False, **params):
     def run(argv):
         return Result(127 if argv[0] != "rpm" else int(argv[-1] != name), version + "\nx86_64\n", "")
 
-    defaults = {"id": "a", "packages": ["influxdb2", "influxdb"], "service": "influxdb", "files": [], "keep": False, "hold": False}
+    defaults = {
+        "id": "a",
+        "packages": ["influxdb2", "influxdb"],
+        "service": "influxdb",
+        "files": [],
+        "keep": False,
+        "hold": False,
+    }
     return handback.execute(dict(defaults, state=state, state_dir=str(root), **params), check_mode, run, str(root))
 
 
@@ -172,7 +205,14 @@ def test_a_resumed_run_reports_the_whole_change_without_values(tmp_path):
     put(tmp_path, {CONFIG: "[http]\na = 1\nb = hunter2\nc = 1", "/etc/default/influxdb": "A=1"})
     execute(tmp_path, "recorded", "influxdb=1.8.10-1")
     assert "hunter" not in (tmp_path / handback.BASELINE).read_text()
-    put(tmp_path, {CONFIG: "[http]\n a=1\nb = hunter3", "/etc/default/influxdb": "# note\nA=1", "/etc/influxdb/config.yml": "d: 1"})
+    put(
+        tmp_path,
+        {
+            CONFIG: "[http]\n a=1\nb = hunter3",
+            "/etc/default/influxdb": "# note\nA=1",
+            "/etc/influxdb/config.yml": "d: 1",
+        },
+    )
     assert not execute(tmp_path, "recorded", "influxdb2=2.7.12-1")["changed"]
     found = execute(tmp_path, "returned", "influxdb2=2.7.12-1")["handback"]
     assert (found["package"], found["version"], found["replaces"]) == ("influxdb2", "2.7.12-1", "influxdb")
@@ -205,7 +245,9 @@ def test_a_file_that_the_package_brought_is_not_handed_back(tmp_path, monkeypatc
     assert [one["path"] for one in execute(tmp_path, "returned", "influxdb=1.12.4-1")["handback"]["files"]] == [CONFIG]
 
 
-@pytest.mark.parametrize(("package", "path"), [(DEB, "/var/lib/dpkg/lock-frontend"), (DEB, "/var/lib/dpkg/lock"), (RPM, "/rpm.lock")])
+@pytest.mark.parametrize(
+    ("package", "path"), [(DEB, "/var/lib/dpkg/lock-frontend"), (DEB, "/var/lib/dpkg/lock"), (RPM, "/rpm.lock")]
+)
 def test_the_holder_of_the_package_lock_is_named(tmp_path, package, path):
     put(tmp_path, SYSTEM, {path: ""})
     lock = str(tmp_path) + path

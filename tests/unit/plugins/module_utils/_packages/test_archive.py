@@ -74,7 +74,9 @@ class Host(object):
 
     def stage_rollback(self):
         archives, wanted = staging.wanted_here("influxdb-cluster", "1.1.2", run=run, binary=self.binary)
-        return staging.obtain([staging.Cache(archives), staging.Installed(archives)], wanted, self.state + "/stage", archives)
+        return staging.obtain(
+            [staging.Cache(archives), staging.Installed(archives)], wanted, self.state + "/stage", archives
+        )
 
     def is_as_before(self):
         return files.tree_listing(str(self.opt)) == self.before and self.manager.installed("") == (OLD, True)
@@ -228,7 +230,11 @@ def test_the_owner_is_the_last_resort_and_privileges_are_dropped(host):
     os.chown(host.binary, 54321, 0)
     assert account_for(host.binary, {"user": "no-such-user", "exec": host.binary}) == (54321, 54321, [])
     assert account_for(host.binary, {"user": None, "exec": host.binary + " run"}).uid == 0
-    assert run_command(["sh", "-c", "id -u; id -G"], account=Account(54321, 54322, [7])).out.split() == ["54321", "54322", "7"]
+    assert run_command(["sh", "-c", "id -u; id -G"], account=Account(54321, 54322, [7])).out.split() == [
+        "54321",
+        "54322",
+        "7",
+    ]
 
 
 @pytest.mark.parametrize("package", ["influxdb", "influxdb2"])

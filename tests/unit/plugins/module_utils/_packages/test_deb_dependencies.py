@@ -64,7 +64,13 @@ replaced: /usr/bin/influx_tsm
 
 
 def package(**changes):
-    made = {"name": "influxdb", "version": "1.8.10-1", "arch": "amd64", "relations": {"Depends": "curl"}, "files": ["/usr/bin/influx"]}
+    made = {
+        "name": "influxdb",
+        "version": "1.8.10-1",
+        "arch": "amd64",
+        "relations": {"Depends": "curl"},
+        "files": ["/usr/bin/influx"],
+    }
     return dict(made, **changes)
 
 
@@ -99,7 +105,9 @@ def test_all_unmet_dependencies_are_reported():
 
 def test_a_displaced_package_is_no_conflict():
     found = deb_dependencies.unmet(package(), ["influxdb-client"], Node(SAID))
-    assert "conflicts with influxdb-client" not in [one["relation"] for one in found] and len(found) == len(PROBLEMS) - 1
+    assert (
+        "conflicts with influxdb-client" not in [one["relation"] for one in found] and len(found) == len(PROBLEMS) - 1
+    )
 
 
 def test_other_dpkg_errors_are_reported():
@@ -136,14 +144,18 @@ def test_a_package_that_others_need():
 dpkg: error processing package influxdb-client (--remove):
  dependency problems - not removing
 """
-    [found] = deb_dependencies.owners(package(), ["influxdb-client: /usr/bin/influx"], Node(removal=Result(1, "", said)))
+    [found] = deb_dependencies.owners(
+        package(), ["influxdb-client: /usr/bin/influx"], Node(removal=Result(1, "", said))
+    )
     assert found["needed"] == "dashboards depends on influxdb-client; dependency problems - not removing"
 
 
 @pytest.mark.skipif(run_command(["dpkg", "--version"]).rc != 0, reason="asks the real dpkg")
 def test_the_real_dpkg():
     relations = {"Depends": "dpkg (>= 1.0), no-such-package-at-all"}
-    asked = package(name="dbfleet-question", arch=run_command(["dpkg", "--print-architecture"]).out.strip(), relations=relations)
+    asked = package(
+        name="dbfleet-question", arch=run_command(["dpkg", "--print-architecture"]).out.strip(), relations=relations
+    )
     assert deb_dependencies.unmet(asked, [], run_command) == [
         {"relation": "depends on no-such-package-at-all", "found": "no-such-package-at-all is not installed"}
     ]

@@ -43,7 +43,10 @@ def test_parse_status(rc, out, installed):
     [
         (LOCKED, True),
         ("dpkg: error: dpkg status database is locked by another process", True),
-        ("E: Unable to acquire the dpkg frontend lock (/var/lib/dpkg/lock-frontend), is another process using it?", True),
+        (
+            "E: Unable to acquire the dpkg frontend lock (/var/lib/dpkg/lock-frontend), is another process using it?",
+            True,
+        ),
         ("dpkg: error processing package influxdb (--install):", False),
     ],
 )
@@ -58,7 +61,9 @@ def dpkg(answers, sleeps=None, run=None):
         asked.append(argv)
         return answers.pop(0) if len(answers) > 1 else answers[0]
 
-    made = Dpkg(install, (sleeps if sleeps is not None else []).append, run or (lambda argv: Result(0, "influxdb\t1.4.3-1", "")))
+    made = Dpkg(
+        install, (sleeps if sleeps is not None else []).append, run or (lambda argv: Result(0, "influxdb\t1.4.3-1", ""))
+    )
     made.asked = asked
     return made
 

@@ -21,6 +21,12 @@ def test_a_file_that_is_a_mount_cannot_be_replaced(tmp_path):
     (tmp_path / "link").symlink_to(tmp_path / "etc" / "influxdb.conf")
     mounts = tmp_path / "mountinfo"
     mounts.write_text(MOUNTS.format(tmp_path))
-    for name, expected in [("etc/influxdb.conf", True), ("with blank", True), ("link", True), ("plain", False), ("missing", False)]:
+    for name, expected in [
+        ("etc/influxdb.conf", True),
+        ("with blank", True),
+        ("link", True),
+        ("plain", False),
+        ("missing", False),
+    ]:
         found = installable.unreplaceable([str(tmp_path / name)], [], str(mounts))
         assert [one["why"] for one in found] == ["mounted"] * expected, name

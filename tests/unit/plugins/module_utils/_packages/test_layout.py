@@ -42,7 +42,10 @@ def vendor(tmp_path_factory):
         base.succeed(run_command(["rpmbuild", "-bb", "--define", "_topdir " + top, top + "/spec"], {"HOME": top}))
         control = "Package: db\nVersion: {0}-1\nArchitecture: all\nMaintainer: x\nDescription: x\n"
         base.write(tree + "/DEBIAN/control", control.format(version))
-        base.write(tree + "/DEBIAN/md5sums", "".join(hashlib.md5(version.encode()).hexdigest() + "  " + one + "\n" for one in regular))
+        base.write(
+            tree + "/DEBIAN/md5sums",
+            "".join(hashlib.md5(version.encode()).hexdigest() + "  " + one + "\n" for one in regular),
+        )
         base.succeed(run_command(["dpkg-deb", "-Zgzip", "-b", tree, top + "/db.deb"]))
         built[version] = {"dpkg": top + "/db.deb", "rpm": "{0}/RPMS/noarch/db-{1}-1.noarch.rpm".format(top, version)}
     return built
@@ -60,8 +63,14 @@ class Host(base.Host):
         self.update("1.0")
 
     def restart(self):
-        self.manager = Dpkg(self.change, None, self.run, self.admin + "/info") if self.kind == "dpkg" else Rpm(self.change, None, self.run)
-        self.manager.root, self.manager.links = self.root, LinkGuard(self.manager, self.state + "/links.json", self.root)
+        self.manager = (
+            Dpkg(self.change, None, self.run, self.admin + "/info")
+            if self.kind == "dpkg"
+            else Rpm(self.change, None, self.run)
+        )
+        self.manager.root, self.manager.links = self.root, LinkGuard(
+            self.manager, self.state + "/links.json", self.root
+        )
 
     def run(self, argv, data=None):
         if argv[0] == "dpkg-divert":
@@ -87,7 +96,11 @@ class Host(base.Host):
             return stream.read()
 
     def assert_intact(self, version):
-        assert [self.read(path) for path in (LINK + "/points", "/opt/db/server", "/opt/db/data.txt")] == ["mine", version, version]
+        assert [self.read(path) for path in (LINK + "/points", "/opt/db/server", "/opt/db/data.txt")] == [
+            "mine",
+            version,
+            version,
+        ]
         assert not [name for name in os.listdir(self.root + "/opt/db") if "dbfleet" in name]
         assert not os.path.exists(self.state + "/links.json") and not self.run(["dpkg-divert", "--list"]).out
 
@@ -99,7 +112,9 @@ def host(request, tmp_path, vendor):
     return made
 
 
-@pytest.mark.parametrize("change,path", [(Host.move, LINK), (Host.move, DATA), (Host.move, "/opt/db/lib"), (Host.unlink, LINK)])
+@pytest.mark.parametrize(
+    "change,path", [(Host.move, LINK), (Host.move, DATA), (Host.move, "/opt/db/lib"), (Host.unlink, LINK)]
+)
 def test_a_changed_path_survives_upgrades_and_a_rebuilt_package(host, change, path):
     assert host.manager.changed_paths("db") == []
     change(host, path)
@@ -146,7 +161,9 @@ def test_a_file_in_place_of_a_link_is_found_and_not_kept(host):
 
 
 def test_only_our_commands_pass_the_lock(host):
-    held = lock.of_dpkg(host.admin) if host.kind == "dpkg" else lock.PackageLock("", host.root + "/var/lib/rpm/.rpm.lock")
+    held = (
+        lock.of_dpkg(host.admin) if host.kind == "dpkg" else lock.PackageLock("", host.root + "/var/lib/rpm/.rpm.lock")
+    )
     other = [host.kind, "-r" if host.kind == "dpkg" else "-e", "db"]
     host.manager.lock = held
     held.acquire()

@@ -17,7 +17,10 @@ VERSIONS = ["1.0-1", "1.0-2", "1.0-10", "1.0-1+deb12u3", "1.0-1+deb12u10", "1.0-
 VERSIONS += ["1.0a-1", "1.0.1-1", "1.00-1", "1.0-1.el8"]
 ASK = {
     "dpkg": lambda first, second: run_command(["dpkg", "--compare-versions", first, "gt", second]).rc == 0,
-    "rpm": lambda first, second: run_command(["rpm", "--eval", '%[ v"{0}" > v"{1}" ]'.format(first, second)]).out.strip() == "1",
+    "rpm": lambda first, second: run_command(
+        ["rpm", "--eval", '%[ v"{0}" > v"{1}" ]'.format(first, second)]
+    ).out.strip()
+    == "1",
 }
 MORE = {"dpkg": ["1.0", "1.0~bookworm"], "rpm": ["1.0-3.el9_3", "1.0-3.el9_5.1", "1.0^git1-1"]}
 

@@ -30,5 +30,7 @@ def test_only_files_of_a_lower_layer_need_space(tmpdir, monkeypatch, mount, bloc
         tmpdir.join(path).write("x" * 100, ensure=True)
     tmpdir.join("mounts").write(("x / overlay rw 0 0\nx {0}/merged " + mount + " 0 0\n").format(tmpdir))
     monkeypatch.setattr(os, "statvfs", lambda path: os.statvfs_result([1, 1, 0, 0, blocks, 0, 0, 0, 0, 0]))
-    found = overlay.shortages([str(tmpdir.join(path)) for path in ("merged", "merged/data")], str(tmpdir.join("mounts")))
+    found = overlay.shortages(
+        [str(tmpdir.join(path)) for path in ("merged", "merged/data")], str(tmpdir.join("mounts"))
+    )
     assert [(one["needed"], one["exact"]) for one in found] == expected

@@ -19,7 +19,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.rebu
 
 WANTED = staging.Wanted("influxdb", "1.4.3", "amd64", None, False)
 MADISON = "  influxdb |    1.4.3-1 | http://mirror.example/influx stable/main amd64 Packages\n"
-CONTROL = "Package: influxdb\nVersion: 1.4.3-1\nArchitecture: amd64\nMaintainer: nobody <n@localhost>\nDescription: test\n"
+CONTROL = (
+    "Package: influxdb\nVersion: 1.4.3-1\nArchitecture: amd64\nMaintainer: nobody <n@localhost>\nDescription: test\n"
+)
 
 pytestmark = pytest.mark.skipif(run_command(["dpkg-deb", "--version"]).rc != 0, reason="needs dpkg-deb")
 
@@ -44,7 +46,11 @@ class Apt(object):
 
 def build(folder, control=CONTROL, conffiles=u"/etc/influxdb/influxdb.conf\n"):
     tree = os.path.join(str(folder), "tree")
-    for path, text in [("DEBIAN/control", control), ("DEBIAN/conffiles", conffiles), ("etc/influxdb/influxdb.conf", "[meta]\n")]:
+    for path, text in [
+        ("DEBIAN/control", control),
+        ("DEBIAN/conffiles", conffiles),
+        ("etc/influxdb/influxdb.conf", "[meta]\n"),
+    ]:
         if text:
             full = os.path.join(tree, path)
             if not os.path.isdir(os.path.dirname(full)):
@@ -67,7 +73,12 @@ def build(folder, control=CONTROL, conffiles=u"/etc/influxdb/influxdb.conf\n"):
 def test_a_package_that_is_offered_is_read_and_not_kept(tmp_path, extra, conffiles, expected):
     apt = Apt(build(tmp_path, CONTROL + extra, conffiles))
     facts = repository.describe_candidate(WANTED, Debs(apt))
-    assert (facts["name"], facts["version"], facts["package_version"], facts["arch"]) == ("influxdb", "1.4.3", "1.4.3-1", "amd64")
+    assert (facts["name"], facts["version"], facts["package_version"], facts["arch"]) == (
+        "influxdb",
+        "1.4.3",
+        "1.4.3-1",
+        "amd64",
+    )
     assert (facts["installed_size"], facts["conffiles"]) == expected
     assert facts["size"] == os.path.getsize(apt.package)
     assert facts["sha256"] == staging.digest_of(apt.package)

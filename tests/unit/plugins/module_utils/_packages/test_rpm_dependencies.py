@@ -44,7 +44,13 @@ class Node(object):
 
 
 def package(**changes):
-    made = {"name": "influxdb", "version": "0:1.4.3-1", "arch": "x86_64", "relations": {"Requires": "nosuch >= 4.2"}, "files": []}
+    made = {
+        "name": "influxdb",
+        "version": "0:1.4.3-1",
+        "arch": "x86_64",
+        "relations": {"Requires": "nosuch >= 4.2"},
+        "files": [],
+    }
     return dict(made, **changes)
 
 
@@ -69,17 +75,23 @@ def test_suse_dependency_names():
 
 def test_a_conflict_declared_by_an_installed_package():
     said = "error: Failed dependencies:\n\tinfluxdb conflicts with (installed) influxdb-data-1.2.0-1.x86_64\n"
-    assert relations(Node(said, rc=1)) == [("conflicts with influxdb-data-1.2.0-1.x86_64", "influxdb-data-1.2.0-1.x86_64 is installed")]
+    assert relations(Node(said, rc=1)) == [
+        ("conflicts with influxdb-data-1.2.0-1.x86_64", "influxdb-data-1.2.0-1.x86_64 is installed")
+    ]
 
 
 def test_other_rpm_errors_are_reported():
     said = "\tpackage influxdb-1.4.3-1.aarch64 is intended for a different architecture\n"
-    assert relations(Node(said, rc=1)) == [("", "package influxdb-1.4.3-1.aarch64 is intended for a different architecture")]
+    assert relations(Node(said, rc=1)) == [
+        ("", "package influxdb-1.4.3-1.aarch64 is intended for a different architecture")
+    ]
 
 
 def test_a_file_of_another_package():
     node = Node(owners="other\ninfluxdb\nfile /x is not owned by any package\n")
-    assert relations(node, files=["/etc/passwd", "/usr/bin/no-such-file"]) == [("conflicts with other", "other has /etc/passwd")]
+    assert relations(node, files=["/etc/passwd", "/usr/bin/no-such-file"]) == [
+        ("conflicts with other", "other has /etc/passwd")
+    ]
 
 
 @pytest.mark.parametrize("installed, status", [((), ""), (("influxdb",), "influxdb-1-1.noarch")])

@@ -73,7 +73,14 @@ def test_write_and_read_round_trip(tmp_path):
     os.symlink("program", str(tmp_path / "link"))
     files.append(rpm_file.File("/usr/bin/link", str(tmp_path / "link"), 0, 0, "root", "root", ""))
     relations = {"Requires": "coreutils, shadow-utils >= 4.1", "Conflicts": "other < 2"}
-    header = dict(rpm_file.relation_tags(relations), NAME="influxdb", VERSION="1.3.9", RELEASE="1", ARCH="x86_64", POSTIN=u"echo \xe4\n")
+    header = dict(
+        rpm_file.relation_tags(relations),
+        NAME="influxdb",
+        VERSION="1.3.9",
+        RELEASE="1",
+        ARCH="x86_64",
+        POSTIN=u"echo \xe4\n",
+    )
     package = str(tmp_path / "made.rpm")
     rpm_file.write(package, header, files)
     about = rpm_file.read_metadata(package)
@@ -81,7 +88,11 @@ def test_write_and_read_round_trip(tmp_path):
     assert about.files == ["/etc/a.conf", "/usr/bin/link", "/usr/bin/program", "/usr/lib/ghost"]
     assert header_of(package)["FILEGROUPNAME"] == ["influxdb", "root", "influxdb", "influxdb"]
     found = {entry.path: (entry.mode & 0o777, entry.content.read()) for entry in rpm_file.entries(archive_of(package))}
-    assert found["/etc/a.conf"] == (0o640, b"/etc/a.conf") and found["/usr/bin/link"][1] == b"program" and "/usr/lib/ghost" not in found
+    assert (
+        found["/etc/a.conf"] == (0o640, b"/etc/a.conf")
+        and found["/usr/bin/link"][1] == b"program"
+        and "/usr/lib/ghost" not in found
+    )
     assert sorted(os.listdir(str(tmp_path))) == ["a.conf", "ghost", "link", "made.rpm", "program"]
 
 
@@ -96,5 +107,7 @@ def test_a_file_that_becomes_shorter_is_detected(tmp_path, monkeypatch):
     monkeypatch.setattr(os, "lstat", longer)
     header = {"NAME": "a", "VERSION": "1", "RELEASE": "1", "ARCH": "noarch"}
     with pytest.raises(ValueError, match="became shorter"):
-        rpm_file.write(str(tmp_path / "made.rpm"), header, [rpm_file.File("/log", str(tmp_path / "log"), 0, 0, "root", "root", "")])
+        rpm_file.write(
+            str(tmp_path / "made.rpm"), header, [rpm_file.File("/log", str(tmp_path / "log"), 0, 0, "root", "root", "")]
+        )
     assert os.listdir(str(tmp_path)) == ["log"]

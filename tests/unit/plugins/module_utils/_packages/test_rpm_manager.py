@@ -50,7 +50,11 @@ class Node(object):
 
 @pytest.mark.parametrize(
     "versions, installed",
-    [([], Installed("", True)), (["1.3.9-1"], Installed("1.3.9-1", True)), (["1.4.3-1", "1.3.9-1"], Installed("1.3.9-1", False))],
+    [
+        ([], Installed("", True)),
+        (["1.3.9-1"], Installed("1.3.9-1", True)),
+        (["1.4.3-1", "1.3.9-1"], Installed("1.3.9-1", False)),
+    ],
 )
 def test_installed(versions, installed):
     assert Node(versions).rpm().installed("influxdb") == installed

@@ -38,7 +38,9 @@ def policy(tmpdir, files, checked=DIGESTS, level=""):
     ],
 )
 def test_a_download_follows_its_repositorys_gpgcheck(tmpdir, main, repository, checked, problem):
-    rules = policy(tmpdir, {"etc/dnf/dnf.conf": "[main]\n" + main, "etc/yum.repos.d/a.repo": "[own]\n" + repository}, checked)
+    rules = policy(
+        tmpdir, {"etc/dnf/dnf.conf": "[main]\n" + main, "etc/yum.repos.d/a.repo": "[own]\n" + repository}, checked
+    )
     rules.require_file(UNSIGNED)
     if problem:
         with pytest.raises(FleetError, match=problem):
@@ -76,5 +78,8 @@ def test_fips_mode_refuses_md5(tmpdir):
     ],
 )
 def test_version_locks(tmpdir, entries, enabled, is_locked):
-    files = {"etc/dnf/plugins/versionlock.conf": "[main]\nenabled={0}".format(enabled), "etc/dnf/plugins/versionlock.list": entries}
+    files = {
+        "etc/dnf/plugins/versionlock.conf": "[main]\nenabled={0}".format(enabled),
+        "etc/dnf/plugins/versionlock.list": entries,
+    }
     assert len(policy(tmpdir, files).locks("influxdb", "1.12.4-1", "x86_64")) == is_locked

@@ -41,7 +41,10 @@ def test_a_package_is_unpacked(node, tmp_path):
     node.packages().unpack(REAL, str(tmp_path / "out"))
     assert os.readlink(str(tmp_path / "out/usr/bin/alias")) == "influxd"
     assert (tmp_path / "out/etc/influxdb/influxdb.conf").read_bytes().startswith(b"[meta]")
-    assert os.stat(str(tmp_path / "out/usr/bin/influxd")).st_mode & 0o777 == os.stat(node.root + "/usr/bin/influxd").st_mode & 0o777
+    assert (
+        os.stat(str(tmp_path / "out/usr/bin/influxd")).st_mode & 0o777
+        == os.stat(node.root + "/usr/bin/influxd").st_mode & 0o777
+    )
     assert os.path.isdir(str(tmp_path / "out/var/lib/influxdb"))
 
 
@@ -57,11 +60,15 @@ def test_the_installed_files_become_a_package_again(node, tmp_path):
     for tag in ("NAME", "EPOCH", "VERSION", "RELEASE", "ARCH", "POSTIN", "POSTINPROG", "LICENSE", "SUMMARY"):
         assert made[tag] == real[tag], tag
     assert rpm_file.Metadata(made).relations == rpm_file.Metadata(real).relations
-    assert node.packages().members(result["path"])["/etc/influxdb/influxdb.conf"] == hashlib.sha256(b"mine\n").hexdigest()
+    assert (
+        node.packages().members(result["path"])["/etc/influxdb/influxdb.conf"] == hashlib.sha256(b"mine\n").hexdigest()
+    )
     assert staging.obtain([source], WANTED, str(tmp_path / "d"), node.packages()) == dict(result, changed=False)
 
 
-@pytest.mark.parametrize("lost, why", [("/usr/bin/influxd", "missing: /usr/bin/influxd"), ("/etc/influxdb/influxdb.conf", None)])
+@pytest.mark.parametrize(
+    "lost, why", [("/usr/bin/influxd", "missing: /usr/bin/influxd"), ("/etc/influxdb/influxdb.conf", None)]
+)
 def test_only_configuration_may_be_missing(node, tmp_path, lost, why):
     os.unlink(node.root + lost)
 

@@ -89,16 +89,20 @@ def test_a_file_is_verified_copied_and_used_again(tmp_path):
     predicted = staging.obtain([source], wanted, dest, REAL, check_mode=True)
     assert not os.path.exists(dest)
     result = staging.obtain([source], wanted, dest, REAL)
-    assert result == predicted == {
-        "changed": True,
-        "path": os.path.join(dest, "influxdb_1.3.9-1_amd64.deb"),
-        "name": "influxdb",
-        "version": "1.3.9-1",
-        "arch": "amd64",
-        "sha256": digest(path),
-        "size": os.path.getsize(path),
-        "source": "file",
-    }
+    assert (
+        result
+        == predicted
+        == {
+            "changed": True,
+            "path": os.path.join(dest, "influxdb_1.3.9-1_amd64.deb"),
+            "name": "influxdb",
+            "version": "1.3.9-1",
+            "arch": "amd64",
+            "sha256": digest(path),
+            "size": os.path.getsize(path),
+            "source": "file",
+        }
+    )
     assert digest(result["path"]) == digest(path)
     assert stat.S_IMODE(os.stat(dest).st_mode) == 0o700
     assert no_leftovers(dest)
@@ -265,7 +269,11 @@ def test_the_repository_is_queried_the_exact_version(tmp_path):
 
 @pytest.mark.parametrize(
     "apt, why",
-    [(Apt(madison=""), "no version"), (Apt(madison=MADISON.replace("1.3.9", "1.3.90")), "1.3.90-1"), (Apt(), "Failed to fetch")],
+    [
+        (Apt(madison=""), "no version"),
+        (Apt(madison=MADISON.replace("1.3.9", "1.3.90")), "1.3.90-1"),
+        (Apt(), "Failed to fetch"),
+    ],
 )
 def test_repository_errors(tmp_path, apt, why):
     with pytest.raises(FleetError) as caught:
@@ -283,7 +291,9 @@ class Dpkg(object):
         self.control = "/var/lib/dpkg/info/influxdb.postinst\n"
         self.listed = "/.\n/etc\n/etc/influxdb\n/etc/influxdb/influxdb.conf\n/etc/logrotate.d\n/etc/logrotate.d/influxdb\n/lib\n/lib/unit\n"
         self.listed += "/usr\n/usr/bin\n/usr/bin/influxd\n/usr/bin/same\n/usr/bin/link\n/usr/bin/pg_config\n"
-        self.listed += "diverted by other to: /usr/bin/pg_config.real\n/usr/share\n/usr/share/doc\n/usr/share/doc/influxdb\n"
+        self.listed += (
+            "diverted by other to: /usr/bin/pg_config.real\n/usr/share\n/usr/share/doc\n/usr/share/doc/influxdb\n"
+        )
         for path in ("/etc/influxdb/influxdb.conf", "/usr/lib/unit", "/usr/bin/pg_config", "/usr/bin/pg_config.real"):
             write(self.root + path, path.encode("ascii"))
         write(self.root + "/etc/influxdb/influxdb.conf", b"mine", 0o640)
@@ -348,7 +358,9 @@ def test_a_directory_that_was_moved_away_is_no_lost_file(tmp_path, machine, know
     machine.listed += "/srv\n/srv/gone\n"
     os.makedirs(machine.root + "/srv/gone")
     if known:
-        write(machine.root + "/var/lib/dpkg/info/influxdb.md5sums", b"90dd2a4b8a4e4c5ab6e2a9a5f1a8e0ad  usr/bin/influxd\n")
+        write(
+            machine.root + "/var/lib/dpkg/info/influxdb.md5sums", b"90dd2a4b8a4e4c5ab6e2a9a5f1a8e0ad  usr/bin/influxd\n"
+        )
         machine.control += "/var/lib/dpkg/info/influxdb.md5sums\n"
     (os.rmdir if os.path.isdir(machine.root + lost) else os.unlink)(machine.root + lost)
     if why is None:
@@ -366,7 +378,9 @@ def test_owners_are_kept(tmp_path, machine):
     os.chown(machine.root + "/etc/influxdb/influxdb.conf", 4321, 1234)
     result = staging.obtain([machine.source()], WANTED, str(tmp_path / "d"), Debs(machine))
     shown = run_command(["dpkg-deb", "-c", result["path"]]).out
-    assert [line for line in shown.splitlines() if "4321/1234" in line and line.endswith("./etc/influxdb/influxdb.conf")]
+    assert [
+        line for line in shown.splitlines() if "4321/1234" in line and line.endswith("./etc/influxdb/influxdb.conf")
+    ]
 
 
 @pytest.mark.parametrize(
@@ -397,7 +411,10 @@ def test_a_package_without_a_list_of_files_is_not_rebuilt(tmp_path, machine, var
 
 def test_a_held_package_can_be_rebuilt(tmp_path, machine):
     machine.status = "hold ok installed"
-    assert staging.obtain([machine.source()], WANTED, str(tmp_path / "d"), Debs(machine), check_mode=True)["source"] == "rebuilt"
+    assert (
+        staging.obtain([machine.source()], WANTED, str(tmp_path / "d"), Debs(machine), check_mode=True)["source"]
+        == "rebuilt"
+    )
 
 
 def test_another_installed_version_is_no_source(tmp_path, machine):
@@ -469,7 +486,11 @@ def test_disk_space_is_required(tmp_path):
 
 
 def test_all_reasons_are_reported(tmp_path):
-    sources = [staging.File(None, None), staging.Cache(Debs(cache=str(tmp_path))), staging.Repository(Debs(Apt(madison="")))]
+    sources = [
+        staging.File(None, None),
+        staging.Cache(Debs(cache=str(tmp_path))),
+        staging.Repository(Debs(Apt(madison=""))),
+    ]
     with pytest.raises(FleetError) as caught:
         staging.obtain(sources, WANTED, str(tmp_path / "d"), None)
     assert list(caught.value.facts["tried"]) == ["file", "cache", "repository"]

@@ -17,10 +17,21 @@ ID = "a" * 64
 RUNNING = {
     "Id": ID,
     "Name": "/db",
-    "Config": {"Hostname": ID[:12], "Env": ["A=1"], "Labels": {"com.docker.compose.version": "1.29.2"}, "Image": "influxdb"},
-    "HostConfig": {"NetworkMode": "n", "PortBindings": {"8086/tcp": [{"HostIp": "", "HostPort": "8086"}]}, "OomKillDisable": None},
+    "Config": {
+        "Hostname": ID[:12],
+        "Env": ["A=1"],
+        "Labels": {"com.docker.compose.version": "1.29.2"},
+        "Image": "influxdb",
+    },
+    "HostConfig": {
+        "NetworkMode": "n",
+        "PortBindings": {"8086/tcp": [{"HostIp": "", "HostPort": "8086"}]},
+        "OomKillDisable": None,
+    },
     "Mounts": [{"Type": "volume", "Name": "data", "Source": "/v/data", "Destination": "/data", "RW": True}],
-    "NetworkSettings": {"Networks": {"n": {"Aliases": [ID[:12], "tsdb"], "IPAddress": "10.0.0.2", "MacAddress": "9e:00:00:00:00:01"}}},
+    "NetworkSettings": {
+        "Networks": {"n": {"Aliases": [ID[:12], "tsdb"], "IPAddress": "10.0.0.2", "MacAddress": "9e:00:00:00:00:01"}}
+    },
     "HostnamePath": "/gone/hostname",
 }
 
@@ -83,7 +94,10 @@ def test_clients_spell_capabilities_differently():
 
 def test_a_directory_is_known_by_its_real_path(tmpdir):
     tmpdir.join("link").mksymlinkto(tmpdir.mkdir("real"))
-    mounts = [{"Type": "bind", "Source": str(tmpdir / name), "Destination": "/data/", "RW": True} for name in ("link", "real", "other")]
+    mounts = [
+        {"Type": "bind", "Source": str(tmpdir / name), "Destination": "/data/", "RW": True}
+        for name in ("link", "real", "other")
+    ]
     link, real, other = [changed(["Mounts"], [mount]) for mount in mounts]
     assert (differing(link, real), differing(link, other)) == ([], ["the mount at /data"])
 
@@ -110,13 +124,18 @@ def test_what_podman_decides_at_the_start_is_no_difference():
     started["Config"]["Annotations"] = {"com.docker.official-images.bashbrew.arch": "amd64"}
     started["HostConfig"]["Ulimits"] = [{"Name": "RLIMIT_NOFILE", "Soft": 1, "Hard": 1}]
     assert differing(created, started) == []
-    with_limit = changed(["Config", "CreateCommand"], started["Config"]["CreateCommand"] + ["--ulimit", "nofile=1"], started)
+    with_limit = changed(
+        ["Config", "CreateCommand"], started["Config"]["CreateCommand"] + ["--ulimit", "nofile=1"], started
+    )
     assert differing(created, with_limit) == ["the setting Ulimits"]
     started["Config"]["CreateCommand"][-2] = "10.0.0.3"
     assert differing(created, started) == ["the option --ip"]
 
 
 def test_only_what_cannot_be_secret_is_public():
-    container = changed(["Config"], {"Env": ["A=s3"], "Labels": {"a": "s3"}, "Cmd": ["s3"], "Healthcheck": {"Test": ["s3"]}, "New": "s3"})
+    container = changed(
+        ["Config"],
+        {"Env": ["A=s3"], "Labels": {"a": "s3"}, "Cmd": ["s3"], "Healthcheck": {"Test": ["s3"]}, "New": "s3"},
+    )
     public = [text for name, text in description.settings(container).items() if description.is_public(name)]
     assert "the volume data" in public and "s3" not in "".join(public)

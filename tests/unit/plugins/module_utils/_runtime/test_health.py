@@ -70,7 +70,12 @@ class Shell:
 
 
 @pytest.mark.parametrize(
-    "argv, code", [(["/bin/sh", "-c", "echo 'exit code 0'; exit 3"], 3), (["/no/such/tool"], 127), (["test", "it's $x", "=", "it's $x"], 0)]
+    "argv, code",
+    [
+        (["/bin/sh", "-c", "echo 'exit code 0'; exit 3"], 3),
+        (["/no/such/tool"], 127),
+        (["test", "it's $x", "=", "it's $x"], 0),
+    ],
 )
 def test_a_check_runs_with_its_exact_words(argv, code):
     assert health_run.run_check(Shell(), "db", health.Check(argv, 30, 30, 0, 3)) == code

@@ -20,7 +20,8 @@ class Podman:
 
 
 @pytest.mark.parametrize(
-    "host_port, is_chosen", [(8086, False), (40001, False), (40011, False), (40002, False), (40003, False), (40004, True)]
+    "host_port, is_chosen",
+    [(8086, False), (40001, False), (40011, False), (40002, False), (40003, False), (40004, True)],
 )
 def test_podman_chose_an_ephemeral_port_that_nothing_names(tmpdir, host_port, is_chosen):
     tmpdir.join("compose.yml").write('ports: ["40002:8086"]')

@@ -19,11 +19,14 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import f
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime import current, engine, launcher, view
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime.layout import Layout
 
-LAYOUT = Layout([{"source": "/srv/db", "target": "/var/lib/db"}, {"source": "/ssd", "target": "/var/lib/db/wal"}], "/run/v")
+LAYOUT = Layout(
+    [{"source": "/srv/db", "target": "/var/lib/db"}, {"source": "/ssd", "target": "/var/lib/db/wal"}], "/run/v"
+)
 
 
 @pytest.mark.parametrize(
-    "inner,outer", [("/var/lib/db", "/srv/db"), ("/var/lib/db/wal/1", "/ssd/1"), ("/var/lib/db2", "/run/v/var/lib/db2"), ("-x", "-x")]
+    "inner,outer",
+    [("/var/lib/db", "/srv/db"), ("/var/lib/db/wal/1", "/ssd/1"), ("/var/lib/db2", "/run/v/var/lib/db2"), ("-x", "-x")],
 )
 def test_paths_are_translated_in_both_directions(inner, outer):
     assert (LAYOUT.host_path(inner), LAYOUT.server_path(outer)) == (outer, inner)
@@ -36,7 +39,9 @@ def test_a_path_in_the_view_can_be_mounted():
 
 def test_the_environment_selects_the_runtime(monkeypatch):
     assert not current.runtime().selection
-    monkeypatch.setenv(current.VARIABLE, current.encode({"name": "db", "engine": "docker", "mounts": [], "root": "/run/v"}))
+    monkeypatch.setenv(
+        current.VARIABLE, current.encode({"name": "db", "engine": "docker", "mounts": [], "root": "/run/v"})
+    )
     assert current.runtime().layout.host_path("/etc") == "/run/v/etc"
 
 
@@ -47,8 +52,16 @@ def test_the_view_follows_the_container_and_never_writes_into_a_mount(tmpdir):
     etc.mkdir("d").join("b.ini").write("image")
     mounted.join("b.ini").write("mine")
     tmpdir.join("single").write("single")
-    outer, inner = {"source": str(mounted), "target": str(etc / "d")}, {"source": str(tmpdir / "single"), "target": str(etc / "d/z.ini")}
-    for mounts, expected in (([outer], ["mine", ""]), ([outer, inner], ["mine", "single"]), ([outer], ["mine", ""]), ([], ["image", ""])):
+    outer, inner = {"source": str(mounted), "target": str(etc / "d")}, {
+        "source": str(tmpdir / "single"),
+        "target": str(etc / "d/z.ini"),
+    }
+    for mounts, expected in (
+        ([outer], ["mine", ""]),
+        ([outer, inner], ["mine", "single"]),
+        ([outer], ["mine", ""]),
+        ([], ["image", ""]),
+    ):
         view.refresh(Layout(mounts, root), os.getpid(), [str(etc)])
         assert [procfs.read_text(root + str(etc / "d" / name)) for name in ("b.ini", "z.ini")] == expected
         assert [one.read() for one in mounted.listdir()] == ["mine"]
@@ -87,14 +100,18 @@ def test_an_engine_that_fails_is_not_a_missing_container(monkeypatch):
 
 
 def test_the_secrets_of_a_container_are_masked(monkeypatch):
-    docker = answering(monkeypatch, 0, '[{"Config": {"Env": ["DB_PASS=admin", "ERL_FLAGS=-setcookie crumb", "A=b"]}}]', "")
+    docker = answering(
+        monkeypatch, 0, '[{"Config": {"Env": ["DB_PASS=admin", "ERL_FLAGS=-setcookie crumb", "A=b"]}}]', ""
+    )
     docker.inspect("container", "db")
     assert docker.mask("admin crumb administrator b") == "*** *** administrator b"
 
 
 def test_a_packaged_file_is_read_within_the_size_limit(tmpdir):
     def read(path, size):
-        return current.runtime().packaged_text(str(tmpdir / "p"), path, lambda *_paths: tmpdir.ensure("p.unpacked/a.ini").write("x" * size))
+        return current.runtime().packaged_text(
+            str(tmpdir / "p"), path, lambda *_paths: tmpdir.ensure("p.unpacked/a.ini").write("x" * size)
+        )
 
     assert (read("/a.ini", 2), read("/missing.ini", 2)) == ("xx", "")
     with pytest.raises(FleetError, match="4 MiB"):

@@ -76,7 +76,14 @@ class Node:
     def __init__(self, directory):
         self.container = FakeContainer()
         self.directory = directory
-        self.params = {"url": None, "service": "dbfleet-none", "backup_dir": str(directory), "announced": [], "target": None, "accept": []}
+        self.params = {
+            "url": None,
+            "service": "dbfleet-none",
+            "backup_dir": str(directory),
+            "announced": [],
+            "target": None,
+            "accept": [],
+        }
 
     def record(self, product=Product, **options):
         baseline.record(product, dict(self.params, **options), False)
@@ -195,7 +202,9 @@ def test_a_node_out_of_service_may_fail_its_check(node):
     assert (node.finding_ids(InMaintenance), node.finding_ids()) == ([], ["health-failed"])
 
 
-@pytest.mark.parametrize("status, expected", [("healthy", []), ("unhealthy", ["health-failed"]), ("starting", ["verification-partial"])])
+@pytest.mark.parametrize(
+    "status, expected", [("healthy", []), ("unhealthy", ["health-failed"]), ("starting", ["verification-partial"])]
+)
 def test_the_engines_verdict_counts_if_it_cannot_run_the_check(node, status, expected):
     node.container.check("true")
     node.record()
@@ -211,7 +220,11 @@ def test_a_baseline_without_the_container_is_compared_in_the_rest(node):
     node.record(Released)
     node.container.check("false")
     result = node.compare()
-    assert (result["objection"], result["compared"], result["not_compared"]) == ("", ["jobs"], ["container", "published", "health"])
+    assert (result["objection"], result["compared"], result["not_compared"]) == (
+        "",
+        ["jobs"],
+        ["container", "published", "health"],
+    )
     node.record()
     assert node.compare(Released)["not_compared"] == []
 
@@ -228,7 +241,11 @@ def test_a_rollback_keeps_the_owners_changes_since_a_verified_upgrade(node, is_v
 
 @pytest.mark.parametrize(
     "before, after, expected",
-    [(rule.ANSWERS, "does not resolve", ["clients-cut-off"]), ("does not resolve", "no answer", []), (None, "no answer", [])],
+    [
+        (rule.ANSWERS, "does not resolve", ["clients-cut-off"]),
+        ("does not resolve", "no answer", []),
+        (None, "no answer", []),
+    ],
 )
 def test_only_a_name_that_answered_before_can_object(before, after, expected):
     differences = rule.differences({"reachable": {"db": before} if before else {}}, {"reachable": {"db": after}})

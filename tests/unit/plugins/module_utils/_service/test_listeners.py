@@ -50,7 +50,9 @@ def test_ports_that_the_kernel_chose_have_no_number(tmp_path):
     }
 
 
-@pytest.mark.parametrize(("answer", "expected"), [(HANDSHAKE_FAILURE, ALERT), (b"", FAILS), (b"HTTP/1.1 400 Bad\r\n\r\n", OFF)])
+@pytest.mark.parametrize(
+    ("answer", "expected"), [(HANDSHAKE_FAILURE, ALERT), (b"", FAILS), (b"HTTP/1.1 400 Bad\r\n\r\n", OFF)]
+)
 def test_a_tls_alert_differs_from_a_closed_connection(answer, expected):
     def serve():
         with contextlib.closing(server.accept()[0]) as connection:

@@ -67,7 +67,9 @@ def resolving(addresses):
             rest = rest[1 + rest[0] :]
         known = addresses.get(".".join(labels), [])
         records = [b"\xc0\x0c" + struct.pack(">HHIH", 1, 1, 60, 4) + socket.inet_aton(address) for address in known]
-        server.sendto(query[:2] + struct.pack(">5H", 0x8000, 1, len(records), 0, 0) + query[12:] + b"".join(records), client)
+        server.sendto(
+            query[:2] + struct.pack(">5H", 0x8000, 1, len(records), 0, 0) + query[12:] + b"".join(records), client
+        )
 
     return handle
 
@@ -82,13 +84,22 @@ def test_a_proxy_that_only_accepts_is_no_answer(serve, response, expected):
 
 
 def test_each_name_must_lead_to_the_containers_own_address(serve, monkeypatch):
-    addresses = {"db": ["127.0.0.9", "127.0.0.1"], "first": ["127.0.0.9"], "first.net": ["127.0.0.1"], "taken": ["127.0.0.9"]}
+    addresses = {
+        "db": ["127.0.0.9", "127.0.0.1"],
+        "first": ["127.0.0.9"],
+        "first.net": ["127.0.0.1"],
+        "taken": ["127.0.0.9"],
+    }
     addresses["taken.net"] = addresses["taken"]
     monkeypatch.setattr(reachability, "DOCKER_DNS", "127.0.0.1")
     monkeypatch.setattr(dns, "PORT", serve(socket.SOCK_DGRAM, resolving(addresses)))
     port = serve(socket.SOCK_STREAM, responding(b"HTTP/1.0 204 OK\r\n\r\n"))
     endpoint = {"IPAddress": "127.0.0.1", "Aliases": ["first", "taken", "lost", "a" * 12]}
-    owner = {"Id": "a" * 64, "Name": "/db", "NetworkSettings": {"Networks": {"net": endpoint, "bridge": endpoint, "none": {}}}}
+    owner = {
+        "Id": "a" * 64,
+        "Name": "/db",
+        "NetworkSettings": {"Networks": {"net": endpoint, "bridge": endpoint, "none": {}}},
+    }
     assert reachability.on_networks(reachability.Api(port, "/", False), "docker", owner) == {
         "port {0} on the network bridge".format(port): ANSWERS,
         "port {0} on the network net".format(port): ANSWERS,
@@ -99,12 +110,21 @@ def test_each_name_must_lead_to_the_containers_own_address(serve, monkeypatch):
     }
 
 
-@pytest.mark.parametrize("resolver, bind_error, is_asked", [("127.0.0.1", "", True), ("127.0.0.10", "", False), ("127.0.0.1", "no", False)])
-def test_podmans_gateway_is_asked_only_if_it_is_the_engines_dns(serve, monkeypatch, tmpdir, resolver, bind_error, is_asked):
+@pytest.mark.parametrize(
+    "resolver, bind_error, is_asked", [("127.0.0.1", "", True), ("127.0.0.10", "", False), ("127.0.0.1", "no", False)]
+)
+def test_podmans_gateway_is_asked_only_if_it_is_the_engines_dns(
+    serve, monkeypatch, tmpdir, resolver, bind_error, is_asked
+):
     monkeypatch.setattr(reachability, "bind_error", lambda _address: bind_error)
     monkeypatch.setattr(dns, "PORT", serve(socket.SOCK_DGRAM, resolving({"db": ["127.0.0.1"]})))
     api = reachability.Api(serve(socket.SOCK_STREAM, responding(b"HTTP/1.0 204 OK\r\n\r\n")), "/", False)
     tmpdir.join("resolv.conf").write("nameserver {0}\n".format(resolver))
     networks = {"net": {"IPAddress": "127.0.0.1", "Gateway": "127.0.0.1"}}
-    owner = {"Id": "a" * 64, "Name": "db", "ResolvConfPath": str(tmpdir.join("resolv.conf")), "NetworkSettings": {"Networks": networks}}
+    owner = {
+        "Id": "a" * 64,
+        "Name": "db",
+        "ResolvConfPath": str(tmpdir.join("resolv.conf")),
+        "NetworkSettings": {"Networks": networks},
+    }
     assert ('the name "db" on the network net' in reachability.on_networks(api, "podman", owner)) == is_asked

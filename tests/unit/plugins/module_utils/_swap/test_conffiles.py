@@ -29,7 +29,8 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.rpm.rebu
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.conffiles import ConffileGuard
 
 pytestmark = pytest.mark.skipif(
-    os.geteuid() != 0 or any(run_command([tool, "--version"]).rc for tool in ("dpkg", "rpmbuild")), reason="needs root, dpkg and rpmbuild"
+    os.geteuid() != 0 or any(run_command([tool, "--version"]).rc for tool in ("dpkg", "rpmbuild")),
+    reason="needs root, dpkg and rpmbuild",
 )
 
 NAMES = ["db"]
@@ -84,9 +85,15 @@ def vendor(tmp_path_factory):
         write(tree + "/opt/db", version)
         for name in FILES:
             write(tree + "/etc/db/" + name, "constant" if name == "constant" else default)
-        write(top + "/spec", SPEC.format(version, tree) + "".join('{1} "/etc/db/{0}"\n'.format(*one) for one in FILES.items()))
+        write(
+            top + "/spec",
+            SPEC.format(version, tree) + "".join('{1} "/etc/db/{0}"\n'.format(*one) for one in FILES.items()),
+        )
         succeed(run_command(["rpmbuild", "-bb", "--define", "_topdir " + top, top + "/spec"], {"HOME": top}))
-        write(tree + "/DEBIAN/control", "Package: db\nVersion: {0}-1\nArchitecture: all\nMaintainer: x\nDescription: x\n".format(version))
+        write(
+            tree + "/DEBIAN/control",
+            "Package: db\nVersion: {0}-1\nArchitecture: all\nMaintainer: x\nDescription: x\n".format(version),
+        )
         write(tree + "/DEBIAN/md5sums", hashlib.md5(version.encode("ascii")).hexdigest() + "  opt/db\n")
         write(tree + "/DEBIAN/conffiles", "".join("/etc/db/{0}\n".format(name) for name in FILES))
         succeed(run_command(["dpkg-deb", "-Zgzip", "-b", tree, top + "/db.deb"], {"SOURCE_DATE_EPOCH": "1500000000"}))
@@ -134,7 +141,9 @@ class Host(object):
         self.manager.install(self.vendor[version])
 
     def stage(self, source, version):
-        return staging.obtain([source], staging.Wanted("db", version + "-1", "all", None, False), self.state + "/stage", self.archives)
+        return staging.obtain(
+            [source], staging.Wanted("db", version + "-1", "all", None, False), self.state + "/stage", self.archives
+        )
 
     def rebuild(self):
         return self.stage(staging.Installed(self.archives), "1.0")
@@ -150,7 +159,10 @@ class Host(object):
         finally:
             rpm_file.pack_header, rebuild.REBUILT_FIELD = pack, field
             del records.substitutes
-        write_json(path + ".json", {key: value for key, value in read_json(path + ".json").items() if key != staging.KEEPS_EDITS})
+        write_json(
+            path + ".json",
+            {key: value for key, value in read_json(path + ".json").items() if key != staging.KEEPS_EDITS},
+        )
         return path
 
     def taint(self):
@@ -184,7 +196,10 @@ class Host(object):
         return {name: self.read(name) for name in FILES}
 
     def unprotected(self):
-        return sorted(os.path.basename(path) for path in installed.unprotected_conffiles([], self.state, self.run, self.root).get("db", []))
+        return sorted(
+            os.path.basename(path)
+            for path in installed.unprotected_conffiles([], self.state, self.run, self.root).get("db", [])
+        )
 
 
 @pytest.fixture(params=["dpkg", "rpm"])
@@ -196,7 +211,11 @@ def host(request, tmp_path, vendor):
 @pytest.mark.parametrize("source", ["rebuilt", "tainting", "vendor"])
 def test_edits_stay_protected_after_a_rollback(host, source, displace):
     before = host.contents()
-    package = {"rebuilt": lambda: host.rebuild()["path"], "tainting": host.rebuild_tainting, "vendor": lambda: host.vendor["1.0"]}[source]()
+    package = {
+        "rebuilt": lambda: host.rebuild()["path"],
+        "tainting": host.rebuild_tainting,
+        "vendor": lambda: host.vendor["1.0"],
+    }[source]()
     host.upgrade(displace)
     host.rollback(package)
     assert (host.contents(), host.unprotected()) == (before, [])
@@ -221,7 +240,11 @@ def test_only_dpkg_writes_to_its_database(host):
         return result
 
     def state():
-        return sorted((top, name, os.stat(os.path.join(top, name)).st_mtime) for top, _below, names in os.walk(database) for name in names)
+        return sorted(
+            (top, name, os.stat(os.path.join(top, name)).st_mtime)
+            for top, _below, names in os.walk(database)
+            for name in names
+        )
 
     host.manager._install = watched
     host.upgrade()
@@ -248,7 +271,12 @@ def test_a_manual_rollback_keeps_edits_marked(host):
     host.manager.install(package)
     assert (host.contents(), host.unprotected(), host.read("ghost")) == (before, [], "generated")
     host.update("2.0")
-    assert [host.read(name) for name in ("edited", "linked", "sub/deleted", "unedited")] == ["mine", "mine", None, "new"]
+    assert [host.read(name) for name in ("edited", "linked", "sub/deleted", "unedited")] == [
+        "mine",
+        "mine",
+        None,
+        "new",
+    ]
 
 
 def test_changes_after_staging_and_after_the_upgrade_are_respected(host):

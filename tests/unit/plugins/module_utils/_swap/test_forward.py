@@ -236,7 +236,9 @@ class Host(object):
     # packages, processes, answers
 
     def installed(self, name):
-        return Installed(self.version, self.intact) if name == "influxdb" else Installed(self.others.get(name, ""), True)
+        return (
+            Installed(self.version, self.intact) if name == "influxdb" else Installed(self.others.get(name, ""), True)
+        )
 
     def fields(self, path):
         text = self.get(os.path.relpath(path, self.folder))
@@ -323,8 +325,12 @@ def host(tmp_path, monkeypatch):
 def watched(made, monkeypatch):
     """The host, with each change of a file an effect."""
     monkeypatch.setattr(site, "CLOCK_SLACK", 0.0)
-    monkeypatch.setattr(os, "fsync", lambda descriptor: None)  # as slow as the disk, and nothing here can tell the difference
-    monkeypatch.setattr(procfs, "find", lambda program, proc="/proc": [])  # the processes of this machine are none of the host's
+    monkeypatch.setattr(
+        os, "fsync", lambda descriptor: None
+    )  # as slow as the disk, and nothing here can tell the difference
+    monkeypatch.setattr(
+        procfs, "find", lambda program, proc="/proc": []
+    )  # the processes of this machine are none of the host's
     for name in ("replace_file", "remove_file", "copy_entry", "copy_settled", "_mirror"):
         monkeypatch.setattr(host_files, name, counted(made, name, getattr(host_files, name)))
     monkeypatch.setattr(copies, "write_json", counted(made, "write_json", copies.write_json))
@@ -351,9 +357,23 @@ def request_for(host, **changes):
         FileSpec(host.path("stage", "influxdb.conf"), host.path("etc", "influxdb.conf"), None, None, None, None),
         FileSpec(host.path("stage", "extra.conf"), host.path("etc", "extra.conf"), None, None, 0o600, None),
     ]
-    values = {"id": "influxdb-1.3.9-1.4.3", "state": "swapped", "run": "run", "package": package(host, NEW), "files": files}
+    values = {
+        "id": "influxdb-1.3.9-1.4.3",
+        "state": "swapped",
+        "run": "run",
+        "package": package(host, NEW),
+        "files": files,
+    }
     values.update(rollback_package=package(host, OLD), keep=[host.path("meta")])
-    values.update(rollback="auto", stop_first=False, serving=True, put_back="if_needed", directories=[], keep_unit=False, left_by_new=[])
+    values.update(
+        rollback="auto",
+        stop_first=False,
+        serving=True,
+        put_back="if_needed",
+        directories=[],
+        keep_unit=False,
+        left_by_new=[],
+    )
     values.update(displaced=[], preserve=[], rollback_files=[], roll_forward=False)
     values.update(changes)
     return Request(**values)
@@ -376,7 +396,9 @@ def call_for(host, request, data=(), hooks=None):
     store = CountedStore(host, request.id)
     log, service_log = Log(host.path("swap.log")), Log(host.path("service.log"))
     times = (time.time, host.clock, host.sleep)
-    node = Node(host, host, host, probes[0], probes[1], log, service_log, host.run_command, lambda job, limit: 0, *times)
+    node = Node(
+        host, host, host, probes[0], probes[1], log, service_log, host.run_command, lambda job, limit: 0, *times
+    )
     return Call(request, node, store, lambda action, log: action(), data, hooks=hooks)
 
 
@@ -461,8 +483,25 @@ class TestSwapped(object):
     def test_everything_is_done_in_order_and_measured(self, host):
         result = swap(host)
         assert_new(host)
-        assert (result["outcome"], result["changed"], result["finished"], result["error"]) == ("swapped", True, True, "")
-        order = ["look", "verify", "keep_files", "install", "place_files", "reload", "stop", "copy_keep", "start", "ready", "stay"]
+        assert (result["outcome"], result["changed"], result["finished"], result["error"]) == (
+            "swapped",
+            True,
+            True,
+            "",
+        )
+        order = [
+            "look",
+            "verify",
+            "keep_files",
+            "install",
+            "place_files",
+            "reload",
+            "stop",
+            "copy_keep",
+            "start",
+            "ready",
+            "stay",
+        ]
         assert names(result) == order
         assert result["served_by_new"] is True and result["notes"] == []
         assert result["kept"]["files"] == [host.path("etc/influxdb.conf"), os.path.realpath(host.path("meta"))]
@@ -493,11 +532,15 @@ class TestSwapped(object):
         os.unlink(host.path("state", "swap.json"))
         assert swap(host)["outcome"] == "unchanged"
 
-    @pytest.mark.parametrize("change", [
-        lambda host: setattr(host, "replaced", True),
-        lambda host: setattr(host, "began", host.began - 1000),
-        lambda host: setattr(host, "running", OLD),
-    ], ids=["its program was replaced", "it is older than its files", "it is the old release"])
+    @pytest.mark.parametrize(
+        "change",
+        [
+            lambda host: setattr(host, "replaced", True),
+            lambda host: setattr(host, "began", host.began - 1000),
+            lambda host: setattr(host, "running", OLD),
+        ],
+        ids=["its program was replaced", "it is older than its files", "it is the old release"],
+    )
     def test_without_a_record_a_process_that_is_not_the_new_one_is_restarted(self, host, change):
         swap(host)
         os.unlink(host.path("state", "swap.json"))
@@ -547,7 +590,14 @@ class TestSwapped(object):
         swap(host)
         host.put("etc/influxdb.conf", "edited by hand", 0o640)
         result = swap(host)
-        assert result["outcome"] == "swapped" and names(result)[2:] == ["place_files", "reload", "stop", "start", "ready", "stay"]
+        assert result["outcome"] == "swapped" and names(result)[2:] == [
+            "place_files",
+            "reload",
+            "stop",
+            "start",
+            "ready",
+            "stay",
+        ]
         assert_new(host)
         assert "edited by hand" in texts_below(result["kept"]["dir"])
         assert "old" in texts_below(result["kept"]["dir"])
@@ -572,7 +622,13 @@ class TestSwapped(object):
         host.restart_on_install = True
         result = swap(host, stop_first=True)
         assert names(result)[2:] == ["keep_files", "copy_ahead", "stop"] + [
-            "copy_keep", "install", "place_files", "reload", "start", "ready", "stay"
+            "copy_keep",
+            "install",
+            "place_files",
+            "reload",
+            "start",
+            "ready",
+            "stay",
         ]
         assert result["notes"] == [] and host.pid == 2
         assert_new(host)
@@ -698,7 +754,13 @@ class TestFailure(object):
         host.behaviour[NEW] = CRASHES
         result = swap(host, rollback="manual")
         assert result["outcome"] == "failed" and host.version == NEW + "-1"
-        for words in ("influxdb 1.4.3-1 is installed", "not running", "not as before", host.path("state"), "dbfleet.upgrade.recover"):
+        for words in (
+            "influxdb 1.4.3-1 is installed",
+            "not running",
+            "not as before",
+            host.path("state"),
+            "dbfleet.upgrade.recover",
+        ):
             assert words in result["error"]
         assert swap(host, state="restored")["outcome"] == "restored"
         assert_old(host)
@@ -892,7 +954,11 @@ class TestServiceState(object):
             where = list(host.calls)
             for state, conf in (("swapped", "new"), ("restored", "old")):
                 assert swap(host, state=state)["outcome"] in (state, "unchanged"), where
-                assert (host.get("etc/influxdb.service"), host.get("etc/influxdb.conf")) == ("ours", conf), (at, state, where[-3:])
+                assert (host.get("etc/influxdb.service"), host.get("etc/influxdb.conf")) == ("ours", conf), (
+                    at,
+                    state,
+                    where[-3:],
+                )
             if not was_killed:
                 break
 
@@ -967,7 +1033,10 @@ class TestLeftByNew(object):
                 os.mkdir(host.path(self.LEFT))
 
         host._run_process = add
-        return {"left_by_new": [{"folder": host.path("meta"), "pattern": "*/_series"}], "keep": [host.path("meta/meta.db")]}
+        return {
+            "left_by_new": [{"folder": host.path("meta"), "pattern": "*/_series"}],
+            "keep": [host.path("meta/meta.db")],
+        }
 
     def seen_by_old(self, host):
         """Whether the directory was there when the old release started."""
@@ -1014,7 +1083,10 @@ class TestStability(object):
     def test_a_service_stuck_in_starting_is_rolled_back(self, host):
         host.never_said_up = (NEW,)
         result = swap(host)
-        assert result["outcome"] == "restored" and "the server responded, but the service manager still reports" in result["error"]
+        assert (
+            result["outcome"] == "restored"
+            and "the server responded, but the service manager still reports" in result["error"]
+        )
         assert host.running == OLD and not host.patient
 
     def test_an_exit_after_the_first_response_is_rolled_back(self, host):
@@ -1038,7 +1110,9 @@ class TestStability(object):
 
         host.answer = slowly
         result = swap(host)
-        assert result["outcome"] == "swapped" and "/etc/more.conf raises the unit's start timeout" in result["notes"][-1]
+        assert (
+            result["outcome"] == "swapped" and "/etc/more.conf raises the unit's start timeout" in result["notes"][-1]
+        )
 
     def test_the_extended_start_timeout_is_temporary(self, host):
         start, patient = host.start, []
@@ -1191,7 +1265,12 @@ class TestTodaysFiles(object):
             os.mkdir(str(tmp_path / str(at)))
             with monkeypatch.context() as patch:
                 host = watched(Host(str(tmp_path / str(at))), patch)
-                options = {"files": [], "keep": [], "stop_first": True, "preserve": [host.path("etc"), host.path("default")]}
+                options = {
+                    "files": [],
+                    "keep": [],
+                    "stop_first": True,
+                    "preserve": [host.path("etc"), host.path("default")],
+                }
                 if state == "restored":
                     swap(host, **options)
                 host.put("etc/influxdb.conf", "today")
@@ -1273,7 +1352,12 @@ REFUSALS = [
     ("no source", lambda host: remove(host, "stage/extra.conf"), {}, "extra.conf"),
     ("nothing to keep", lambda host: None, {"keep": ["/nonexistent/meta"]}, "/nonexistent/meta cannot be backed up"),
     ("renamed while it runs", lambda host: None, {"put_back": "always"}, "stop_first is not set"),
-    ("a mount point", lambda host: None, {"put_back": "always", "stop_first": True, "keep": ["/proc"]}, "/proc is a mount point"),
+    (
+        "a mount point",
+        lambda host: None,
+        {"put_back": "always", "stop_first": True, "keep": ["/proc"]},
+        "/proc is a mount point",
+    ),
     ("not running", lambda host: setattr(host, "running", ""), {}, "is not running"),
     ("not serving", lambda host: host.behaviour.update({OLD: MUTE}), {}, "the old version is not ready"),
     ("another version", lambda host: setattr(host, "version", "1.2.0-1"), {}, "1.2.0-1 is installed"),
@@ -1409,7 +1493,9 @@ class TestConcurrent(object):
     def lock(self, host, **holder):
         store = Store(host.path("state"), "influxdb-1.3.9-1.4.3")
         os.mkdir(store.directory)
-        assert store.lock.take(dict({"id": "influxdb-1.3.9-1.4.3", "state": "swapped", "run": "theirs", "pid": 1}, **holder))
+        assert store.lock.take(
+            dict({"id": "influxdb-1.3.9-1.4.3", "state": "swapped", "run": "theirs", "pid": 1}, **holder)
+        )
         return store
 
     @pytest.mark.parametrize("holder", [{"id": "other"}, {"state": "restored"}])
@@ -1660,4 +1746,6 @@ class TestKilled(object):
             killed_swap(host, at)
         result = swap(host)
         assert (result["outcome"], result["changed"], result["downtime"]) == ("swapped", True, None)
-        assert names(result, "running") == [] and result["notes"][-1].startswith("resumed after an interruption in step")
+        assert names(result, "running") == [] and result["notes"][-1].startswith(
+            "resumed after an interruption in step"
+        )

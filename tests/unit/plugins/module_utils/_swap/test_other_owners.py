@@ -77,7 +77,8 @@ def test_the_lock_is_held_at_the_stop_and_not_needed_without_work(host):
 
 
 @pytest.mark.parametrize(
-    "pid,age,is_held", [(os.getpid(), 0, True), (os.getpid(), 10**7, False), (99999999, 0, False), ("", 0, False)],
+    "pid,age,is_held",
+    [(os.getpid(), 0, True), (os.getpid(), 10**7, False), (99999999, 0, False), ("", 0, False)],
     ids=["alive", "reused", "ended", "empty"],
 )
 def test_the_pid_file_of_yum_counts_while_its_process_lives(tmpdir, pid, age, is_held):

@@ -21,7 +21,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import runti
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap import test_forward as swaps
 
 host = swaps.host
-CRASH = "lvl=error msg=other\nfatal error: fault\n[signal SIGBUS: bus error]\n\n" + "runtime.throw()\n\tpanic.go:1\n" * 50
+CRASH = (
+    "lvl=error msg=other\nfatal error: fault\n[signal SIGBUS: bus error]\n\n" + "runtime.throw()\n\tpanic.go:1\n" * 50
+)
 
 
 def test_the_runtime_directory_is_restored_and_the_pid_file_only_for_its_process(host, tmpdir, monkeypatch):
@@ -80,12 +82,17 @@ def test_a_crash_behind_a_waiting_start_script_ends_the_wait(host):
     assert "the server process exited during startup" in result["error"] and "is not running" in result["error"]
 
 
-@pytest.mark.parametrize("pid,written,expected", [("99999999", 101, True), ("99999999", 99, False), ("1", 101, False), ("", 101, False)])
+@pytest.mark.parametrize(
+    "pid,written,expected", [("99999999", 101, True), ("99999999", 99, False), ("1", 101, False), ("", 101, False)]
+)
 def test_only_a_fresh_pid_file_without_a_process_is_a_crash(tmpdir, pid, written, expected):
     path = tmpdir.join("pid")
     path.write(pid)
     path.setmtime(written)
-    assert Systemd("influxdb", None, None, lambda argv: Result(0, "PIDFile={0}\n".format(path), "")).daemon_exited(100) == expected
+    assert (
+        Systemd("influxdb", None, None, lambda argv: Result(0, "PIDFile={0}\n".format(path), "")).daemon_exited(100)
+        == expected
+    )
 
 
 def test_the_signal_is_found_in_the_journal():
@@ -93,7 +100,9 @@ def test_the_signal_is_found_in_the_journal():
     assert error_line(service.last_lines(0)) == "fatal error: fault [signal SIGBUS: bus error]"
 
 
-@pytest.mark.parametrize("logged,expected", [(CRASH, "fatal error: fault [signal SIGBUS: bus error]"), ("run: no port", "run: no port")])
+@pytest.mark.parametrize(
+    "logged,expected", [(CRASH, "fatal error: fault [signal SIGBUS: bus error]"), ("run: no port", "run: no port")]
+)
 def test_the_log_of_an_init_script_is_read_from_this_start_on(tmpdir, logged, expected):
     log, script = tmpdir.join("log"), tmpdir.join("init")
     log.write("panic: last year\n")

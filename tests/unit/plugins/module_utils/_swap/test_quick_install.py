@@ -43,7 +43,9 @@ def test_an_uncompressed_copy_has_the_same_content(tmpdir, monkeypatch, obstacle
         ("other", "postinst", "5", False),
     ],
 )
-def test_only_the_fixed_wait_of_couchdb_is_skipped(tmpdir, tmpdir_factory, monkeypatch, package, script, seconds, is_skipped):
+def test_only_the_fixed_wait_of_couchdb_is_skipped(
+    tmpdir, tmpdir_factory, monkeypatch, package, script, seconds, is_skipped
+):
     real = tmpdir_factory.mktemp("bin").join("sleep")
     real.write('#!/bin/sh\necho "$1"\n')
     real.chmod(0o700)

@@ -39,7 +39,11 @@ class Host(swaps.Host):
         self.server = Server(root)
 
     def installed(self, name):
-        return Installed(self.version, self.intact) if name == NAMES[self.version] and not self.is_removed else Installed("", False)
+        return (
+            Installed(self.version, self.intact)
+            if name == NAMES[self.version] and not self.is_removed
+            else Installed("", False)
+        )
 
     def remove(self, names):
         if NAMES[self.version] in names and not self.is_removed:
@@ -62,12 +66,16 @@ class Host(swaps.Host):
             change = self.server.conversion()
             if change.has_data():
                 self.server.take_snapshot()
-            assert not self.is_removed and not change.is_unfinished() and change.has_data() == (self.version == NEW + "-1")
+            assert (
+                not self.is_removed and not change.is_unfinished() and change.has_data() == (self.version == NEW + "-1")
+            )
         super(Host, self)._run_process()
 
     def swap(self, state="swapped", **options):
         new = swaps.package(self, NEW)._replace(name="influxdb2") if state == "swapped" else None
-        options = dict({"package": new, "stop_first": not new, "keep": [], "data": [self.server.conversion()]}, **options)
+        options = dict(
+            {"package": new, "stop_first": not new, "keep": [], "data": [self.server.conversion()]}, **options
+        )
         return swaps.swap(self, state=state, **options)["outcome"]
 
     def assert_new(self):
@@ -99,7 +107,9 @@ def killed(hosts, state, prepare=lambda host: None):
     prepare(first)
     del first.calls[:]
     first.swap(state)
-    for at in [number for number, name in enumerate(first.calls, 1) if name != "record" and not name.startswith("before")]:
+    for at in [
+        number for number, name in enumerate(first.calls, 1) if name != "record" and not name.startswith("before")
+    ]:
         [host] = itertools.islice(hosts, 1)
         prepare(host)
         host.effects, host.kill_at = 0, at

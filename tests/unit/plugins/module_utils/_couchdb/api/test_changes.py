@@ -42,9 +42,13 @@ def test_a_feed_is_read_in_pieces_of_any_size(size, is_cluster):
     assert {sequence for _rows, sequence, is_end in pieces if not is_end} <= {"1-g1A", None}
 
 
-@pytest.mark.parametrize(("last", "expected"), [(b'"0-g1A","pending":0', "0-g1A"), (b"0", 0), (b'[0,"g1A"]', [0, "g1A"])])
+@pytest.mark.parametrize(
+    ("last", "expected"), [(b'"0-g1A","pending":0', "0-g1A"), (b"0", 0), (b'[0,"g1A"]', [0, "g1A"])]
+)
 def test_an_empty_feed(last, expected):
-    assert list(changes.read(io.BytesIO(b'{"results":[\n\n],\n"last_seq":' + last + b"}\n"), 100)) == [([], expected, True)]
+    assert list(changes.read(io.BytesIO(b'{"results":[\n\n],\n"last_seq":' + last + b"}\n"), 100)) == [
+        ([], expected, True)
+    ]
 
 
 @pytest.mark.parametrize(
@@ -106,7 +110,11 @@ def follow(server, retries, pauses):
 def test_interrupted_feed_resumes(server, monkeypatch):
     monkeypatch.setattr(changes, "PIECE", 60)
     rest = u'{"results":[\n' + ROWS[2] + TAIL
-    server.parts = [(HEAD + u",\n".join(ROWS[:2] * 3) + u",\n", True), (HEAD + ROWS[1] + u"\n\n{}", False), (rest, False)]
+    server.parts = [
+        (HEAD + u",\n".join(ROWS[:2] * 3) + u",\n", True),
+        (HEAD + ROWS[1] + u"\n\n{}", False),
+        (rest, False),
+    ]
     pauses = []
     found = follow(server, 2, pauses)
     assert dict(found)[u"ü/+ %x ],\n"] == "3-g1B" and found[0] == ("conf", "1-g1A")

@@ -204,10 +204,16 @@ def test_thousands_of_databases_that_cannot_be_read_are_not_each_waited_for():
 
 def test_mutating_request_is_sent_once():
     transport = Transport(dict(recorded("root"), **{"POST /db/_sync_shards": BUSY, "PUT " + FLAG: BUSY}))
-    for change in (lambda client: client.sync_shards("db"), lambda client: client.set_config("_local", KEY[0], KEY[1], "true")):
+    for change in (
+        lambda client: client.sync_shards("db"),
+        lambda client: client.set_config("_local", KEY[0], KEY[1], "true"),
+    ):
         with pytest.raises(FleetError):
             change(client_of(transport))
-    assert [asked[0] for asked in transport.asked if not asked[0].startswith("GET")] == ["POST /db/_sync_shards", "PUT " + FLAG]
+    assert [asked[0] for asked in transport.asked if not asked[0].startswith("GET")] == [
+        "POST /db/_sync_shards",
+        "PUT " + FLAG,
+    ]
 
 
 @pytest.mark.parametrize(
@@ -231,7 +237,11 @@ def test_a_missing_node_and_one_that_is_down_are_distinguished(title, node, reas
         (recorded("wrong auth")["GET /_all_dbs"], "credentials", "Name or password is incorrect."),
         (answer({"error": "forbidden", "reason": "Account is temporarily locked"}, 403), "credentials", "lockout"),
         (answer({"error": "nodedown", "reason": "progress not possible"}, 412), "node-down", "progress not possible"),
-        (answer({"error": "internal_server_error", "reason": "No DB shards could be opened."}, 500), "server", "No DB shards"),
+        (
+            answer({"error": "internal_server_error", "reason": "No DB shards could be opened."}, 500),
+            "server",
+            "No DB shards",
+        ),
         (Response(200, u"<html>"), "server", "cannot be understood"),
         (Response(301, u""), "server", "returned 301"),
     ],
@@ -491,7 +501,13 @@ def test_reading_is_tried_again_when_the_connection_fails(monkeypatch):
     [
         ("GET", REFUSED, 3, "unreachable", "Connection refused"),
         ("PUT", REFUSED, 1, "unreachable", "Connection refused"),
-        ("GET", requests.exceptions.ReadTimeout("HTTP: Read timed out. (read timeout=7)"), 1, "unreachable", "timed out"),
+        (
+            "GET",
+            requests.exceptions.ReadTimeout("HTTP: Read timed out. (read timeout=7)"),
+            1,
+            "unreachable",
+            "timed out",
+        ),
         ("GET", requests.exceptions.ConnectTimeout("timed out"), 1, "unreachable", "timed out"),
         ("GET", requests.exceptions.SSLError("certificate has expired"), 1, "tls", "has expired"),
         ("GET", requests.exceptions.SSLError("EOF occurred in violation of protocol"), 1, "tls", "does not use HTTPS"),
@@ -557,7 +573,11 @@ def test_a_cookie_is_fetched_once_and_again_when_it_has_expired(cookie_server):
     params = dict(PARAMS, host="127.0.0.1", port=cookie_server.server_port, auth="cookie")
     transport = couchdb_client.Transport(params)
     url = connection.base_url(params) + "/_all_dbs"
-    assert [transport.request("GET", url).code, transport.request("GET", url).code, cookie_server.logins] == [200, 200, 1]
+    assert [transport.request("GET", url).code, transport.request("GET", url).code, cookie_server.logins] == [
+        200,
+        200,
+        1,
+    ]
     assert transport.request("GET", url, anonymous=True).code == 401, "the cookie is for what needs it"
     cookie_server.valid = "c2"
     assert [transport.request("GET", url).code, cookie_server.logins] == [200, 2]

@@ -35,7 +35,12 @@ def test_multiple_databases_return_by_name_with_limited_concurrency():
         return {"changed": params["database"] == "b", "warnings": ["of " + params["database"]]}
 
     found = pair.for_each(FOUR, answer)
-    assert found["databases"] == {"a": {"changed": False}, "b": {"changed": True}, "c": {"changed": False}, "d": {"changed": False}}
+    assert found["databases"] == {
+        "a": {"changed": False},
+        "b": {"changed": True},
+        "c": {"changed": False},
+        "d": {"changed": False},
+    }
     assert found["changed"] and found["warnings"] == ["of a", "of b", "of c", "of d"] and max(most) == 2
 
 
@@ -48,7 +53,12 @@ def test_failure_is_reported_after_the_other_databases_finish():
     with pytest.raises(FleetError) as caught:
         pair.for_each(FOUR, answer)
     assert str(caught.value) == "1 of 4 databases failed. b: no such thing."
-    assert caught.value.facts["reason"] == "not-found" and sorted(caught.value.facts["databases"]) == ["a", "b", "c", "d"]
+    assert caught.value.facts["reason"] == "not-found" and sorted(caught.value.facts["databases"]) == [
+        "a",
+        "b",
+        "c",
+        "d",
+    ]
 
 
 def test_stops_after_many_failures():

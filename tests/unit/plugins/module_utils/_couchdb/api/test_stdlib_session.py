@@ -24,7 +24,9 @@ try:
 except ImportError:  # Python 2.7
     from BaseHTTPServer import BaseHTTPRequestHandler, HTTPServer
 
-CERTIFICATES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "..", "..", "fixtures", "ready")
+CERTIFICATES = os.path.join(
+    os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "..", "..", "fixtures", "ready"
+)
 GOOD = "Basic " + base64.b64encode(b"admin:pw").decode("ascii")
 
 PARAMS = {

@@ -45,7 +45,9 @@ class Pair(object):
             self.pauses.pop(0)()
 
     def compare(self, **more):
-        params = pair_of(database=self.name, sample=100, wait=0, work_dir=str(self.folder), views=False, target_since={})
+        params = pair_of(
+            database=self.name, sample=100, wait=0, work_dir=str(self.folder), views=False, target_since={}
+        )
         params.update(more)
         connect = connector(self.old, self.new)
         return comparison.compare(params, connect, lambda: self.time, self.sleep, self.told.append)
@@ -213,7 +215,9 @@ def test_a_body_that_changes_before_it_is_read_is_no_difference(pair):
     pair.both("a", "1-a", value=1)
     documents = type(pair.old.client()).documents
     try:
-        type(pair.old.client()).documents = lambda client, *asked: pair.source.put("a", "2-b", value=2) and documents(client, *asked)
+        type(pair.old.client()).documents = lambda client, *asked: pair.source.put("a", "2-b", value=2) and documents(
+            client, *asked
+        )
         assert pair.compare()["equal"]
     finally:
         type(pair.old.client()).documents = documents
@@ -228,11 +232,20 @@ def test_the_document_that_each_version_writes_itself(tmp_path, database, differ
 
 
 def test_unreplicated_local_documents_are_reported(pair):
-    checkpoints = ["6fc80472645f1b63c145f4dfb81856bb", "6fc80472645f1b63c145f4dfb81856bb+continuous", "4XmPf1DGZfvMHL4HIZ.k_A=="]
+    checkpoints = [
+        "6fc80472645f1b63c145f4dfb81856bb",
+        "6fc80472645f1b63c145f4dfb81856bb+continuous",
+        "4XmPf1DGZfvMHL4HIZ.k_A==",
+    ]
     pair.source.local = ["_local/" + name for name in checkpoints + ["purge-mrview-x", "settings", "copied"]]
     pair.target.local = ["_local/copied", "_local/6fc80472645f1b63c145f4dfb81856bc"]
     found = pair.compare()
-    assert found["equal"] and found["local"] == {"missing": 1, "first": ["_local/settings"], "different": [], "extra": []}
+    assert found["equal"] and found["local"] == {
+        "missing": 1,
+        "first": ["_local/settings"],
+        "different": [],
+        "extra": [],
+    }
     pair.old.version = "1.6.1"
     assert pair.compare()["local"] is None
 
@@ -268,7 +281,9 @@ def test_a_side_that_fails_does_not_wait_for_the_other(pair, monkeypatch):
 )
 def test_progress(done, total, seconds, rate, left):
     found = comparison.progress(done, total, seconds)
-    assert (found["rows_per_second"], found["seconds_left"]) == (rate, left) and found["rows_total"] >= found["rows_done"]
+    assert (found["rows_per_second"], found["seconds_left"]) == (rate, left) and found["rows_total"] >= found[
+        "rows_done"
+    ]
 
 
 def test_a_disk_that_is_full_is_reported(pair, monkeypatch):

@@ -25,11 +25,15 @@ ALL = "GET /t%2Fone/_all_docs?include_docs=true&startkey=%22_design/%22&endkey=%
 INFO, OTHER = "GET /t%2Fone/_design/app/_info", "GET /t%2Fone/_design/a%2Fb/_info"
 VIEWED = "GET /t%2Fone/_design/app/_view/by%20name?limit=0&reduce=false"
 BUILT = answer({"total_rows": 3, "offset": 0, "rows": []})
-LATE = Response(500, '{"error":"timeout","reason":"The request could not be processed in a reasonable amount of time."}')
+LATE = Response(
+    500, '{"error":"timeout","reason":"The request could not be processed in a reasonable amount of time."}'
+)
 
 
 def pending(number):
-    return answer({"name": "x", "view_index": {"updates_pending": {"minimum": number, "preferred": number, "total": number}}})
+    return answer(
+        {"name": "x", "view_index": {"updates_pending": {"minimum": number, "preferred": number, "total": number}}}
+    )
 
 
 class Server(Transport):
@@ -39,7 +43,11 @@ class Server(Transport):
         question = "{0} {1}".format(method, url[len("http://db:5984") :])
         self.asked.append(question)
         found = self.answers[question]
-        one = found.pop(0) if isinstance(found, list) and len(found) > 1 else found[0] if isinstance(found, list) else found
+        one = (
+            found.pop(0)
+            if isinstance(found, list) and len(found) > 1
+            else found[0] if isinstance(found, list) else found
+        )
         if isinstance(one, Exception):
             raise one
         return one

@@ -117,7 +117,8 @@ VM_ARGS = """# -name comment@host
 
 
 @pytest.mark.parametrize(
-    "option, value", [("-name", "cloudant@db1.example.com"), ("-setcookie", "monster"), ("-sname", None), ("+K", "true")]
+    "option, value",
+    [("-name", "cloudant@db1.example.com"), ("-setcookie", "monster"), ("-sname", None), ("+K", "true")],
 )
 def test_an_argument_of_the_virtual_machine(option, value):
     assert config.argument(VM_ARGS, option) == value
@@ -165,7 +166,9 @@ def test_without_ibms_section_all_servers_count():
     assert [server["hostname"] for server in found] == ["db1.example.com", "db2.example.com", "db3", "db4", "local"]
 
 
-@pytest.mark.parametrize("text, missing", [("stats auth a:b", "no server"), ("listen x\nserver a 1.2.3.4:5", "stats auth")])
+@pytest.mark.parametrize(
+    "text, missing", [("stats auth a:b", "no server"), ("listen x\nserver a 1.2.3.4:5", "stats auth")]
+)
 def test_a_balancer_without_what_cast_requires_is_refused(text, missing):
     with pytest.raises(FleetError, match=missing) as caught:
         config.balancer_node(text)
@@ -174,7 +177,9 @@ def test_a_balancer_without_what_cast_requires_is_refused(text, missing):
 
 def test_cast_input_for_a_database_node():
     found = dict(ADMINS)
-    found.update({("couchdb", "uuid"): "u", ("couch_httpd_auth", "secret"): "s", ("cluster", "q"): "8", ("cluster", "n"): "3"})
+    found.update(
+        {("couchdb", "uuid"): "u", ("couch_httpd_auth", "secret"): "s", ("cluster", "q"): "8", ("cluster", "n"): "3"}
+    )
     assert config.database_node(found, "monster") == {
         "dbnode": {
             "users": {"admin": "-pbkdf2-a,b,10", "cloudant": "-hashed-c,d"},

@@ -45,7 +45,9 @@ def test_the_node_local_port_ends_with_3_0(version, is_open):
 def test_a_deleted_value_that_returns_is_named_although_default_ini_has_it_as_an_example():
     texts = ["[cors]\norigins = *\n[admins]\ngone = hash\n", "[cors]\norigins = \n[admins]\ngone = \n"]
     old, new = (
-        observer._described(observer._with_deletions(ini.effective(texts, version), texts, version), "[cors]\n;origins = *\n", version)
+        observer._described(
+            observer._with_deletions(ini.effective(texts, version), texts, version), "[cors]\n;origins = *\n", version
+        )
         for version in ((3, 3), (3, 4))
     )
     found = {one["id"]: one["message"] for one in rule.forecast(old, new)["findings"]}

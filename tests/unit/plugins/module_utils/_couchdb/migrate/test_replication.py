@@ -51,9 +51,13 @@ class Clusters(object):
         self.progress = []
 
     def ask(self, check_mode=False, **more):
-        params = pair(database="t/one+x", target_database="new", state="present", continuous=False, since_seq=None, limit=400)
+        params = pair(
+            database="t/one+x", target_database="new", state="present", continuous=False, since_seq=None, limit=400
+        )
         params.update({"in_use": [], "former_sources": []}, **more)
-        return replicate(params, connector(self.old, self.new), check_mode, lambda: self.time, self.sleep, self.progress.append)
+        return replicate(
+            params, connector(self.old, self.new), check_mode, lambda: self.time, self.sleep, self.progress.append
+        )
 
     def sleep(self, seconds):
         """Advance the scheduler to its next state, or keep the current one."""
@@ -69,12 +73,22 @@ class Clusters(object):
 
     def told(self, job, name=NAME):
         """Register a job with the scheduler."""
-        known = {"database": "_replicator", "doc_id": name, "source": SOURCE, "target": TARGET, "last_updated": "2026-12-22T05:59:34Z"}
+        known = {
+            "database": "_replicator",
+            "doc_id": name,
+            "source": SOURCE,
+            "target": TARGET,
+            "last_updated": "2026-12-22T05:59:34Z",
+        }
         self.new.jobs[name] = dict(known, **job)
 
     def changes(self):
         asked = self.old.asked + self.new.asked
-        return [(method, path) for method, path, _body in asked if method != "GET" and ("dbfleet" in path or "_security" in path)]
+        return [
+            (method, path)
+            for method, path, _body in asked
+            if method != "GET" and ("dbfleet" in path or "_security" in path)
+        ]
 
 
 @pytest.fixture
@@ -144,7 +158,9 @@ def test_refused_documents_of_a_completed_job_are_reported(clusters):
     clusters.source.put("c", "1-a")
     found = clusters.ask()
     assert not found["changed"]
-    assert {name: found[name] for name in ("state", "docs_read", "docs_written", "doc_write_failures", "changes_pending")} == {
+    assert {
+        name: found[name] for name in ("state", "docs_read", "docs_written", "doc_write_failures", "changes_pending")
+    } == {
         "state": "completed",
         "docs_read": 50,
         "docs_written": 45,
@@ -223,7 +239,13 @@ def test_without_a_scheduler_the_document_reports(document, state, error):
 
 @pytest.mark.parametrize(
     ("version", "made", "again"),
-    [("3.5.0", 1797919174, False), ("3.5.0", 1797919175, True), ("3.5.0", None, True), ("2.3.1", 0, False), ("2.3.1", None, True)],
+    [
+        ("3.5.0", 1797919174, False),
+        ("3.5.0", 1797919175, True),
+        ("3.5.0", None, True),
+        ("2.3.1", 0, False),
+        ("2.3.1", None, True),
+    ],
 )
 def test_a_job_is_void_whose_target_was_deleted_since(version, made, again):
     """It was completed at 1797919174."""
@@ -244,7 +266,9 @@ def test_user_who_cannot_write_design_documents_is_refused_early(clusters, check
     assert caught.value.facts["reason"] == "credentials" and clusters.changes() == []
 
 
-@pytest.mark.parametrize("more", [{"database": "_replicator"}, {"target_database": "_replicator"}, {"database": "_dbs"}])
+@pytest.mark.parametrize(
+    "more", [{"database": "_replicator"}, {"target_database": "_replicator"}, {"database": "_dbs"}]
+)
 def test_databases_of_the_cluster_itself_are_refused(clusters, more):
     with pytest.raises(FleetError) as caught:
         clusters.ask(**more)
@@ -274,7 +298,11 @@ def test_security_is_copied_once(clusters):
 
 
 def completed(failures=0, seq="2-g1AAAA"):
-    return {"id": None, "state": "completed", "info": dict(STATS, doc_write_failures=failures, checkpointed_source_seq=seq)}
+    return {
+        "id": None,
+        "state": "completed",
+        "info": dict(STATS, doc_write_failures=failures, checkpointed_source_seq=seq),
+    }
 
 
 def test_waits_for_a_round_and_repeats_only_after_new_writes(clusters):

@@ -30,7 +30,12 @@ def three():
 
 
 def look(nodes, connect, **changes):
-    params = {"nodes": [{"host": node.host, "port": None} for node in nodes], "port": 5984, "members": None, "databases": True}
+    params = {
+        "nodes": [{"host": node.host, "port": None} for node in nodes],
+        "port": 5984,
+        "members": None,
+        "databases": True,
+    }
     return couchdb_cluster.read_cluster(dict(params, **changes), connect)
 
 
@@ -65,7 +70,9 @@ def test_a_healthy_cluster_has_no_problems():
 def test_each_database_takes_three_requests_and_none_where_they_are_not_wanted():
     nodes, connect = three()
     look(nodes, connect, databases=True)
-    of_databases = [path for node in nodes for _method, path, _body in node.asked if "metrics" in path or "_users" in path]
+    of_databases = [
+        path for node in nodes for _method, path, _body in node.asked if "metrics" in path or "_users" in path
+    ]
     assert len(of_databases) == 6
     assert "databases" not in look(nodes, connect, databases=False)
 
@@ -159,7 +166,11 @@ def test_a_connected_node_that_is_no_member():
 
 def test_one_node_behind_two_addresses():
     _nodes, connect = three()
-    addresses = [{"host": "10.0.0.1", "port": None}, {"host": "10.0.0.1", "port": 5985}, {"host": "10.0.0.3", "port": None}]
+    addresses = [
+        {"host": "10.0.0.1", "port": None},
+        {"host": "10.0.0.1", "port": 5985},
+        {"host": "10.0.0.3", "port": None},
+    ]
     params = {"nodes": addresses, "port": 5984, "members": None, "databases": False}
     found = problem(couchdb_cluster.read_cluster(params, connect), "name-repeated")
     assert found["nodes"] == [ONE] and "10.0.0.1:5984, 10.0.0.1:5985" in found["message"]

@@ -74,7 +74,9 @@ def test_only_the_relevant_history_entry_is_returned(cluster):
         cluster.push(C, A, "default/db")
     cluster.push(C, A, "default/db", seq=12)  # not the newest that counts, but the highest
     [entry] = [
-        entry for entry in record(cluster)["shards"][SHARD]["checkpoints"] if (entry["source_node"], entry["target_node"]) == (C, A)
+        entry
+        for entry in record(cluster)["shards"][SHARD]["checkpoints"]
+        if (entry["source_node"], entry["target_node"]) == (C, A)
     ]
     assert entry == {
         "source_node": C,
@@ -129,6 +131,11 @@ def test_a_recording_responds_as_the_node_does(version):
     for shard in (SHARD, Cluster.shard("none")):
         assert recorded.copy(shard) == asked.copy(shard)
         assert recorded.last_seq(shard) == asked.last_seq(shard)
-        known = [[entry[key] for key in ("source_node", "target_node", "source_seq")] for entry in recorded.checkpoints(shard)]
-        seen = [[entry[key] for key in ("source_node", "target_node", "source_seq")] for entry in asked.checkpoints(shard)]
+        known = [
+            [entry[key] for key in ("source_node", "target_node", "source_seq")]
+            for entry in recorded.checkpoints(shard)
+        ]
+        seen = [
+            [entry[key] for key in ("source_node", "target_node", "source_seq")] for entry in asked.checkpoints(shard)
+        ]
         assert sorted(known) == sorted(seen)

@@ -132,7 +132,11 @@ def test_check_mode_predicts_and_changes_nothing(state, former, predicted):
     assert found["after"] == (predicted or found["before"])
     assert writes(nodes) == [] and clock.now == 0 and found["seen"]["node"] == found["before"]["status"]
     really = ensure(connect, state=state)
-    assert (really["changed"], really["after"], really["section"]) == (found["changed"], found["after"], found["section"])
+    assert (really["changed"], really["after"], really["section"]) == (
+        found["changed"],
+        found["after"],
+        found["section"],
+    )
 
 
 def test_the_section_in_which_the_flag_is_found_comes_first():
@@ -241,7 +245,9 @@ def test_a_node_whose_status_cannot_be_queried_is_changed_and_not_called_done():
         ensure(connect, clock, **changes)
     facts = caught.value.facts
     assert (facts["reason"], facts["changed"], facts["before"]["status"]) == ("not-seen", True, None)
-    assert facts["seen"]["node"] is None and "no route to host" in str(caught.value) and "stays set" in str(caught.value)
+    assert (
+        facts["seen"]["node"] is None and "no route to host" in str(caught.value) and "stays set" in str(caught.value)
+    )
     assert nodes[0].flag["couchdb"] == "false" and 60 <= clock.now < 62
     nodes[0].request = behind_a_wall
     assert ensure(connect, **changes)["changed"] is False
@@ -266,6 +272,7 @@ def test_a_name_that_is_not_reported_has_to_be_given():
 
 
 # What others see.
+
 
 def test_a_peer_has_to_see_the_flag():
     _nodes, connect = fake_cluster()
@@ -315,7 +322,10 @@ def test_peer_check_ignores_a_stale_flag_in_the_other_section():
     nodes, connect = fake_cluster()
     nodes[0].flag = {"couchdb": "true", "cloudant": "true"}
     found = ensure(connect, state="disabled", observers=[PEER])
-    assert found["section"] == "couchdb" and found["seen"]["peers"][0]["flag"] == {"couchdb": "false", "cloudant": "true"}
+    assert found["section"] == "couchdb" and found["seen"]["peers"][0]["flag"] == {
+        "couchdb": "false",
+        "cloudant": "true",
+    }
     assert not ensure(connect, state="disabled", observers=[PEER])["changed"]
 
 

@@ -34,7 +34,9 @@ def test_full_result_for_a_recorded_node():
     answers = recorded("root", "membership", "all_dbs", "up a2")
     answers["GET /_node/_local"] = answer({"name": THREE[1]})
     answers["GET /_node/" + THREE[1] + "/_system"] = recorded("system")["GET /_node/_local/_system"]
-    answers.update(flag_of(THREE[1], recorded("config get")["GET /_node/_local/_config/couchdb/maintenance_mode"], UNSET))
+    answers.update(
+        flag_of(THREE[1], recorded("config get")["GET /_node/_local/_config/couchdb/maintenance_mode"], UNSET)
+    )
     assert couchdb_node.read_node(client_of(Transport(answers)), "127.0.0.12", ALL) == {
         "product": "couchdb",
         "version": "3.4.3",
@@ -95,9 +97,13 @@ def test_without_a_name_or_an_interface_nothing_is_requested_by_name(version, ho
 
 
 def test_given_name_is_used_if_none_is_reported():
-    answers = dict(welcome("1.0.0.5-local"), **{"GET /_membership": answer({"all_nodes": MEMBERS, "cluster_nodes": MEMBERS})})
+    answers = dict(
+        welcome("1.0.0.5-local"), **{"GET /_membership": answer({"all_nodes": MEMBERS, "cluster_nodes": MEMBERS})}
+    )
     for host, expected in (("localhost", "cloudant@given"), ("db1.example.com", MEMBERS[0])):
-        assert couchdb_node.read_node(client_of(Transport(answers)), host, ["name"], "cloudant@given")["name"] == expected
+        assert (
+            couchdb_node.read_node(client_of(Transport(answers)), host, ["name"], "cloudant@given")["name"] == expected
+        )
 
 
 def test_refused_credentials_are_reported():

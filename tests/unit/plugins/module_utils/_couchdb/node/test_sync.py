@@ -375,7 +375,8 @@ def test_incomplete_cluster_does_not_pass(cluster):
 
 def test_every_member_has_to_be_queried(cluster):
     assert "member-count-differs" in {
-        problem["id"] for problem in refusal(cluster, nodes=[{"host": "10.0.0.3", "port": 1, "name": None}]).facts["problems"]
+        problem["id"]
+        for problem in refusal(cluster, nodes=[{"host": "10.0.0.3", "port": 1, "name": None}]).facts["problems"]
     }
     assert refusal(cluster, nodes=[]).facts["reason"] == "members"
 

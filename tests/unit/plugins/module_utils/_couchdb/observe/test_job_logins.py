@@ -23,7 +23,9 @@ def url(login, server=HERE, database="app"):
 
 
 def refused_session(user, server=HERE):
-    return '{{replication_auth_error,{{session_request_unauthorized,\n "http://{0}/_session","{1}"}}}}'.format(server, user)
+    return '{{replication_auth_error,{{session_request_unauthorized,\n "http://{0}/_session","{1}"}}}}'.format(
+        server, user
+    )
 
 
 def refused_request(database):

@@ -51,17 +51,33 @@ def test_names_are_quoted(name, expected):
 @pytest.mark.parametrize(
     ("error", "reason", "words"),
     [
-        (exceptions.InfluxDBClientError(b'{"error":"authorization failed"}', 401), "credentials", "authorization failed"),
+        (
+            exceptions.InfluxDBClientError(b'{"error":"authorization failed"}', 401),
+            "credentials",
+            "authorization failed",
+        ),
         (exceptions.InfluxDBClientError(b'{"error":"reader not authorized"}', 403), "credentials", "reader not"),
         (exceptions.InfluxDBClientError(b"404 page not found\n", 404), "server", "404: 404 page not found"),
-        (exceptions.InfluxDBClientError(b"Client sent an HTTP request to an HTTPS server.\n", 400), "tls", "ssl to true"),
+        (
+            exceptions.InfluxDBClientError(b"Client sent an HTTP request to an HTTPS server.\n", 400),
+            "tls",
+            "ssl to true",
+        ),
         (exceptions.InfluxDBServerError(b'{"error":"boom"}'), "server", "boom"),
         (requests.exceptions.SSLError("certificate verify failed: certificate has expired"), "tls", "has expired."),
         (requests.exceptions.SSLError("hostname 'x' doesn't match 'y'"), "tls", "another host name"),
-        (requests.exceptions.SSLError("Hostname mismatch, certificate is not valid for 'x'"), "tls", "another host name"),
+        (
+            requests.exceptions.SSLError("Hostname mismatch, certificate is not valid for 'x'"),
+            "tls",
+            "another host name",
+        ),
         (requests.exceptions.SSLError("[SSL: CERTIFICATE_VERIFY_FAILED] certificate verify failed"), "tls", "ca_path"),
         (requests.exceptions.SSLError("[SSL: WRONG_VERSION_NUMBER] wrong version number"), "tls", "not use HTTPS"),
-        (requests.exceptions.ConnectionError("('x', [Errno 111] Connection refused)"), "unreachable", "Connection refused"),
+        (
+            requests.exceptions.ConnectionError("('x', [Errno 111] Connection refused)"),
+            "unreachable",
+            "Connection refused",
+        ),
         (requests.exceptions.ReadTimeout("HTTP: Read timed out. (read timeout=7)"), "unreachable", "timed out"),
     ],
 )

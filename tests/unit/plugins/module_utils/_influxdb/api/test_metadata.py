@@ -37,7 +37,11 @@ def test_metadata_of_0_11(old):
     assert sorted(databases) == ["_internal", "app", "metrics", "odd name-db"]
     forever = {"name": "forever", "duration": "0s", "shard_group_duration": None, "replica_n": 1, "default": True}
     assert databases["metrics"]["retention_policies"][1] == forever
-    assert [policy["name"] for policy in databases["metrics"]["retention_policies"]] == ["default", "forever", "one_week"]
+    assert [policy["name"] for policy in databases["metrics"]["retention_policies"]] == [
+        "default",
+        "forever",
+        "one_week",
+    ]
     assert [query["name"] for query in databases["metrics"]["continuous_queries"]] == ["cq_cpu"]
     assert databases["metrics"]["subscriptions"] == [
         {"policy": "forever", "name": "sub0", "mode": "ALL", "destinations": ["udp://127.0.0.1:19999"]}

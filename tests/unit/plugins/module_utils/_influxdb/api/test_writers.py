@@ -23,14 +23,18 @@ class Server(object):
 
     def query(self, text):
         assert text.count("SHOW STATS FOR") == 5
-        return [{"_name": name, "pointsTx": number, "pointsWrittenOK": number, "pointsWrittenFail": 1}
-                for name, number in self.points.pop(0)]
+        return [
+            {"_name": name, "pointsTx": number, "pointsWrittenOK": number, "pointsWrittenFail": 1}
+            for name, number in self.points.pop(0)
+        ]
 
 
 def test_clients_of_all_data_nodes_are_added_up():
     servers = {
         "a": Server(
-            {u"telegraf:10.0.0.7": 2, u"10.0.0.8": 1}, [("udp", 5), ("udp", 1), ("httpd", 0)], [("udp", 9), ("udp", 2), ("httpd", 0)]
+            {u"telegraf:10.0.0.7": 2, u"10.0.0.8": 1},
+            [("udp", 5), ("udp", 1), ("httpd", 0)],
+            [("udp", 9), ("udp", 2), ("httpd", 0)],
         ),
         "b": Server({u"telegraf:10.0.0.7": 3}, [("graphite", 9), ("httpd", 10)], [("graphite", 4), ("httpd", 17)]),
     }

@@ -40,7 +40,12 @@ PARAMS = {
 
 def shard(number, database, policy, size=160, **changes):
     owner = {"id": 4, "address": "data1:8088", "size": size}
-    usual = {"id": number, "database": database, "retention_policy": policy, "start": "2026-11-{0:02}T00:00:00Z".format(number)}
+    usual = {
+        "id": number,
+        "database": database,
+        "retention_policy": policy,
+        "start": "2026-11-{0:02}T00:00:00Z".format(number),
+    }
     return dict(usual, expires=None, owners=[owner, dict(owner, id=5, address="data2:8088")], **changes)
 
 
@@ -68,7 +73,11 @@ class Cluster(object):
     def status(self):
         if self.insists:
             raise FleetError("http://localhost:8091 answers 401 to GET /status", reason="credentials")
-        return {"raft_address": "meta1:8089", "leader": self.leader, "peers": ["meta1:8089", "meta2:8089", "meta3:8089"]}
+        return {
+            "raft_address": "meta1:8089",
+            "leader": self.leader,
+            "peers": ["meta1:8089", "meta2:8089", "meta3:8089"],
+        }
 
     def members(self):
         return [
@@ -91,7 +100,11 @@ class Cluster(object):
             return Result(1, "", "unknown command \"{0}\"\nRun 'influxd-ctl help' for usage\n\n".format(command))
         names = {"backup": BACKUP_OPTIONS, "restore": RESTORE_OPTIONS}[command][self.release]
         lines = ["Usage: influxd-ctl {0} [options]".format(command), "", "Options:"]
-        return Result(0, "", "\n".join(lines + ["  -{0} string\n    \tWhat it is for".format(name) for name in names.split()]) + "\n")
+        return Result(
+            0,
+            "",
+            "\n".join(lines + ["  -{0} string\n    \tWhat it is for".format(name) for name in names.split()]) + "\n",
+        )
 
     def _backup(self, folder):
         assert os.listdir(folder) == ["unfinished"]

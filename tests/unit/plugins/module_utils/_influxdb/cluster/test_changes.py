@@ -37,7 +37,15 @@ class Server(object):
         return 200, json.dumps({"raftAddr": "m:8089", "leader": "m:8089", "peers": [], "meta": [member], "data": []})
 
     def node(self):
-        params = {"host": "m", "port": 8091, "ssl": False, "ca_path": None, "timeout": 60, "method": "auto", "shared_secret": None}
+        params = {
+            "host": "m",
+            "port": 8091,
+            "ssl": False,
+            "ca_path": None,
+            "timeout": 60,
+            "method": "auto",
+            "shared_secret": None,
+        }
         return AdminMetaNode(dict(params, program=str(self.program), username="admin", password="secret"))
 
 

@@ -110,7 +110,10 @@ def test_a_password_is_never_given_on_a_command_line(dest):
     cluster.insists = True
     error = refusal(cluster, dest, check_mode=True)
     assert error.facts["reason"] == "credentials"
-    assert "influxd-ctl -bind localhost:8091 -auth-type basic -user USER -pwd PASSWORD backup -strategy full " + dest in str(error)
+    assert (
+        "influxd-ctl -bind localhost:8091 -auth-type basic -user USER -pwd PASSWORD backup -strategy full " + dest
+        in str(error)
+    )
     assert not os.path.exists(dest)
 
 
@@ -122,7 +125,9 @@ def test_without_a_leader_a_cluster_looks_empty(dest):
 
 def test_an_interrupted_backup_is_replaced(dest):
     cluster = Cluster(WRITTEN)
-    cluster.result = Result(1, "Backing up meta data... Error.\n", "backup: operation exited with error: connection refused\n")
+    cluster.result = Result(
+        1, "Backing up meta data... Error.\n", "backup: operation exited with error: connection refused\n"
+    )
     assert "backup: operation exited with error: connection refused" in str(refusal(cluster, dest))
     assert len(os.listdir(dest)) > 1
     cluster.result = None
@@ -141,7 +146,9 @@ def test_another_backup_is_never_added_to(dest):
 
 def test_exit_code_0_without_an_effect_fails(dest):
     cluster = Cluster(WRITTEN)
-    cluster.does, cluster.result = False, Result(0, "", "flag provided but not defined: -strategy\nUsage: influxd-ctl backup\n")
+    cluster.does, cluster.result = False, Result(
+        0, "", "flag provided but not defined: -strategy\nUsage: influxd-ctl backup\n"
+    )
     assert "left no backup: flag provided but not defined: -strategy" in str(refusal(cluster, dest))
 
 
@@ -194,15 +201,24 @@ def swap(dest):
 @pytest.mark.parametrize(
     "damage, told",
     [
-        (lambda dest: os.remove(os.path.join(dest, STAMP + ".s4.tar.gz")), ".s4.tar.gz is not a valid backup: it is missing"),
+        (
+            lambda dest: os.remove(os.path.join(dest, STAMP + ".s4.tar.gz")),
+            ".s4.tar.gz is not a valid backup: it is missing",
+        ),
         (lambda dest: os.remove(os.path.join(dest, STAMP + ".meta")), ".meta is not a valid backup: it is missing"),
         (cut(".meta", 0), ".meta is not a valid backup"),
         (cut(".meta", 700), ".meta is not a valid backup"),
         (cut(".s4.tar.gz", 200), ".s4.tar.gz is not a valid backup"),
         (cut(".manifest", 200), ".manifest is not a valid backup: it cannot be understood"),
         (swap, ".s2.tar.gz is not a valid backup: it holds metrics/keep/1/"),
-        (lambda dest: shutil.copy(os.path.join(dest, MANIFEST), os.path.join(dest, "older.manifest")), "it has 2 manifests"),
-        (lambda dest: change_manifest(dest, lambda manifest: manifest.update(limited=True)), "only part of the cluster"),
+        (
+            lambda dest: shutil.copy(os.path.join(dest, MANIFEST), os.path.join(dest, "older.manifest")),
+            "it has 2 manifests",
+        ),
+        (
+            lambda dest: change_manifest(dest, lambda manifest: manifest.update(limited=True)),
+            "only part of the cluster",
+        ),
     ],
 )
 def test_damage_is_found(dest, damage, told):

@@ -72,7 +72,9 @@ def put(cluster, folder, check_mode=False, now=NOW, node=None, **options):
     slept = []
     params = dict(dict(PARAMS, backup=folder, database=None, replication=None, accept=[]), **options)
     node = node or DataNode(ANSWERS)
-    return restore(params, cluster, cluster, lambda: now, slept.append, check_mode, lambda _params, _member: node), len(slept)
+    return restore(params, cluster, cluster, lambda: now, slept.append, check_mode, lambda _params, _member: node), len(
+        slept
+    )
 
 
 def refused(reason, cluster, folder, **options):
@@ -98,7 +100,9 @@ def test_a_backup_is_restored_once(folder):
 def test_each_version_gets_its_full_restore_option(folder, release, options):
     cluster = Cluster(release=release)
     put(cluster, folder)
-    assert cluster.ran == [["/usr/bin/influxd-ctl", "-bind", "localhost:8091", "restore"] + options + [os.path.join(folder, MANIFEST)]]
+    assert cluster.ran == [
+        ["/usr/bin/influxd-ctl", "-bind", "localhost:8091", "restore"] + options + [os.path.join(folder, MANIFEST)]
+    ]
 
 
 def test_a_cluster_with_databases_is_left_alone(folder):
@@ -155,7 +159,9 @@ def failure(cluster, folder):
 def test_a_failure_is_reported(folder):
     cluster = Cluster()
     cluster.does = False
-    cluster.result = Result(1, "", "restore: operation exited with error: problem setting snapshot: database already exists\n")
+    cluster.result = Result(
+        1, "", "restore: operation exited with error: problem setting snapshot: database already exists\n"
+    )
     assert "database already exists" in failure(cluster, folder)
 
 
@@ -196,8 +202,17 @@ def test_data_expired_since_the_backup_is_not_missing(folder):
 @pytest.fixture
 def portable(tmp_path):
     """A verified backup of InfluxDB OSS with the databases app and metrics."""
-    params = {"kind": "portable", "program": "influxd", "host": "old:8088", "timeout": 60, "verify_only": False, "data_dir": None}
-    server_backup.backup(dict(params, dest=str(tmp_path / "oss"), databases=[], shards=[]), Cluster(), lambda: NOW, False)
+    params = {
+        "kind": "portable",
+        "program": "influxd",
+        "host": "old:8088",
+        "timeout": 60,
+        "verify_only": False,
+        "data_dir": None,
+    }
+    server_backup.backup(
+        dict(params, dest=str(tmp_path / "oss"), databases=[], shards=[]), Cluster(), lambda: NOW, False
+    )
     return str(tmp_path / "oss")
 
 
@@ -205,15 +220,21 @@ def target(release="1.8"):
     """A cluster with another database, in which a restore creates the shards of metrics."""
     cluster = Cluster([shard(1, "other", "autogen")], release)
     starts = [("keep", "2020-07-13"), ("keep", "2020-07-20"), ("keep", "2020-07-27"), ("one_week", "2026-11-21")]
-    cluster.restores = [shard(number, "metrics", policy, start=start + "T00:00:00Z") for number, (policy, start) in enumerate(starts)]
+    cluster.restores = [
+        shard(number, "metrics", policy, start=start + "T00:00:00Z") for number, (policy, start) in enumerate(starts)
+    ]
     return cluster
 
 
 @pytest.mark.parametrize("release, options", [("1.8", []), ("guide", ["-portable"])])
 def test_one_database_is_restored_once_beside_others(portable, release, options):
     cluster = target(release)
-    results = [put(cluster, portable, check_mode, database="metrics", replication=2)[0] for check_mode in (True, False, False)]
-    assert [(one["changed"], one["databases"], one["shards"]) for one in results] == [(new, ["metrics"], 4) for new in (True, True, False)]
+    results = [
+        put(cluster, portable, check_mode, database="metrics", replication=2)[0] for check_mode in (True, False, False)
+    ]
+    assert [(one["changed"], one["databases"], one["shards"]) for one in results] == [
+        (new, ["metrics"], 4) for new in (True, True, False)
+    ]
     assert [argv[3:] for argv in cluster.ran] == [["restore"] + options + ["-db", "metrics", "-newrf", "2", portable]]
 
 
@@ -273,7 +294,9 @@ def test_restored_policies_that_cannot_be_read_are_no_pass(portable, variant):
         put(target(), portable, node=DataNode(variant.sources), database="metrics")
 
 
-@pytest.mark.parametrize("change", [{"duration": "1h0m0s"}, {"shardGroupDuration": "1h0m0s"}, {"default": True}, {"name": "other"}])
+@pytest.mark.parametrize(
+    "change", [{"duration": "1h0m0s"}, {"shardGroupDuration": "1h0m0s"}, {"default": True}, {"name": "other"}]
+)
 def test_a_restored_policy_must_be_that_of_the_backup(portable, change):
     policies = ANSWERS[POLICIES][:2] + [dict(ANSWERS[POLICIES][2], **change)]
     with pytest.raises(FleetError, match="differ from the backup: one_week "):

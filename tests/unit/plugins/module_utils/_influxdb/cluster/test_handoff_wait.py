@@ -25,7 +25,9 @@ def wait(sizes, stall_timeout):
             raise FleetError("data1 is unreachable")
         return {"drained": not size, "bytes": size}
 
-    return wait_until_drained(read, stall_timeout, lambda: sum(pauses), pauses.append, lambda _found: None)["drained"], sum(pauses)
+    return wait_until_drained(read, stall_timeout, lambda: sum(pauses), pauses.append, lambda _found: None)[
+        "drained"
+    ], sum(pauses)
 
 
 def test_shrinking_queues_outlast_the_timeout():
@@ -45,7 +47,9 @@ def test_a_lasting_error_is_raised():
         wait([None] * 5, 20)
 
 
-@pytest.mark.parametrize(("queuing", "seconds"), [({"a": 0, "b": 0}, 0), ({"a": 2, "b": 6}, 6), ({"a": 60, "b": 999}, 90)])
+@pytest.mark.parametrize(
+    ("queuing", "seconds"), [({"a": 0, "b": 0}, 0), ({"a": 2, "b": 6}, 6), ({"a": 60, "b": 999}, 90)]
+)
 def test_owners_get_a_fixed_time_to_deliver(monkeypatch, queuing, seconds):
     pauses = []
     monkeypatch.setattr(hinted_handoff, "_is_queuing", lambda _nodes, address: sum(pauses) < queuing[address])

@@ -293,7 +293,11 @@ def test_a_listed_data_node_is_down_before_gossip_says_so(cluster):
 
 @pytest.mark.parametrize(
     "host, path, passing",
-    [(LEADER, "/status", "without_quorum"), (FOLLOWER, "/status", "without_quorum"), (LEADER, "/show-cluster", "no_members")],
+    [
+        (LEADER, "/status", "without_quorum"),
+        (FOLLOWER, "/status", "without_quorum"),
+        (LEADER, "/show-cluster", "no_members"),
+    ],
 )
 def test_an_election_is_waited_for(cluster, host, path, passing):
     settled = dict(cluster.answers[host])
@@ -323,7 +327,9 @@ def test_gossip_that_no_meta_node_confirms_is_read_again(cluster):
     cluster.answers[LEADER]["/status"] = Response(RECORDED["leader"], version=None)
     member = cluster.answers[LEADER]["/show-cluster"]["meta"][0]
     current, member["version"] = member["version"], "1.8.10-c1.1.2"
-    assert list(cluster.read(patience=30, sleep=lambda _seconds: member.update(version=current))["versions"]) == [current]
+    assert list(cluster.read(patience=30, sleep=lambda _seconds: member.update(version=current))["versions"]) == [
+        current
+    ]
 
 
 def test_an_owner_that_lacks_its_shard_is_no_replica(cluster):

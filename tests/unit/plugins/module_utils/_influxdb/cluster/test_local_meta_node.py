@@ -45,7 +45,9 @@ def server():
 
 
 def test_responses_and_authentication_errors(server):
-    meta = local_meta_node({"host": "127.0.0.1", "port": server.server_port, "ssl": False, "validate_certs": True, "timeout": 86400})
+    meta = local_meta_node(
+        {"host": "127.0.0.1", "port": server.server_port, "ssl": False, "validate_certs": True, "timeout": 86400}
+    )
     server.answers = {"/status": (200, {"raftAddr": "meta1:8089", "leader": "", "peers": None})}
     assert meta.status() == {"raft_address": "meta1:8089", "leader": None, "peers": [], "version": None}
     server.answers = {"/status": (401, {"error": "unable to parse authentication credentials"})}

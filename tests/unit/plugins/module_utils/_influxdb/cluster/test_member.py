@@ -69,7 +69,9 @@ def change(leader, check_mode=False, nodes=None, **params):
     slept = []
     given = {"meta_nodes": [{"host": "meta1", "port": None}], "port": 8091, "kind": "data", "address": "data1:8088"}
     given.update({"state": "present", "force": False, "accept": []}, **params)
-    found = set_member(given, getattr(leader, "connect", lambda target: leader), check_mode, slept.append, nodes or Nodes())
+    found = set_member(
+        given, getattr(leader, "connect", lambda target: leader), check_mode, slept.append, nodes or Nodes()
+    )
     return found, len(slept)
 
 
@@ -84,7 +86,9 @@ def test_a_member_is_added_once():
 @pytest.mark.parametrize("options", [{}, {"force": True}, {"check_mode": True}])
 def test_a_node_with_shards_is_not_added(options):
     leader = Leader([META])
-    with pytest.raises(FleetError, match=r"http://data1:8086 already has 2 shards, in _internal, old.* check address and data_nodes"):
+    with pytest.raises(
+        FleetError, match=r"http://data1:8086 already has 2 shards, in _internal, old.* check address and data_nodes"
+    ):
         change(leader, nodes=Nodes(["old", "_internal"]), **options)
     assert leader.asked == []
 
@@ -112,7 +116,11 @@ def test_a_failure_is_reported():
 
 
 def test_a_removal_that_failed_may_have_removed_the_member():
-    assert change(Leader([META, DATA], fails=DOWN), state="absent")[0] == {"changed": True, "member": None, "warnings": []}
+    assert change(Leader([META, DATA], fails=DOWN), state="absent")[0] == {
+        "changed": True,
+        "member": None,
+        "warnings": [],
+    }
 
 
 def test_the_last_replica_of_a_shard_keeps_a_data_node():
@@ -140,7 +148,10 @@ class MetaNodes(Leader):
 
     def __init__(self, states):
         self.states = {"meta{0}".format(number): state for number, state in enumerate(states, 1)}
-        Leader.__init__(self, [dict(META, address=host + ":8091", tcp_address=host + ":8089") for host in sorted(self.states)] + [DATA])
+        Leader.__init__(
+            self,
+            [dict(META, address=host + ":8091", tcp_address=host + ":8089") for host in sorted(self.states)] + [DATA],
+        )
 
     def connect(self, target):
         node = copy.copy(self)
@@ -152,7 +163,11 @@ class MetaNodes(Leader):
         if self.states[host] == "d":
             raise FleetError("connection refused", reason="unreachable")
         peers = sorted(name + ":8089" for name in self.states)
-        return {"raft_address": host + ":8089", "leader": "meta1:8089" if self.states[host] == "u" else None, "peers": peers}
+        return {
+            "raft_address": host + ":8089",
+            "leader": "meta1:8089" if self.states[host] == "u" else None,
+            "peers": peers,
+        }
 
 
 @pytest.mark.parametrize("check_mode", [False, True])
@@ -208,7 +223,12 @@ def lost(owner):
     "owners, nodes, options, reason",
     [
         ([OWN, lost(OTHER)], Nodes(), {"force": True}, "last-copy"),
-        ([OWN, OTHER], Nodes(values={"data1:8088": [1, 2], "data2:8088": [2, 3, 4]}), {"force": True}, "replica-differs"),
+        (
+            [OWN, OTHER],
+            Nodes(values={"data1:8088": [1, 2], "data2:8088": [2, 3, 4]}),
+            {"force": True},
+            "replica-differs",
+        ),
         ([OWN, OTHER], Nodes(values={"data1:8088": [1]}), {"accept": ["replica-differs"]}, None),
         ([OWN, OTHER], Nodes(values={"data1:8088": [1], "data2:8088": [1, 2]}), {}, None),
         ([OWN, OTHER], Nodes(down=["data2:8088"]), {"accept": ["verification-partial"]}, "replica-unread"),
@@ -222,7 +242,12 @@ def lost(owner):
         ([OWN, OTHER], Nodes(deleted=["data2:8088"]), {"force": True, "accept": ["replica-differs"]}, "last-copy"),
         ([OWN, OTHER], Nodes(deleted=["data1:8088"]), {}, None),
         ([OWN, OTHER, THIRD], Nodes(deleted=["data2:8088"]), {}, None),
-        ([OWN, OTHER, THIRD], Nodes(deleted=["data2:8088"], values={"data1:8088": [1], "data2:8088": [1]}), {}, "replica-differs"),
+        (
+            [OWN, OTHER, THIRD],
+            Nodes(deleted=["data2:8088"], values={"data1:8088": [1], "data2:8088": [1]}),
+            {},
+            "replica-differs",
+        ),
     ],
 )
 def test_removal_needs_a_complete_replica(owners, nodes, options, reason):
@@ -240,7 +265,9 @@ def test_a_removal_warns_if_the_files_of_the_other_replica_cannot_be_checked():
     assert found["changed"] and "data2:8088 cannot be queried" in found["warnings"][0]
 
 
-@pytest.mark.parametrize("kind, address", [("data", "data1:8086"), ("data", "data1"), ("meta", "meta2"), ("meta", "meta2:http")])
+@pytest.mark.parametrize(
+    "kind, address", [("data", "data1:8086"), ("data", "data1"), ("meta", "meta2"), ("meta", "meta2:http")]
+)
 def test_an_address_without_the_cluster_port_is_refused(kind, address):
     with pytest.raises(FleetError, match="correct address"):
         change(Leader([META]), True, kind=kind, address=address)

@@ -82,7 +82,11 @@ def test_a_spoiled_answer_of_the_leader_is_no_healthy_cluster(path, way):
     [
         (listing(), 200, ["member-detached"]),
         (listing("_internal", "metrics"), 200, ["member-detached"]),
-        ('{"error":"error authorizing query: create admin user first or disable authentication"}', 403, ["member-detached"]),
+        (
+            '{"error":"error authorizing query: create admin user first or disable authentication"}',
+            403,
+            ["member-detached"],
+        ),
         ('{"error":"authorization failed"}', 401, []),
         ('{"results":[{"error":"broken pipe"}]}', 200, ["member-unchecked"]),
         ("", 503, ["member-unchecked"]),
@@ -92,7 +96,9 @@ def test_the_answer_decides_and_not_the_announcement(text, status, expected):
     assert ids(read(cluster_with(dict(ANSWERS, databases=text), status))) == expected
 
 
-@pytest.mark.parametrize("answers, expected", [({"databases": listing()}, ["member-detached"]), ({}, ["member-silent"])])
+@pytest.mark.parametrize(
+    "answers, expected", [({"databases": listing()}, ["member-detached"]), ({}, ["member-silent"])]
+)
 def test_a_node_whose_announcement_has_expired_has_one_problem(answers, expected):
     cluster = cluster_with(answers)
     cluster.answers[LEADER]["/show-cluster"]["data"][0]["version"] = ""

@@ -116,7 +116,16 @@ class Cluster(object):
         self.time += seconds
 
     def run(self, check_mode=False, tell=lambda progress: None, **options):
-        usual = {"remove": False, "truncate": True, "delay": 60, "room": None, "copies": 2, "wait": 0, "timeout": 30, "port": 8091}
+        usual = {
+            "remove": False,
+            "truncate": True,
+            "delay": 60,
+            "room": None,
+            "copies": 2,
+            "wait": 0,
+            "timeout": 30,
+            "port": 8091,
+        }
         usual.update(compare=False, accept=[])
         params = dict(usual, meta_nodes=[{"host": "meta1", "port": None}], **options)
         return Rebalance(params, lambda target: self, tell, lambda: self.time, self.sleep, self.nodes).run(check_mode)
@@ -425,5 +434,9 @@ def test_a_copy_stays_if_its_source_is_lost_meanwhile(cluster):
 def test_future_points_block_the_truncation(cluster):
     cluster.shard(1 * GB, [1], end="2026-12-21T00:00:00Z")
     cluster.nodes.values = {DATA[0]: [1]}
-    assert (refusal(cluster), refusal(cluster, check_mode=True), cluster.truncations) == ("future-points", "future-points", 0)
+    assert (refusal(cluster), refusal(cluster, check_mode=True), cluster.truncations) == (
+        "future-points",
+        "future-points",
+        0,
+    )
     assert cluster.run(accept=["future-points"])["truncated"] == [1]

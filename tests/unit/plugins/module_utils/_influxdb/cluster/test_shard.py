@@ -106,7 +106,11 @@ def test_an_owner_is_never_copied_onto():
         ("no-shard", [owner("data1")], {"shard": 8}),
         ("last-copy", [owner("data3")], {"state": "absent"}),
         ("last-copy", [owner("data1", error="not found"), owner("data3")], {"state": "absent"}),
-        ("replica-differs", [owner("data1"), owner("data3")], {"state": "absent", "nodes": Nodes(values={"data3:8088": [1]})}),
+        (
+            "replica-differs",
+            [owner("data1"), owner("data3")],
+            {"state": "absent", "nodes": Nodes(values={"data3:8088": [1]})},
+        ),
     ],
 )
 def test_unsafe_operations_are_refused_before_any_change(reason, owners, params):
@@ -142,7 +146,9 @@ def close(leader, check_mode=False):
 
 
 def test_current_shards_are_closed_once():
-    leader = Leader(shard(), shard(id=8, end="2026-12-21T00:00:00Z"), shard(id=9, end="2026-12-21T00:00:00Z", truncated=NOW))
+    leader = Leader(
+        shard(), shard(id=8, end="2026-12-21T00:00:00Z"), shard(id=9, end="2026-12-21T00:00:00Z", truncated=NOW)
+    )
     assert close(leader, check_mode=True) == {"changed": True, "shards": [8]}
     assert leader.asked == []
     assert close(leader) == {"changed": True, "shards": [8]}

@@ -30,7 +30,9 @@ class Leader(UserApi):
 
     def _exchange(self, method, path, form):
         self.commands += [form] if method == "POST" else []
-        return 200, json.dumps({"users": [{"name": "root", "hash": self.hashed}] if self.commands and self.obeys else None})
+        return 200, json.dumps(
+            {"users": [{"name": "root", "hash": self.hashed}] if self.commands and self.obeys else None}
+        )
 
 
 def copy(tmp_path, leader, check_mode=False, users=None):
@@ -41,7 +43,11 @@ def copy(tmp_path, leader, check_mode=False, users=None):
 
 def test_a_user_is_created_once(tmp_path):
     leader = Leader("1.8.11-c1.2.0")
-    assert [copy(tmp_path, leader, check_mode)["created"] for check_mode in (True, False, False)] == [["root"], ["root"], []]
+    assert [copy(tmp_path, leader, check_mode)["created"] for check_mode in (True, False, False)] == [
+        ["root"],
+        ["root"],
+        [],
+    ]
     assert leader.commands == [files.message((1, 13), (113, USER))]
 
 

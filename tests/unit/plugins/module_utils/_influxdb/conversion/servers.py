@@ -21,7 +21,12 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.interru
 
 TSM, LATER_TSM, WAL = "000000001-000000001.tsm", "000000002-000000001.tsm", "_00001.wal"
 STORED = ("data/süd/autogen/1/" + TSM, 'data/_own/a"b/5/' + TSM, "wal/süd/autogen/1/" + WAL)
-LEFT_BEHIND = ("data/süd/autogen/1/fields.idx", "data/süd/_series/00/0000", "data/_internal/monitor/6/" + TSM, "data/süd/autogen/4/" + TSM)
+LEFT_BEHIND = (
+    "data/süd/autogen/1/fields.idx",
+    "data/süd/_series/00/0000",
+    "data/_internal/monitor/6/" + TSM,
+    "data/süd/autogen/4/" + TSM,
+)
 
 
 def simulate(monkeypatch, tmpdir):
@@ -34,7 +39,9 @@ def simulate(monkeypatch, tmpdir):
 
     def first(skeleton):
         found = stores.upgraded(skeleton, tmpdir / "upgraded-{0}".format(len(results)))
-        found.root = type(found.root)((name, bucket) for name, bucket in found.root.items() if bucket and name != store.MIGRATIONS)
+        found.root = type(found.root)(
+            (name, bucket) for name, bucket in found.root.items() if bucket and name != store.MIGRATIONS
+        )
         with open(found.path, "wb") as target:
             target.write(store.bolt.encode(found.root, 1))
         results[skeleton] = found.path
@@ -62,7 +69,9 @@ class Server(object):
     def conversion(self, discards=False):
         """Each is that of a new process."""
         params = {part + "_dir": str(self.v1 / part) for part in ("meta", "data", "wal")}
-        return conversion.Conversion(self.new, dict(params, program="influxd", index_version="inmem"), str(self.backup), discards)
+        return conversion.Conversion(
+            self.new, dict(params, program="influxd", index_version="inmem"), str(self.backup), discards
+        )
 
     def convert(self):
         change = self.conversion()
@@ -88,15 +97,22 @@ class Server(object):
         """Add a file to shard 1, and the new shard 10."""
         for shard in ("1", "10"):
             self.v2.join("engine", self.path_in_v2("data/süd/autogen/" + shard), LATER_TSM).write("later", ensure=True)
-        found, bucket = store.Store(self.new["bolt"], whole=True), self.conversion().names()["süd/autogen"].split("/")[0]
+        found, bucket = (
+            store.Store(self.new["bolt"], whole=True),
+            self.conversion().names()["süd/autogen"].split("/")[0],
+        )
         groups = stores.policy("autogen", stores.group(1, 10, 1), stores.group(2, 11, 1), stores.group(10, 14, 7))
-        found.root[store.METASTORE][store.META_DB] = stores.meta_db(stores.database(bucket, "autogen", groups), highest=10)
+        found.root[store.METASTORE][store.META_DB] = stores.meta_db(
+            stores.database(bucket, "autogen", groups), highest=10
+        )
         found.write(found.path, stores.OWNER)
         return self
 
     def assert_converted(self):
         assert contents(self.v2 / "engine") == {self.path_in_v2(name): self.original[name] for name in STORED}
-        assert set(dict(metastore.portable_v1(stores.awkward()))) <= set(dict(metastore.portable_v2(store.Store(self.new["bolt"]))))
+        assert set(dict(metastore.portable_v1(stores.awkward()))) <= set(
+            dict(metastore.portable_v2(store.Store(self.new["bolt"])))
+        )
         guarded = contents(self.v1)
         assert guarded.pop("meta/node.json/README") and guarded == self.original and self.conversion().has_data()
 

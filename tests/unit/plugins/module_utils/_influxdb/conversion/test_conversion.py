@@ -48,7 +48,11 @@ def test_the_shards_are_linked_and_the_directories_of_1_x_are_only_read(server, 
 
 def test_each_shard_gets_an_empty_index_for_the_server_to_fill(server):
     server.convert()
-    indexes = {server.v2.join("engine", server.path_in_v2(name)).dirpath("index") for name in STORED if name.startswith("data/")}
+    indexes = {
+        server.v2.join("engine", server.path_in_v2(name)).dirpath("index")
+        for name in STORED
+        if name.startswith("data/")
+    }
     assert set(server.v2.visit("index")) == indexes
     assert [one.listdir() for one in indexes] == [[]] * len(indexes)
 
@@ -63,7 +67,9 @@ def test_what_clients_change_before_the_stop_arrives(server):
     change = server.conversion()
     change.before_stop()
     server.v1.join(STORED[2]).write("appended", "a")
-    server.v1.join("meta/meta.db").write_binary(stores.awkward(stores.group(7, 14, 7)) + meta_file.encode(*stores.user("late", admin=1)))
+    server.v1.join("meta/meta.db").write_binary(
+        stores.awkward(stores.group(7, 14, 7)) + meta_file.encode(*stores.user("late", admin=1))
+    )
     server.original = contents(server.v1)
     change.perform(None)
     server.assert_converted()
@@ -113,7 +119,10 @@ def assert_carried_back(server):
     assert [found["data/süd/autogen/{0}/{1}".format(shard, LATER_TSM)] for shard in (1, 10)] == [b"later"] * 2
     assert all(found[name] == server.original[name] for name in STORED)
     assert ("süd", "autogen", 10) in meta_file.shards_of(meta_file.parse_metastore(found["meta/meta.db"]))
-    assert server.conversion().record["changed"] and server.v2.join("influxd.bolt.dbfleet-newer-1", "influxd.bolt").exists()
+    assert (
+        server.conversion().record["changed"]
+        and server.v2.join("influxd.bolt.dbfleet-newer-1", "influxd.bolt").exists()
+    )
 
 
 def test_a_killed_rollback_is_completed_by_the_next(tmpdir):
@@ -199,7 +208,9 @@ def test_a_record_of_a_later_collection_is_refused(server):
 
 def test_a_rollback_names_the_objects_of_2_x_and_the_logins_that_return(server):
     server.convert()
-    params = {"{0}_{1}".format(part, "dir" if part in ("data", "wal") else "path"): path for part, path in server.new.items()}
+    params = {
+        "{0}_{1}".format(part, "dir" if part in ("data", "wal") else "path"): path for part, path in server.new.items()
+    }
     params.update(backup_dir=str(server.backup), restore=False)
     nothing = {"lost": [], "regain_access": [], "edited": [], "subscriptions": []}
     assert inspection.rollback_losses(params) == nothing
@@ -208,7 +219,9 @@ def test_a_rollback_names_the_objects_of_2_x_and_the_logins_that_return(server):
     stores.change(found, store.V1_USERS, min(found.records(store.V1_USERS)), status="inactive")
     found.write(found.path, stores.OWNER)
     login = 'The login of user "jürgen"'
-    assert inspection.rollback_losses(params) == dict(nothing, lost=['Task "stündlich" (02)', login], regain_access=[login])
+    assert inspection.rollback_losses(params) == dict(
+        nothing, lost=['Task "stündlich" (02)', login], regain_access=[login]
+    )
 
 
 def losses(server, backup_dir, restore=False):

@@ -49,7 +49,9 @@ def test_a_rollback_to_1x_without_its_evidence_is_refused(server, name, way):
 
 @pytest.mark.parametrize("way", evidence.WAYS)
 def test_a_swap_without_the_record_does_not_take_the_conversion_for_undone(server, way):
-    with evidence.spoiled_file(server.backup / conversion.RECORD, way), pytest.raises(FleetError, match="which version has the data"):
+    with evidence.spoiled_file(server.backup / conversion.RECORD, way), pytest.raises(
+        FleetError, match="which version has the data"
+    ):
         server.conversion().refuse_undo()
 
 
@@ -72,7 +74,9 @@ def test_a_rollback_within_2x_without_its_evidence_is_refused(upgraded, tmpdir, 
 
 
 @pytest.mark.parametrize("way", evidence.WAYS)
-@pytest.mark.parametrize("name,error", [("bolt", "metadata_error"), ("backup/a/" + losses.FIRST_BOLT, "passwords_error")])
+@pytest.mark.parametrize(
+    "name,error", [("bolt", "metadata_error"), ("backup/a/" + losses.FIRST_BOLT, "passwords_error")]
+)
 def test_a_file_that_cannot_be_read_hides_no_other_result(upgraded, tmpdir, name, error, way):
     stores.real(stores.NEW, tmpdir / "backup" / "a" / losses.FIRST_BOLT)
     tmpdir.join("backup", "a", conversion.RECORD).write('{"phase": "converted"}')
@@ -93,12 +97,17 @@ def lists_of(metadata):
     """Return the lists that the API shows for a bolt file."""
     policies, defaults = metadata.policies(), metadata.root[store.DEFAULT_MAPPINGS].values()
     rules = {
-        key: {"everySeconds": policy["duration_ns"] // 10**9, "shardGroupDurationSeconds": policy["shard_group_duration_ns"] // 10**9}
+        key: {
+            "everySeconds": policy["duration_ns"] // 10**9,
+            "shardGroupDurationSeconds": policy["shard_group_duration_ns"] // 10**9,
+        }
         for key, policy in policies.items()
     }
     return {
         store.BUCKETS: [{"id": key, "retentionRules": [rule]} for key, rule in rules.items()],
-        store.MAPPINGS: [dict(mapping, default=key.encode() in defaults) for key, mapping in metadata.each(store.MAPPINGS)],
+        store.MAPPINGS: [
+            dict(mapping, default=key.encode() in defaults) for key, mapping in metadata.each(store.MAPPINGS)
+        ],
         store.V1_USERS: list(metadata.records(store.V1_USERS).values()),
     }
 
@@ -126,11 +135,17 @@ ALL_BUCKETS = {"action": "write", "resource": {"type": "buckets"}}
     "spoil,expected",
     [
         (lambda server: server.lists[store.BUCKETS][0]["retentionRules"][0].update(everySeconds=7200), "-> 7200 s"),
-        (lambda server: [mapping.update(default=False) for mapping in server.lists[store.MAPPINGS]], "The default policy"),
+        (
+            lambda server: [mapping.update(default=False) for mapping in server.lists[store.MAPPINGS]],
+            "The default policy",
+        ),
         (lambda server: login(server, "root").update(status="inactive"), 'user "root"'),
         (lambda server: login(server, "jürgen")["permissions"].pop(), 'user "jürgen"'),
         (lambda server: login(server, "jürgen")["permissions"].append(ALL_BUCKETS), "write all buckets"),
-        (lambda server: server.lists[store.V1_USERS].append(dict(login(server, "root"), token="idle")), 'user "idle": absent'),
+        (
+            lambda server: server.lists[store.V1_USERS].append(dict(login(server, "root"), token="idle")),
+            'user "idle": absent',
+        ),
         (lambda server: server.lists.update({store.BUCKETS: []}), "no bucket"),
         (lambda server: server.lists.update({store.MAPPINGS: []}), "-> absent"),
         (lambda server: server.lists.update({store.V1_USERS: []}), "-> absent"),

@@ -42,7 +42,12 @@ def test_within_2_x_the_baseline_is_expected(observing):
 
 
 V2 = {
-    "settings": {"http-bind-address": ":8086", "storage-wal-fsync-delay": "1s", "bolt-path": "/v2/bolt", "log-level": "info"},
+    "settings": {
+        "http-bind-address": ":8086",
+        "storage-wal-fsync-delay": "1s",
+        "bolt-path": "/v2/bolt",
+        "log-level": "info",
+    },
     "defaults": {"log-level": "info", "bolt-path": "/home/bolt", "storage-wal-fsync-delay": "0s"},
     "listeners": {PORT: "127.0.0.1"},
     "tls": {PORT: rule.ON},
@@ -61,7 +66,13 @@ def judged(observing, **after):
 def test_a_conversion_announces_what_2_x_does_not_do(observing):
     result = judged(observing)
     assert result["findings"] == []
-    assert [one["kind"] for one in result["changes"]] == ["listeners", "anonymous", "anonymous", "administrators", "jobs"]
+    assert [one["kind"] for one in result["changes"]] == [
+        "listeners",
+        "anonymous",
+        "anonymous",
+        "administrators",
+        "jobs",
+    ]
 
 
 @pytest.mark.parametrize(
@@ -75,11 +86,15 @@ def test_a_conversion_announces_what_2_x_does_not_do(observing):
         ({"settings": dict(V2["settings"], **{"storage-wal-fsync-delay": "0s"})}, "service-changed"),
     ],
 )
-def test_after_a_conversion_the_translated_settings_the_paths_the_port_and_its_tls_are_expected(observing, after, expected):
+def test_after_a_conversion_the_translated_settings_the_paths_the_port_and_its_tls_are_expected(
+    observing, after, expected
+):
     assert [one["id"] for one in judged(observing, **after)["findings"]] == [expected]
 
 
-@pytest.mark.parametrize("digest,is_edit", [("staged", False), (observer.digest(""), False), (None, False), ("other", True)])
+@pytest.mark.parametrize(
+    "digest,is_edit", [("staged", False), (observer.digest(""), False), (None, False), ("other", True)]
+)
 def test_after_a_conversion_only_a_configuration_other_than_the_staged_one_is_an_edit(observing, digest, is_edit):
     after = {"files": {"/config.toml": digest, "/unit": "new"}}
     assert observing(V1).is_edit(rule.Difference("settings", "log-level", "info", "warn"), after) is is_edit
@@ -87,9 +102,14 @@ def test_after_a_conversion_only_a_configuration_other_than_the_staged_one_is_an
 
 @pytest.mark.parametrize("kind,staged", [("settings", None), ("jobs", "staged")])
 def test_after_a_conversion_an_edit_needs_the_staged_file_and_explains_only_settings(observing, kind, staged):
-    assert not observing(dict(V1, staged=staged)).is_edit(rule.Difference(kind, "a", "1", "2"), {"files": {"/config.toml": "other"}})
+    assert not observing(dict(V1, staged=staged)).is_edit(
+        rule.Difference(kind, "a", "1", "2"), {"files": {"/config.toml": "other"}}
+    )
 
 
 def test_a_request_that_only_one_side_received_is_not_compared(observing):
     result = judged(observing, anonymous=dict(V2["anonymous"], **{"GET /metrics": rule.ALLOWED}))
-    assert (result["findings"], result["not_compared"]) == ([], ["GET /metrics without credentials (not requested -> allowed)"])
+    assert (result["findings"], result["not_compared"]) == (
+        [],
+        ["GET /metrics without credentials (not requested -> allowed)"],
+    )

@@ -28,7 +28,9 @@ def _without_syncs(monkeypatch):
 class Shard(object):
     def __init__(self, root, old, new):
         self.root = root
-        self.old, self.new = ({part: str(root.ensure_dir(side, part)) for part in ("data", "wal")} for side in ("v1", "v2"))
+        self.old, self.new = (
+            {part: str(root.ensure_dir(side, part)) for part in ("data", "wal")} for side in ("v1", "v2")
+        )
         for side, shard, files in (("v1", TARGET, old), ("v2", SOURCE, new)):
             for name, content in files.items():
                 path = root.join(side, "wal" if name.endswith(".wal") else "data", shard, name)
@@ -39,7 +41,10 @@ class Shard(object):
         return shards.carry_back(self.new, SOURCE, self.old, TARGET, is_verified, uses_tsi1)
 
     def files(self, suffix=""):
-        return dict(contents(os.path.join(self.old["data"] + suffix, TARGET)), **contents(os.path.join(self.old["wal"] + suffix, TARGET)))
+        return dict(
+            contents(os.path.join(self.old["data"] + suffix, TARGET)),
+            **contents(os.path.join(self.old["wal"] + suffix, TARGET))
+        )
 
 
 @pytest.mark.parametrize(
@@ -51,7 +56,9 @@ class Shard(object):
         ({"fields.idx": b"all deleted"}, True, {}),
     ],
 )
-def test_a_shard_gets_the_later_files_also_after_a_kill_and_loses_tsm_files_only_if_verified(tmpdir, new, is_verified, expected):
+def test_a_shard_gets_the_later_files_also_after_a_kill_and_loses_tsm_files_only_if_verified(
+    tmpdir, new, is_verified, expected
+):
     old = dict(BEFORE, **{"fields.idx": b"fields"})
     for shard in each_kill(tmpdir, lambda root: Shard(root, old, new), lambda one: one.carry_back(is_verified)):
         shard.carry_back(is_verified)
@@ -60,7 +67,8 @@ def test_a_shard_gets_the_later_files_also_after_a_kill_and_loses_tsm_files_only
 
 
 @pytest.mark.parametrize(
-    "new,is_verified", [(dict(BEFORE, **{"_00008.wal": b"", "fields.idxl": b"x"}), True), ({"fields.idx": b""}, False), ({}, True)]
+    "new,is_verified",
+    [(dict(BEFORE, **{"_00008.wal": b"", "fields.idxl": b"x"}), True), ({"fields.idx": b""}, False), ({}, True)],
 )
 def test_an_unchanged_or_missing_shard_and_an_unverified_loss_leave_1_x_alone(tmpdir, new, is_verified):
     old = dict(BEFORE, **{"fields.idx": b"fields", "index/0/L0.tsl": b"index"})
@@ -69,7 +77,8 @@ def test_an_unchanged_or_missing_shard_and_an_unverified_loss_leave_1_x_alone(tm
 
 
 @pytest.mark.parametrize(
-    "old,uses_tsi1,has_index", [({"index/0/L0.tsl": b"x"}, False, True), ({}, True, True), ({}, False, False), (BEFORE, True, False)]
+    "old,uses_tsi1,has_index",
+    [({"index/0/L0.tsl": b"x"}, False, True), ({}, True, True), ({}, False, False), (BEFORE, True, False)],
 )
 def test_a_changed_shard_keeps_its_index_type_and_a_new_one_gets_the_configured_one(tmpdir, old, uses_tsi1, has_index):
     shard = Shard(tmpdir, old, COMPACTED)

@@ -441,7 +441,12 @@ def test_before_1_0_fields_are_counted_by_name(version):
 
 
 def _first_rows(host, *times):
-    series = {"name": "cpu", "tags": {"host": host, "a b": ""}, "columns": ["time", "value"], "values": [[time, 1] for time in times]}
+    series = {
+        "name": "cpu",
+        "tags": {"host": host, "a b": ""},
+        "columns": ["time", "value"],
+        "values": [[time, 1] for time in times],
+    }
     return json.dumps({"results": [{"series": [series]}]})
 
 
@@ -454,13 +459,16 @@ def test_a_series_that_is_in_the_index_several_times_is_counted_once(times):
             u"m|SHOW FIELD KEYS": [answer(["fieldKey"], [["value"], ['b"x']], "cpu")],
             OLD_QUERY: [answer(["time", "n0", "n1"], [[first, 0, 10 + 5 * times]], "cpu")],
             FIRST_ROWS: [_first_rows("a", first, "2020-07-13T00:00:10Z"), _first_rows("it's", first, first)],
-            u'm|SELECT * FROM "m"."default"."cpu" WHERE time = 1594598400000000000' + only: [_first_rows("it's", *times * [first])],
+            u'm|SELECT * FROM "m"."default"."cpu" WHERE time = 1594598400000000000'
+            + only: [_first_rows("it's", *times * [first])],
             VALUES_QUERY + only: [answer(["time", "n0"], [[first, 5 * times]], "cpu")],
         },
         "0.12.2",
     )
     client = client_of(transport)
-    assert fingerprint_counts.count_bucket(client, fp.Contents(client), GROUP, fp.parse_time(UNTIL)) == {"cpu": {"value": 15}}
+    assert fingerprint_counts.count_bucket(client, fp.Contents(client), GROUP, fp.parse_time(UNTIL)) == {
+        "cpu": {"value": 15}
+    }
 
 
 def test_databases_whose_fields_0_12_hides_are_not_covered():

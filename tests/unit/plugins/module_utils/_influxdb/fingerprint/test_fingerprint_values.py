@@ -37,7 +37,11 @@ class Server(object):
     """points: {(host, second): {field: value}}."""
 
     def __init__(self, **settings):
-        self.points = {(host, second): {"v": second + 0.5} for host in "abcd" for second in (10, 50000, NOW - 3600, NOW - 500, NOW + 9)}
+        self.points = {
+            (host, second): {"v": second + 0.5}
+            for host in "abcd"
+            for second in (10, 50000, NOW - 3600, NOW - 500, NOW + 9)
+        }
         self.points["a", 10]["s"] = u"\xe9"
         self.version, self.expiry, self.query, self.names, self.refusal = "1.8.10", END, "", ["m"], None
         self.max_series = self.max_rows = 10**6
@@ -51,10 +55,15 @@ class Server(object):
     def request(self, _url, params=None, **_options):
         text = params["q"] if params else ""
         results = self.select(text) if text.startswith("SELECT") else [{"series": self.show(text)}]
-        return Response({"X-Influxdb-Version": self.version}, [json.dumps({"results": [one]}).encode() for one in results])
+        return Response(
+            {"X-Influxdb-Version": self.version}, [json.dumps({"results": [one]}).encode() for one in results]
+        )
 
     def show(self, text):
-        times = {key + "_time": format_time(at * BILLION) for key, at in (("start", 0), ("end", END), ("expiry", self.expiry))}
+        times = {
+            key + "_time": format_time(at * BILLION)
+            for key, at in (("start", 0), ("end", END), ("expiry", self.expiry))
+        }
         return {
             "DATABASES": [{"columns": ["name"], "values": [["d"]]}],
             "RETENTION": [{"columns": ["name", "duration", "replicaN", "default"], "values": [["p", "0s", 1, True]]}],
@@ -66,14 +75,21 @@ class Server(object):
         }.get(text and text.split()[1], [])
 
     def select(self, text):
-        start, end = (parse_time(date) if date else int(micro) * 1000 for date, micro in re.findall(r"time \S+ (?:'(.*?)'|(\d+)u)", text))
-        hosts = {key[0] for key in self.points if all(re.match(one, key[0]) for one in re.findall(r"::tag=~ /(.*?)/", text))}
+        start, end = (
+            parse_time(date) if date else int(micro) * 1000
+            for date, micro in re.findall(r"time \S+ (?:'(.*?)'|(\d+)u)", text)
+        )
+        hosts = {
+            key[0] for key in self.points if all(re.match(one, key[0]) for one in re.findall(r"::tag=~ /(.*?)/", text))
+        }
         keys = sorted(key for key in self.points if key[0] in hosts and start <= key[1] * BILLION < end)
         if len(hosts) > self.max_series:
             return [{"error": "max-select-series limit exceeded: (4/1)"}]
         if "count(" in text:
             names = ("count_s", "count_v") if "*" in text else ("n0", "n1")
-            tables = [table("m", **{name: sum(field in self.points[key] for key in keys) for name, field in zip(names, "sv")})]
+            tables = [
+                table("m", **{name: sum(field in self.points[key] for key in keys) for name, field in zip(names, "sv")})
+            ]
         elif self.refusal:
             return [{"error": self.refusal}]
         else:
@@ -84,7 +100,12 @@ class Server(object):
         fields = re.findall(r'^SELECT "(\w)"', text) or ["s", "v"]
         absent = "" if self.version == "0.11.1" and len(fields) > 1 else None
         rows = [[key[1] * BILLION] + [self.points[key].get(field, absent) for field in fields] for key in keys]
-        return {"name": "m", "tags": {"host": host}, "columns": ["time"] + fields, "values": rows[:1] if "LIMIT 1" in text else rows}
+        return {
+            "name": "m",
+            "tags": {"host": host},
+            "columns": ["time"] + fields,
+            "values": rows[:1] if "LIMIT 1" in text else rows,
+        }
 
     def write(self, first, number):
         self.points.update({("late", first + index / 128): {"v": 1} for index in range(number)})
@@ -118,7 +139,12 @@ def test_damage_is_named_even_behind_late_points(damage, late):
 
 @pytest.mark.parametrize(
     ("first", "number", "expected"),
-    [(20, 9000, (0, 0, 0, 21)), (NOW + 10, 15000, (0, 0, 0, 21)), (20, 15000, (0, 1, 0, 9)), (NOW - 400, 15000, (0, 0, 1, 13))],
+    [
+        (20, 9000, (0, 0, 0, 21)),
+        (NOW + 10, 15000, (0, 0, 0, 21)),
+        (20, 15000, (0, 1, 0, 9)),
+        (NOW - 400, 15000, (0, 0, 1, 13)),
+    ],
     ids=["late", "appended", "backfill", "recent"],
 )
 def test_writes_are_no_loss(first, number, expected):
@@ -129,7 +155,8 @@ def test_writes_are_no_loss(first, number, expected):
 
 
 @pytest.mark.parametrize(
-    ("old", "new", "equal"), [(1e6, 10**6, True), (1.2345678901234567e20, 123456789012345670000, True), (2**62, 2**62 + 1, False)]
+    ("old", "new", "equal"),
+    [(1e6, 10**6, True), (1.2345678901234567e20, 123456789012345670000, True), (2**62, 2**62 + 1, False)],
 )
 def test_numbers_are_compared_exactly_however_they_are_printed(old, new, equal):
     before = Server(points={("a", 1): {"v": old}}).run()
@@ -172,7 +199,12 @@ def test_expired_values_are_not_verified():
 
 @pytest.mark.parametrize(
     ("taken", "compared", "left", "expected"),
-    [(END, END + 5, 1, (0, 0, 1, 0)), (END, END + 5, 0, (1, 0, 0, 0)), (END, END + 4, 1, (1, 0, 0, 0)), (NOW, END + 5, 1, (0, 1, 0, 0))],
+    [
+        (END, END + 5, 1, (0, 0, 1, 0)),
+        (END, END + 5, 0, (1, 0, 0, 0)),
+        (END, END + 4, 1, (1, 0, 0, 0)),
+        (NOW, END + 5, 1, (0, 1, 0, 0)),
+    ],
 )
 def test_series_may_vanish_only_with_their_shard_group(taken, compared, left, expected):
     server, later = Server(expiry=END + 5), {("z", END + 1): {"v": 1}}

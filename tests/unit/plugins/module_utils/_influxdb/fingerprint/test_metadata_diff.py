@@ -101,7 +101,10 @@ def test_a_property_that_the_old_version_does_not_show_is_no_difference():
     [
         ({"admin": True}, 'Admin privilege of user "reader"'),
         ({"grants": {"metrics": "ALL PRIVILEGES"}}, 'WRITE privilege of user "reader" on database "metrics"'),
-        ({"grants": {"metrics": "READ", "a": "READ", "b": "NO PRIVILEGES"}}, 'READ privilege of user "reader" on database "a"'),
+        (
+            {"grants": {"metrics": "READ", "a": "READ", "b": "NO PRIVILEGES"}},
+            'READ privilege of user "reader" on database "a"',
+        ),
     ],
 )
 def test_a_privilege_may_be_added_but_not_removed(change, added):
@@ -112,7 +115,14 @@ def test_a_privilege_may_be_added_but_not_removed(change, added):
 
 def test_write_limits_are_compared_where_both_versions_report_them():
     def limited(past):
-        row = {"name": "keep", "duration": "0s", "replicaN": 1, "default": True, "futureWriteLimit": "0s", "pastWriteLimit": past}
+        row = {
+            "name": "keep",
+            "duration": "0s",
+            "replicaN": 1,
+            "default": True,
+            "futureWriteLimit": "0s",
+            "pastWriteLimit": past,
+        }
         return edited(lambda all_, db: db.update(retention_policies=[metadata._policy(row)]))
 
     [difference] = metadata_differences(limited("1h0m0s"), limited("0s"))

@@ -32,7 +32,11 @@ def buckets(values):
 
 
 def with_sequences(value):
-    return (value.sequence, {key: with_sequences(one) for key, one in value.items()}) if isinstance(value, bolt.Bucket) else value
+    return (
+        (value.sequence, {key: with_sequences(one) for key, one in value.items()})
+        if isinstance(value, bolt.Bucket)
+        else value
+    )
 
 
 def large(count=3000, value=b"v"):

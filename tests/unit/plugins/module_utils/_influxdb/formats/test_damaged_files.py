@@ -53,7 +53,11 @@ def values_of(parts):
 
 def read_blocks(path):
     with contextlib.closing(tsm_file.TsmFile(path)) as source:
-        return [bytes(block.content()) for _key, entries in source.index() for block in column.blocks([(source, entries, b"")])]
+        return [
+            bytes(block.content())
+            for _key, entries in source.index()
+            for block in column.blocks([(source, entries, b"")])
+        ]
 
 
 def read_tsm(path):
@@ -128,7 +132,11 @@ def test_a_huge_run_length_is_not_expanded():
 
 
 def literal(data, width=4):
-    length = struct.pack("<BI", 59 + width << 2, len(data) - 1)[: 1 + width] if width else struct.pack("B", len(data) - 1 << 2)
+    length = (
+        struct.pack("<BI", 59 + width << 2, len(data) - 1)[: 1 + width]
+        if width
+        else struct.pack("B", len(data) - 1 << 2)
+    )
     return length + data
 
 
@@ -141,7 +149,9 @@ def compressed(draw):
             data = draw(st.binary(min_size=1, max_size=60))
             block, content = block + literal(data, draw(st.integers(0, 4))), content + data
             continue
-        distance, length = draw(st.integers(1, len(content))), draw(st.integers(4, 11) if kind == 1 else st.integers(1, 64))
+        distance, length = draw(st.integers(1, len(content))), draw(
+            st.integers(4, 11) if kind == 1 else st.integers(1, 64)
+        )
         if kind == 1:
             block += struct.pack("BB", distance >> 8 << 5 | length - 4 << 2 | 1, distance & 255)
         else:
@@ -175,7 +185,10 @@ def test_damaged_snappy_is_malformed_or_has_its_declared_size(block):
 @given(st.sampled_from(range(len(WAL))))
 def test_a_truncated_wal_yields_its_complete_entries_and_where_they_end(length):
     complete = max([0] + [end for _kind, _content, end in ENTRIES if end <= length])
-    assert parsed(read_wal, WAL[:length]) == (parsed(read_wal, WAL[:complete])[0], None if complete == length else complete)
+    assert parsed(read_wal, WAL[:length]) == (
+        parsed(read_wal, WAL[:complete])[0],
+        None if complete == length else complete,
+    )
 
 
 def wal_entry(kind, content):
@@ -184,7 +197,10 @@ def wal_entry(kind, content):
 
 
 @examples
-@given(damaged(WAL) | st.sampled_from(ENTRIES).flatmap(lambda one: damaged(one[1]).map(lambda content: wal_entry(one[0], content))))
+@given(
+    damaged(WAL)
+    | st.sampled_from(ENTRIES).flatmap(lambda one: damaged(one[1]).map(lambda content: wal_entry(one[0], content)))
+)
 def test_damage_in_a_wal_is_reported_or_leaves_earlier_entries_intact(tail):
     """Entries have no checksum. Whatever is accepted must be replayable."""
     intact, found = parsed(read_wal, WAL)[0], parsed(read_wal, WAL + tail, Damaged)
@@ -206,7 +222,9 @@ def tombstone_file(version, records):
 
 TOMBSTONES = {2: largest(".tombstone", "1.3.9"), 4: largest(".tombstone")}
 TOMBSTONES.update((version, tombstone_file(version, parsed(read_tombstones, TOMBSTONES[4]))) for version in (1, 3))
-KEYS = (st.integers(1, 30) | st.integers(tombstones.CHUNK - 50, tombstones.CHUNK - 15)).map(lambda length: b"k" * length)
+KEYS = (st.integers(1, 30) | st.integers(tombstones.CHUNK - 50, tombstones.CHUNK - 15)).map(
+    lambda length: b"k" * length
+)
 
 
 @examples

@@ -26,7 +26,8 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.damage 
 METASTORES = {"meta.00": fixture("metastore/meta-0.11.1.00"), "meta.db": archived("tsm/shard-1.8.10.tar.gz")["meta.db"]}
 FILES = archived("influxdb/datadir-0.10.3.tar.gz")
 BOLT = {
-    kind: min((content for name, content in FILES.items() if "data/db_{0}/".format(kind) in name), key=len) for kind in ("b1", "bz1")
+    kind: min((content for name, content in FILES.items() if "data/db_{0}/".format(kind) in name), key=len)
+    for kind in ("b1", "bz1")
 }
 PAGE = 4096
 

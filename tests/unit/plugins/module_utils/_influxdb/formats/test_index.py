@@ -69,7 +69,11 @@ def test_keys_counts_and_digest_do_not_depend_on_the_pieces(keys, chunk):
     content, state = tsm(stored(keys)), {}
     with opened(content, chunk) as outline:
         source = outline.files[0]
-        found = [(key, struct.unpack(">BH", record[:3])) for names, records in source.batches() for key, record in zip(names, records)]
+        found = [
+            (key, struct.unpack(">BH", record[:3]))
+            for names, records in source.batches()
+            for key, record in zip(names, records)
+        ]
         assert found == stored(keys)
         assert source.check(state) == sum(blocks for _kind, blocks in keys.values())
         assert source.digest(True, state) == source.digest(True) == zlib.crc32(content) & 0xFFFFFFFF
@@ -163,7 +167,9 @@ def test_pieces_hold_each_block_once_in_the_shard_of_its_series(keys, shards):
             for piece in own:
                 with opened(b"".join(piece.content())) as part:
                     assert os.path.getsize(part.files[0].path) == piece.size()
-                    assert {pieces.fnv(key.partition(b"#!~#")[0]) % shards for key in blocks_of(part.files[0])} == {shard}
+                    assert {pieces.fnv(key.partition(b"#!~#")[0]) % shards for key in blocks_of(part.files[0])} == {
+                        shard
+                    }
                     found.update(blocks_of(part.files[0]))
         assert found == blocks_of(source)
 

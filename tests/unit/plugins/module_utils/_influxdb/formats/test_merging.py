@@ -29,7 +29,9 @@ COLUMNS = st.tuples(FILES, st.lists(POINTS | RANGES, max_size=3))
 
 
 @examples
-@given(st.lists(st.tuples(st.sampled_from([b"", b"a", b"ab", b"b", b"\xff"]), st.binary(max_size=9))), st.integers(0, 1200))
+@given(
+    st.lists(st.tuples(st.sampled_from([b"", b"a", b"ab", b"b", b"\xff"]), st.binary(max_size=9))), st.integers(0, 1200)
+)
 def test_a_sorter_gives_the_same_with_any_amount_of_memory(pairs, memory):
     expected = {}
     with contextlib.closing(sorting.Sorter(memory)) as sorter:
@@ -67,7 +69,9 @@ class MemoryFile(object):
     def block(self, offset, _size):
         times, values = (deltas(list(side)) for side in zip(*sorted(self._blocks[offset].items())))
         layout = struct.Struct(">x{0}q".format(len(times)))
-        return bytearray(b"\1" + varint(layout.size) + layout.pack(*times) + layout.pack(*[one << 1 ^ one >> 63 for one in values]))
+        return bytearray(
+            b"\1" + varint(layout.size) + layout.pack(*times) + layout.pack(*[one << 1 ^ one >> 63 for one in values])
+        )
 
 
 def logged(operation):

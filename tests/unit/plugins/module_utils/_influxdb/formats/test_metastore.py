@@ -58,7 +58,12 @@ def test_recorded_users_are_read_without_their_passwords():
         {"name": "admin", "admin": True, "has_password": True, "grants": {}},
         {"name": "reader", "admin": False, "has_password": True, "grants": {"metrics": "READ"}},
         {"name": "we ird", "admin": False, "has_password": True, "grants": {}},
-        {"name": "writer", "admin": False, "has_password": True, "grants": {"metrics": "WRITE", "app": "ALL PRIVILEGES"}},
+        {
+            "name": "writer",
+            "admin": False,
+            "has_password": True,
+            "grants": {"metrics": "WRITE", "app": "ALL PRIVILEGES"},
+        },
     ]
     assert b"$2a$" in files.meta_00()
     assert "$2a$" not in json.dumps(found)
@@ -165,8 +170,14 @@ BAD = [
     ("two policies 'p'", files.metastore((5, files.database(b"d", POLICY, files.policy(b"p"))))),
     ("two users 'u'", files.metastore((6, user(b"u")), (6, user(b"u")))),
     ("two grants 'd'", files.metastore((6, user(b"u", [files.message((1, b"d"), (2, 1))] * 2)))),
-    ("two shards with the same", files.metastore((5, files.database(b"d", files.policy(b"p", files.group(1, [1, 1])))))),
-    ("two shard groups with", files.metastore((5, files.database(b"d", files.policy(b"p", *[files.group(1, [])] * 2))))),
+    (
+        "two shards with the same",
+        files.metastore((5, files.database(b"d", files.policy(b"p", files.group(1, [1, 1]))))),
+    ),
+    (
+        "two shard groups with",
+        files.metastore((5, files.database(b"d", files.policy(b"p", *[files.group(1, [])] * 2)))),
+    ),
     ("shards up to 101", files.metastore((5, files.database(b"d", files.policy(b"p", files.group(1, [101])))))),
     ("groups up to 101", files.metastore((5, files.database(b"d", files.policy(b"p", files.group(101, [])))))),
     ("unknown privilege 4", files.metastore((6, user(b"u", [files.message((1, b"d"), (2, 4))])))),

@@ -132,7 +132,12 @@ def test_other_paths_are_reported(new, name):
 
 @pytest.mark.parametrize(
     "content",
-    [b"", b"x", b"text " * 3000, struct.pack("<QHHI", 0, 4, 0, 0) + struct.pack("<IIII", 0xED0CDAED, 3, 4096, 0) + b"\0" * 9000],
+    [
+        b"",
+        b"x",
+        b"text " * 3000,
+        struct.pack("<QHHI", 0, 4, 0, 0) + struct.pack("<IIII", 0xED0CDAED, 3, 4096, 0) + b"\0" * 9000,
+    ],
 )
 def test_a_file_that_is_no_bolt_database_is_unknown(new, content):
     make(new, "data/metrics/keep/6", content)
@@ -176,7 +181,15 @@ BUCKET_AT_4 = struct.pack("<QQ", 4, 0)
         ([(2, [(b"meta", BUCKET_AT_4)]), (2, []), (2, [(b"format", b"b1")])], "b1"),
         ([(2, [(b"meta", BUCKET_AT_4)]), (2, []), (2, [(b"other", b"x")])], "b1"),
         ([(2, [(b"meta", BUCKET_AT_4)]), (2, []), (2, [(b"format", b"zz9")])], "unknown"),
-        ([(1, [(b"a", 5), (b"m", 3)]), (2, [(b"meta", BUCKET_AT_4)]), (2, [(b"format", b"bz1")]), (2, [(b"a", b"")])], "bz1"),
+        (
+            [
+                (1, [(b"a", 5), (b"m", 3)]),
+                (2, [(b"meta", BUCKET_AT_4)]),
+                (2, [(b"format", b"bz1")]),
+                (2, [(b"a", b"")]),
+            ],
+            "bz1",
+        ),
         ([(1, [(b"a", 3), (b"n", 5)]), (2, [(b"b", b"")]), (2, []), (2, [(b"n", b"")])], "b1"),
     ],
 )
@@ -233,7 +246,14 @@ def test_directories_that_are_missing(tmp_path):
 
 @pytest.mark.parametrize(
     ("link", "shards"),
-    [("data", 4), ("data/metrics", 0), ("data/metrics/keep", 0), ("data/metrics/keep/1", 4), ("wal/metrics", 4), ("wal/metrics/keep", 4)],
+    [
+        ("data", 4),
+        ("data/metrics", 0),
+        ("data/metrics/keep", 0),
+        ("data/metrics/keep/1", 4),
+        ("wal/metrics", 4),
+        ("wal/metrics/keep", 4),
+    ],
 )
 def test_links_to_other_disks_are_followed_where_the_server_does(new, tmp_path, link, shards):
     wal = survey(new)["wal_bytes"]

@@ -11,7 +11,9 @@ __metaclass__ = type
 import io
 import os
 
-FIXTURES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "..", "..", "fixtures", "influxdb-0.8.3")
+FIXTURES = os.path.join(
+    os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "..", "..", "fixtures", "influxdb-0.8.3"
+)
 STAMP = "[2026/11/21 01:21:49 UTC] "
 MIGRATOR = "(github.com/influxdb/influxdb/migration.(*DataMigrator)."
 HTTP = "(github.com/influxdb/influxdb/api/http.(*HttpServer)."
@@ -19,11 +21,17 @@ HTTP = "(github.com/influxdb/influxdb/api/http.(*HttpServer)."
 STARTED = STAMP + "[INFO] (main.main:128) Starting Influx Server 0.8.3 bound to 127.0.0.1..."
 BEGUN = STAMP + "[INFO] " + HTTP + "migrateData.func1.1:1276) Starting Migration"
 NO_FOLDER = STAMP + (
-    "[EROR] " + MIGRATOR + "Migrate:61) Error Migrating: %!(EXTRA *fs.PathError=open /srv/p4/db/shard_db: no such file or directory)"
+    "[EROR] "
+    + MIGRATOR
+    + "Migrate:61) Error Migrating: %!(EXTRA *fs.PathError=open /srv/p4/db/shard_db: no such file or directory)"
 )
 WRITE_FAILED = STAMP + "[EROR] " + MIGRATOR + "migrateDatabaseInShard:137) Writing Series data: disk is full"
-NOT_OPENED = STAMP + "[EROR] " + MIGRATOR + "migrateDir:86) Migration error getting shard: Corruption: no meta-nextfile entry"
-OTHER_ERROR = STAMP + "[EROR] (github.com/influxdb/influxdb/cluster.(*WriteBuffer).write:70) local: WRITE ERROR disk is full"
+NOT_OPENED = (
+    STAMP + "[EROR] " + MIGRATOR + "migrateDir:86) Migration error getting shard: Corruption: no meta-nextfile entry"
+)
+OTHER_ERROR = (
+    STAMP + "[EROR] (github.com/influxdb/influxdb/cluster.(*WriteBuffer).write:70) local: WRITE ERROR disk is full"
+)
 WARNING = STAMP + "[WARN] (github.com/influxdb/influxdb/wal.(*log).check:70) /srv/o8/wal/log.1 was truncated to 1170754"
 
 

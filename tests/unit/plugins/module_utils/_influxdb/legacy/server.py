@@ -47,7 +47,14 @@ SHORT_TERM = {
     "split": 1,
 }
 LONG_TERM = dict(SHORT_TERM, name="long_term", regex="/^[A-Z].*/", shardDuration="30d")
-SHARD = {"database": "test", "endTime": 1399680000, "id": 21, "serverIds": [1], "spaceName": "long_term", "startTime": 1397088000}
+SHARD = {
+    "database": "test",
+    "endTime": 1399680000,
+    "id": 21,
+    "serverIds": [1],
+    "spaceName": "long_term",
+    "startTime": 1397088000,
+}
 
 
 class Node(object):
@@ -99,7 +106,9 @@ class Node(object):
             assert parts[1] in names, "the server falls over that"
             self.spaces = [space for space in self.spaces if (space["database"], space["name"]) != tuple(parts)]
         elif len(parts) == 2:
-            self.spaces = [dict(body) if (space["database"], space["name"]) == tuple(parts) else space for space in self.spaces]
+            self.spaces = [
+                dict(body) if (space["database"], space["name"]) == tuple(parts) else space for space in self.spaces
+            ]
         elif body["name"] in names:
             return 400, "Shard space {0} exists for db {1}".format(body["name"], database)
         else:

@@ -44,7 +44,12 @@ POINTS = (
     (u"test", u"temp", (u"c",), [(FIRST, 20.5), (FIRST + WEEK, None), (FIRST + WEEK + 1, 21)]),
     (u"test", u"temp", (u"c",), [(FIRST + 2 * WEEK, u"mild")]),
     (u"test", u"Capital.letter", (u"value", u"used.percent"), [(FIRST + number * DAY, 1, 2) for number in range(10)]),
-    (u"test", u"a/b.*[c](d)|$", (u"value", u"say \"x\"", u"back\\slash"), [(FIRST + 1, 1, 2, 3), (FIRST + 2, 1, None, 3)]),
+    (
+        u"test",
+        u"a/b.*[c](d)|$",
+        (u"value", u"say \"x\"", u"back\\slash"),
+        [(FIRST + 1, 1, 2, 3), (FIRST + 2, 1, None, 3)],
+    ),
     (u"test", u"old", (u"value",), [(-WEEK, 1), (-1, 2), (1, 3)]),
     (DATABASES[1], u"\xe9t\xe9 1", (u"v",), [(FIRST, True), (FIRST + 1, False)]),
 )
@@ -69,7 +74,9 @@ def fill(post):
 
 def taken(params, baseline=None):
     """Return a fingerprint, or the result of comparing with one."""
-    options = dict(params, level="points", bucket="7d", since="", until="", row_budget=1000, baseline=baseline, max_differences=20)
+    options = dict(
+        params, level="points", bucket="7d", since="", until="", row_budget=1000, baseline=baseline, max_differences=20
+    )
     return fingerprint(options, connect(options), lambda: NOW)
 
 
@@ -88,7 +95,11 @@ def ask_0_8(params, before, migrated):
     told["unmigrated"] = taken(params, before)
     client = connect(params)
     every = {"regex": u"/.*/", "retention_policy": u"inf", "shard_duration": u"7d"}
-    for name, values in ((u"short", every), (u"long", dict(every, regex=u"/^[A-Z].*/")), (u"long", dict(every, shard_duration=u"30d"))):
+    for name, values in (
+        (u"short", every),
+        (u"long", dict(every, regex=u"/^[A-Z].*/")),
+        (u"long", dict(every, shard_duration=u"30d")),
+    ):
         ShardSpace(client, list(DATABASES), name).present(values, False, force=True)
     ShardSpace(client, [u"empty"], u"long").absent(False, False)
     told["migrates"] = client.migrate("0s")
@@ -137,7 +148,9 @@ def normal(text):
 def _in_order(table):
     """A table of an answer with its columns by name, after time and sequence_number."""
     names = table.get("columns", [])
-    places = sorted(range(len(names)), key=lambda place: (names[place] not in KEYS, names[place] != KEYS[0], names[place]))
+    places = sorted(
+        range(len(names)), key=lambda place: (names[place] not in KEYS, names[place] != KEYS[0], names[place])
+    )
     ordered = {"columns": [names[place] for place in places]}
     ordered["points"] = [[row[place] for place in places] for row in table.get("points", [])]
     return collections.OrderedDict((key, ordered.get(key, table[key])) for key in table)

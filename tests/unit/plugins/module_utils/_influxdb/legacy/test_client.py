@@ -99,7 +99,9 @@ def test_plain_text_errors_get_a_reason(running, code, text, reason, words):
     running.node.answers["POST", "/cluster/shard_spaces/test"] = (code, text)
     error = failure(connect(running.params()).create_space, "test", LONG_TERM)
     assert error.facts["reason"] == reason and words in str(error)
-    assert "responded with {0} to POST /cluster/shard_spaces/test".format(code) in str(error) and text.strip() in str(error)
+    assert "responded with {0} to POST /cluster/shard_spaces/test".format(code) in str(error) and text.strip() in str(
+        error
+    )
 
 
 def test_an_empty_object_means_a_running_migration(running):
@@ -116,19 +118,26 @@ def test_invalid_json_is_reported(running):
 
 
 def test_queries_use_microseconds(running):
-    running.node.answers["GET", "/db/test/series"] = (200, '[{"name":"cpu","columns":["time","count"],"points":[[0,26000]]}]')
+    running.node.answers["GET", "/db/test/series"] = (
+        200,
+        '[{"name":"cpu","columns":["time","count"],"points":[[0,26000]]}]',
+    )
     found = connect(running.params()).query("test", u'select count("v\xe9") from /.*/')
     assert found == [{"name": "cpu", "columns": ["time", "count"], "points": [[0, 26000]]}]
     assert running.seen[0][0] == "/db/test/series?q=select+count%28%22v%C3%A9%22%29+from+%2F.%2A%2F&time_precision=u"
 
 
-@pytest.mark.parametrize("text", ["Couldn't look up columns", "Couldn't find series: cpu", "Couldn't look up columns for series: cpu"])
+@pytest.mark.parametrize(
+    "text", ["Couldn't look up columns", "Couldn't find series: cpu", "Couldn't look up columns for series: cpu"]
+)
 def test_a_series_that_the_server_does_not_know_is_an_empty_response(running, text):
     running.node.answers["GET", "/db/test/series"] = (400, text)
     assert connect(running.params()).query("test", "select * from cpu") == []
 
 
-@pytest.mark.parametrize(("code", "text"), [(500, "Couldn't look up columns"), (400, "Error at 1:5. syntax error"), (200, "[")])
+@pytest.mark.parametrize(
+    ("code", "text"), [(500, "Couldn't look up columns"), (400, "Error at 1:5. syntax error"), (200, "[")]
+)
 def test_a_query_error_is_not_an_empty_result(running, code, text):
     running.node.answers["GET", "/db/test/series"] = (code, text)
     assert failure(connect(running.params()).query, "test", "select * from cpu").facts["reason"] == "server"

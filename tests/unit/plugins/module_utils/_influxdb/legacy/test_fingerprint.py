@@ -42,7 +42,9 @@ class Client(object):
         self.names, self.admins, self.asked = ["test"], ["root"], []
         self.spans = [(None, MAY_29, MAY_29 + WEEK)]
         self.answers = {
-            "select *": [{"name": "cpu", "columns": ["time", "sequence_number", "value"], "points": [[MAY_29, 1, 1.5]]}],
+            "select *": [
+                {"name": "cpu", "columns": ["time", "sequence_number", "value"], "points": [[MAY_29, 1, 1.5]]}
+            ],
             'select count("value")': [{"name": "cpu", "columns": ["time", "count"], "points": [[0, 3]]}],
         }
         for name in changes:
@@ -224,7 +226,11 @@ def test_totals():
         "buckets": 1,
         "covered": 1,
     }
-    assert (taken["rows"], taken["until"], taken["taken_at"]) == ({"test": {"cpu": 3}}, "2014-06-01T00:00:00Z", "2014-06-01T00:00:00Z")
+    assert (taken["rows"], taken["until"], taken["taken_at"]) == (
+        {"test": {"cpu": 3}},
+        "2014-06-01T00:00:00Z",
+        "2014-06-01T00:00:00Z",
+    )
     assert (taken["schema"], taken["level"], taken["bucket"], taken["since"]) == (1, "points", "7d", "")
     assert taken["metadata"]["users"] == {"test": ["paul"]}
     assert json.loads(json.dumps(taken)) == taken
@@ -233,7 +239,12 @@ def test_totals():
 def test_metadata_level_queries_no_data():
     client = Client()
     result = fingerprint(client, level="metadata")
-    assert client.asked == [] and set(result["fingerprint"]["totals"]) == {"databases", "cluster_admins", "users", "continuous_queries"}
+    assert client.asked == [] and set(result["fingerprint"]["totals"]) == {
+        "databases",
+        "cluster_admins",
+        "users",
+        "continuous_queries",
+    }
     assert (result["equal"], result["changed"], result["difference_count"]) == (None, False, 0)
 
 
@@ -291,7 +302,9 @@ def test_columns_that_cannot_be_queried_are_read(column):
     assert client.asked[1].startswith("select * from /^(cpu)$/ where time > ")
 
 
-@pytest.mark.parametrize("name", ["a.b", 'say "hi"', "a/b", "back\\slash", "\\/", u"\xe9t\xe9 1", "a'b", "[x]^$*(y)|{z}+?", "under_score-"])
+@pytest.mark.parametrize(
+    "name", ["a.b", 'say "hi"', "a/b", "back\\slash", "\\/", u"\xe9t\xe9 1", "a'b", "[x]^$*(y)|{z}+?", "under_score-"]
+)
 def test_a_regular_expression_for_one_name(name):
     text = counting.one_of([name])
     assert text.startswith("/^(") and text.endswith(")$/")

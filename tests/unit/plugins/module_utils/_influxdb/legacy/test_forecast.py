@@ -47,7 +47,10 @@ def test_names_are_read_from_tables_and_the_log_without_the_dropped_ones(shard):
 
 
 def test_future_points_are_counted(shard):
-    assert [read(shard, end)["future"] for end in (1010, 5000)] == [[], [{"database": "app", "series": "plan", "points": 5}]]
+    assert [read(shard, end)["future"] for end in (1010, 5000)] == [
+        [],
+        [{"database": "app", "series": "plan", "points": 5}],
+    ]
 
 
 def test_files_that_are_being_written_are_no_damage(shard):

@@ -62,7 +62,9 @@ def test_a_replaced_log_is_read_from_the_start(tmp_path):
     log = read(tmp_path, [real.WARNING] * 9 + [real.BEGUN] + real.migrated("00003"))
     (tmp_path / "log.txt").unlink()
     log.update()
-    (tmp_path / "log.txt").write_text(u"".join(line + "\n" for line in [real.STARTED, real.BEGUN] + real.migrated("00002")))
+    (tmp_path / "log.txt").write_text(
+        u"".join(line + "\n" for line in [real.STARTED, real.BEGUN] + real.migrated("00002"))
+    )
     log.update()
     assert (log.begun, sorted(log.attempts)) == (2, ["00002", "00003"])
 
@@ -93,7 +95,9 @@ def test_errors_belong_to_the_last_migration_of_a_shard(tmp_path, lines, errors)
 
 
 def test_errors_outside_a_migration_are_ignored(tmp_path):
-    log = read(tmp_path, [real.OTHER_ERROR, real.BEGUN, real.skipped("00003"), real.OTHER_ERROR] + real.migrated("00002"))
+    log = read(
+        tmp_path, [real.OTHER_ERROR, real.BEGUN, real.skipped("00003"), real.OTHER_ERROR] + real.migrated("00002")
+    )
     assert not log.attempts["00002"].errors and not log.run.errors
 
 

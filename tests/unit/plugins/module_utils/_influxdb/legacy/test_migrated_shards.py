@@ -90,7 +90,10 @@ def test_all_are_removed_and_counted(folders):
         "bytes": 3 * EACH,
         "removed": ALL,
     }
-    assert os.listdir(place(folders, "shard_db")) == [] and sorted(os.listdir(place(folders))) == ["shard_db", "shard_db_v2"]
+    assert os.listdir(place(folders, "shard_db")) == [] and sorted(os.listdir(place(folders))) == [
+        "shard_db",
+        "shard_db_v2",
+    ]
     assert sorted(os.listdir(place(folders, "shard_db_v2"))) == ALL + ["00004"]
 
 
@@ -103,7 +106,14 @@ def test_a_node_without_old_shards_is_left_alone(tmp_path):
     none = real.Folders(tmp_path, shards=())
     none.path = str(tmp_path / "none")
     assert remove(none)["changed"] is False
-    assert shards(none).look() == {"changed": False, "shards": [], "bytes": 0, "removed": [], "reason": None, "refusal": None}
+    assert shards(none).look() == {
+        "changed": False,
+        "shards": [],
+        "bytes": 0,
+        "removed": [],
+        "reason": None,
+        "refusal": None,
+    }
 
 
 def test_inspection_and_check_mode_remove_nothing(folders):
@@ -256,7 +266,9 @@ def test_a_removal_that_is_killed_never_leaves_half_a_shard_to_the_server(folder
     assert stat.S_IMODE(os.stat(place(folders, "shard_db.migrated")).st_mode) == 0o700
     assert sorted(os.listdir(place(folders, "shard_db"))) == ["00001", "00002"]
     # What is left is shown and removed, though the log says that a shard below it was the last one.
-    assert shards(folders).look()["shards"] == [{"id": name, "bytes": size} for name, size in zip(ALL, (EACH, EACH, 100))]
+    assert shards(folders).look()["shards"] == [
+        {"id": name, "bytes": size} for name, size in zip(ALL, (EACH, EACH, 100))
+    ]
     assert remove(folders)["removed"] == ALL
     assert sorted(os.listdir(place(folders))) == ["shard_db", "shard_db_v2"]
 
@@ -289,7 +301,9 @@ def test_a_failed_removal_lists_the_removed_shards(folders, monkeypatch):
         with pytest.raises(FleetError) as caught:
             remove(folders)
     error = caught.value
-    assert error.facts["reason"] == "not-removed" and "00002/000003.log cannot be removed: Operation not permitted" in str(error)
+    assert error.facts[
+        "reason"
+    ] == "not-removed" and "00002/000003.log cannot be removed: Operation not permitted" in str(error)
     assert (error.facts["changed"], error.facts["removed"]) == (True, ["00003"])
     assert remove(folders)["removed"] == ["00001", "00002"]
 

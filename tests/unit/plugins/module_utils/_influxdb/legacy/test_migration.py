@@ -154,7 +154,10 @@ def test_an_interrupted_migration_is_resumed(setting):
     setting.folders.log([real.BEGUN])
     setting.folders.migrate("00003")
     setting.folders.log([real.migrating("00002"), real.WRITE_FAILED, real.STARTED])
-    setting.steps = [lambda: setting.folders.log([real.skipped("00003")]), lambda: setting.folders.migrate("00002", "00001")]
+    setting.steps = [
+        lambda: setting.folders.log([real.skipped("00003")]),
+        lambda: setting.folders.migrate("00002", "00001"),
+    ]
     result = setting.ensure()
     assert (result["changed"], result["started"], result["progress"]["shards_done"]) == (True, True, 3)
 
@@ -219,7 +222,9 @@ def test_a_space_that_expires_migrated_points_is_warned_of(setting):
 @pytest.mark.parametrize("option", ["data_dir", "log_file", "databases"])
 def test_a_typing_error_gets_no_destructive_advice(setting, tmp_path, option):
     prove(setting, "00003")
-    remedy = str(setting.failure(**{option: ["tset"] if option == "databases" else str(tmp_path / "db" / "x")})).partition("What to do")[2]
+    remedy = str(
+        setting.failure(**{option: ["tset"] if option == "databases" else str(tmp_path / "db" / "x")})
+    ).partition("What to do")[2]
     assert option in remedy and "MIGRATED" not in remedy and "restore" not in remedy
     assert setting.node.changes() == []
 
@@ -396,7 +401,9 @@ def test_start_false_does_not_restart_an_incomplete_migration(setting):
 
 
 def test_errors_are_reported_after_the_migration_finishes(setting):
-    setting.folders.log([real.BEGUN, real.migrating("00003"), real.database("test"), real.WRITE_FAILED, real.done("test")])
+    setting.folders.log(
+        [real.BEGUN, real.migrating("00003"), real.database("test"), real.WRITE_FAILED, real.done("test")]
+    )
     setting.folders.mark("00003")
     assert setting.failure(start=False, limit=3).facts["reason"] == "limit"
     setting.folders.migrate("00002", "00001")
@@ -459,7 +466,10 @@ def test_series_that_would_be_left_behind_are_refused_or_skipped(setting, tmp_pa
         lines = [real.WRITE_FAILED.replace("Writing Series data: disk is full", problem) for problem in problems]
         setting.folders.log([real.migrating("00001"), real.database("test")] + lines + [real.done("test")])
 
-    log('Problem migrating series say "hi"', "Error looking up fields for wincpu: Coulnd't look up columns for series: wincpu")
+    log(
+        'Problem migrating series say "hi"',
+        "Error looking up fields for wincpu: Coulnd't look up columns for series: wincpu",
+    )
     assert not setting.ensure(skip_unmigratable=True)["changed"]
     log("Error looking up fields for cpu: Coulnd't look up columns for series: cpu")
     assert "fields for cpu" in str(setting.failure(skip_unmigratable=True))

@@ -104,7 +104,11 @@ def kinds(spaces, data_age=None):
         ([LONG_TERM], [("no-catch-all", "warning", None, None)]),
         ([], [("no-catch-all", "info", None, None)]),
         (
-            [dict(SHORT_TERM, name="long_term", regex="/cpu/"), dict(SHORT_TERM, name="load", regex="/load$/"), SHORT_TERM],
+            [
+                dict(SHORT_TERM, name="long_term", regex="/cpu/"),
+                dict(SHORT_TERM, name="load", regex="/load$/"),
+                SHORT_TERM,
+            ],
             [
                 ("overlap", "warning", "load", "long_term"),
                 ("overlap", "info", "short_term", "long_term"),
@@ -112,7 +116,11 @@ def kinds(spaces, data_age=None):
             ],
         ),
         (
-            [dict(SHORT_TERM, name="long_term", regex="/^(a|b)/"), dict(SHORT_TERM, name="c", regex="/^c/"), SHORT_TERM],
+            [
+                dict(SHORT_TERM, name="long_term", regex="/^(a|b)/"),
+                dict(SHORT_TERM, name="c", regex="/^c/"),
+                SHORT_TERM,
+            ],
             [
                 ("unknown", "info", "c", "long_term"),
                 ("overlap", "info", "short_term", "long_term"),

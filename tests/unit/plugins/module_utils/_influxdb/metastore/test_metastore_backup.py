@@ -90,7 +90,9 @@ def test_a_backup_is_taken_and_verified(params):
     program = Program()
     result = run(params, program)
     folder = os.path.join(params["dest"], "attempt-1")
-    assert program.ran == [["timeout", "-k", "10", "60", "/usr/bin/influxd", "backup", "-host", "127.0.0.1:8088", folder]]
+    assert program.ran == [
+        ["timeout", "-k", "10", "60", "/usr/bin/influxd", "backup", "-host", "127.0.0.1:8088", folder]
+    ]
     assert result == {
         "changed": True,
         "migrated": False,

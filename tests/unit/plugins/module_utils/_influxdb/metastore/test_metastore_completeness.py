@@ -148,12 +148,12 @@ def test_names_that_are_not_ascii():
     shown = {"databases": [], "users": [{"name": name, "admin": False, "grants": {}}]}
     found = {"databases": [], "users": [{"name": name, "admin": False, "grants": {}}]}
     assert proof.differences(shown, found) == []
-    assert proof.differences(dict(shown, users=[]), found) == [
-        'user "{0}" is not on the server'.format(name)
-    ]
+    assert proof.differences(dict(shown, users=[]), found) == ['user "{0}" is not on the server'.format(name)]
 
 
-@pytest.mark.parametrize("shown", [{}, {"databases": []}, {"databases": [{"name": "x"}], "users": []}, {"databases": 1}])
+@pytest.mark.parametrize(
+    "shown", [{}, {"databases": []}, {"databases": [{"name": "x"}], "users": []}, {"databases": 1}]
+)
 def test_invalid_metadata_is_refused(shown, found):
     with pytest.raises(FleetError) as caught:
         proof.differences(shown, found)

@@ -112,7 +112,9 @@ def refused(site, program=never, **changes):
     before = picture(os.path.dirname(os.path.dirname(site["meta_dir"])))
     with pytest.raises(FleetError) as caught:
         run(site, program, **changes)
-    if caught.value.facts.get("reason") in restore_task.PENDING and os.path.exists(os.path.join(site["meta_dir"], "raft.db")):
+    if caught.value.facts.get("reason") in restore_task.PENDING and os.path.exists(
+        os.path.join(site["meta_dir"], "raft.db")
+    ):
         assert problem_of(caught.value) in run(site, program, True, **changes)["warnings"][0]
     else:
         with pytest.raises(FleetError):
@@ -450,7 +452,10 @@ def test_the_directory_of_a_backup_is_enough(site, tmp_path):
     shutil.copytree(str(tmp_path / "backup"), str(dest / "attempt-1"))
     assert "holds no verified backup" in refused(site, backup=str(dest), **DEFAULTS)
     write_json(str(dest / "verified.json"), dict(site, attempt="attempt-1", file="meta.00"))
-    assert [run(site, program, backup=str(dest), **DEFAULTS)["changed"] for program in (Program(), never)] == [True, False]
+    assert [run(site, program, backup=str(dest), **DEFAULTS)["changed"] for program in (Program(), never)] == [
+        True,
+        False,
+    ]
     assert os.path.isfile(str(dest / "attempt-1-original" / "former" / "raft.db"))
     shutil.rmtree(str(dest))
     assert not run(site, never, backup=str(dest), **DEFAULTS)["changed"]
@@ -467,4 +472,6 @@ def test_the_old_binary_is_named_as_the_cause(site):
 
 
 def tree_paths(path):
-    return [path] + [os.path.join(top, name) for top, directories, names in os.walk(path) for name in directories + names]
+    return [path] + [
+        os.path.join(top, name) for top, directories, names in os.walk(path) for name in directories + names
+    ]

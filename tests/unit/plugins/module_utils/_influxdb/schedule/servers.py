@@ -123,7 +123,10 @@ class Server(object):
             raise FleetError("no history")
         if "empty history" in self.unreadable:
             return self.runs
-        runs = {each.id: sorted(list(self._scheduled(each)) + self.runs[each.id], key=lambda run: run.started) for each in self.own}
+        runs = {
+            each.id: sorted(list(self._scheduled(each)) + self.runs[each.id], key=lambda run: run.started)
+            for each in self.own
+        }
         return {key: [run for run in runs[key] if run.finished >= since] for key in runs}
 
     def start_run(self, each, scheduled):

@@ -35,7 +35,10 @@ def grouped(by, resample=""):
 
 def ranges(statements):
     """Return the time range of each statement, in seconds after NOON."""
-    return [tuple(int(word) // 10**9 - NOON for word in text.split() if word.isdigit() and len(word) > 9) for text in statements]
+    return [
+        tuple(int(word) // 10**9 - NOON for word in text.split() if word.isdigit() and len(word) > 9)
+        for text in statements
+    ]
 
 
 @pytest.mark.parametrize(
@@ -66,7 +69,9 @@ def test_quoted_text_stays_text_and_conditions_on_the_time_are_dropped():
     head = u"""SELECT count(v) / 2, mean(/a'b/) INTO d.a.:MEASUREMENT FROM d.a./m WHERE "/, (SELECT v FROM "ü END" WHERE a = 'x')"""
     condition = u"""(a =~ / it's\\/ GROUP BY/ OR b = 'time > q\\'')"""
     text = definition(u"{0} WHERE time > now() - 1h AND {1} GROUP BY time(1s) fill(0)".format(head, condition))
-    expected = u"{0} WHERE (true AND {1}) AND time >= 0 AND time < 1000000000 GROUP BY time(1s) fill(0)".format(head, condition)
+    expected = u"{0} WHERE (true AND {1}) AND time >= 0 AND time < 1000000000 GROUP BY time(1s) fill(0)".format(
+        head, condition
+    )
     assert continuous.ContinuousQuery("q", "db", text).statement(1) == expected
 
 
@@ -104,7 +109,11 @@ def test_a_query_may_read_its_own_output(clauses, expected):
 
 def test_the_sources_of_a_query_include_its_subqueries():
     select = u"""SELECT sum(v) INTO a.b.o FROM "d b".rp."m.\\"x", e.rp./a.b.c/, (SELECT v FROM f..n WHERE a = 'x.y.z') GROUP BY time(1s)"""
-    assert continuous.ContinuousQuery("q", "db", definition(select)).sources == [("d b", ('m."x',)), ("e", ()), ("f", ("n",))]
+    assert continuous.ContinuousQuery("q", "db", definition(select)).sources == [
+        ("d b", ('m."x',)),
+        ("e", ()),
+        ("f", ("n",)),
+    ]
 
 
 class Api(object):
@@ -138,7 +147,9 @@ def test_shorter_intervals_come_first_and_no_execution_runs_twice(tmpdir):
         made_up(api, tmpdir, clock)
     api.error = None
     [fine, _coarse] = made_up(api, tmpdir, clock)["made_up"]
-    assert "12:00:20Z (handled by an interrupted catch-up); 2 runs" in fine and fine.endswith("(repeated after writers had resent)")
+    assert "12:00:20Z (handled by an interrupted catch-up); 2 runs" in fine and fine.endswith(
+        "(repeated after writers had resent)"
+    )
     assert made_up(api, tmpdir, clock) == {"made_up": [], "missed": []}
     assert ranges(api.executed) == [(0, 10), (10, 20), (20, 30), (30, 40), (0, 60)]
 

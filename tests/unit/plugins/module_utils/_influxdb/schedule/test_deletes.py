@@ -40,7 +40,10 @@ def deletes_in(tmpdir, files):
 
 @pytest.mark.parametrize(
     "files",
-    [{SEGMENT: delete_entry()}, {"data/db/rp/1/1-1.tombstone": tombstones.PLAIN + struct.pack(">I", len(KEY)) + KEY + DELETED}],
+    [
+        {SEGMENT: delete_entry()},
+        {"data/db/rp/1/1-1.tombstone": tombstones.PLAIN + struct.pack(">I", len(KEY)) + KEY + DELETED},
+    ],
     ids=["WAL", "tombstone"],
 )
 @pytest.mark.parametrize(
@@ -61,7 +64,9 @@ def test_a_delete_affects_only_its_measurement_and_its_time(tmpdir, files, sourc
 
 def test_only_deletes_after_the_stop_count_and_they_are_remembered(tmpdir):
     manifest = {"taken": 101, "shards": {"db/rp/1": {"_00001.wal": {"size": len(delete_entry())}}}}
-    deletes = deletes_in(tmpdir, {SEGMENT: delete_entry(), "backup/id/snapshots/1/manifest.json": json.dumps(manifest).encode()})
+    deletes = deletes_in(
+        tmpdir, {SEGMENT: delete_entry(), "backup/id/snapshots/1/manifest.json": json.dumps(manifest).encode()}
+    )
     assert not deletes.affect(ANY, 0, 30)
     tmpdir.join(SEGMENT).write(delete_entry(), "ab")
     assert deletes.affect(ANY, 0, 30)

@@ -69,7 +69,11 @@ def made_up(succeeded):
         ("differs", dict(FAILED, latestFailure=10), {"runs": made_up(False)}),
         # The stop has cancelled the run, or it ran on the version that was rolled back.
         ("same", dict(FAILED, latestFailure=0), {"now": 15}),
-        ("unchecked", dict(FAILED, latestFailure=20), {"script": SENDS, "failing": {20}, "before": {"latestFailure": -60}}),
+        (
+            "unchecked",
+            dict(FAILED, latestFailure=20),
+            {"script": SENDS, "failing": {20}, "before": {"latestFailure": -60}},
+        ),
         ("same", dict(FAILED, latestFailure=20), {"failing": {20}, "before": FAILED}),
     ],
 )
@@ -105,7 +109,9 @@ class Responding(tasks.TaskServer):
         self._send = lambda *_arguments: (status, body)
 
 
-@pytest.mark.parametrize("response", [(404, b""), (502, evidence.garbled(b"")), (200, evidence.garbled(b"")), (200, b"{}"), (401, b"{}")])
+@pytest.mark.parametrize(
+    "response", [(404, b""), (502, evidence.garbled(b"")), (200, evidence.garbled(b"")), (200, b"{}"), (401, b"{}")]
+)
 @pytest.mark.parametrize(
     "request_",
     [
@@ -121,7 +127,10 @@ def test_a_response_without_meaning_is_an_error(request_, response):
 
 
 def test_an_error_does_not_show_the_secret_part_of_a_url():
-    assert tasks.short_error('Post "https://hooks.example/T0/hush?key=hush": refused\nagain') == 'Post "https://hooks.example refused again'
+    assert (
+        tasks.short_error('Post "https://hooks.example/T0/hush?key=hush": refused\nagain')
+        == 'Post "https://hooks.example refused again'
+    )
 
 
 @pytest.mark.parametrize(

@@ -63,7 +63,9 @@ def test_no_result_is_overwritten_after_a_purge_of_its_source(tmpdir, script, ex
     result = catch_up(server, tmpdir, Purge("id of raw", until=28))
     assert times(server, "a") == expected
     assert ("clients have deleted" in "".join(result["missed"])) == (len(expected) < 4)
-    assert ("12:00:10Z (without the points that clients had deleted)" in "".join(result["made_up"])) == (len(expected) == 2)
+    assert ("12:00:10Z (without the points that clients had deleted)" in "".join(result["made_up"])) == (
+        len(expected) == 2
+    )
 
 
 def test_a_task_that_reads_no_bucket_lacked_no_points(tmpdir):
@@ -113,12 +115,18 @@ def test_a_notification_rule_is_repeated_where_it_has_sent_nothing(tmpdir):
     server = server_of(task("a", SENDS, type="slack"))
     server.sent = {30}
     [missed] = catch_up(server, tmpdir)["missed"]
-    assert times(server, "a") == [10, 20, 40] and missed.startswith('notification rule "a" (a): 1 run for 2026-12-29T12:00:30Z')
+    assert times(server, "a") == [10, 20, 40] and missed.startswith(
+        'notification rule "a" (a): 1 run for 2026-12-29T12:00:30Z'
+    )
 
 
 @pytest.mark.parametrize(
     "offset,script,start,remark",
-    [("2m", None, 120, None), ("30m", None, 43, "before its offset had passed"), ("30m", SENDS, None, "when its offset has passed")],
+    [
+        ("2m", None, 120, None),
+        ("30m", None, 43, "before its offset had passed"),
+        ("30m", SENDS, None, "when its offset has passed"),
+    ],
 )
 def test_a_run_that_waited_for_its_offset_is_lost_too(tmpdir, offset, script, start, remark):
     server = server_of(task("a", script, every="1h", offset=offset))
@@ -138,7 +146,9 @@ def test_a_task_comes_after_its_source_and_repeats_the_run_that_reads_the_last_o
 
 def test_within_one_bucket_the_more_frequent_task_is_first(tmpdir):
     both = Script(reads="data", writes="data")
-    server = server_of(task("last", Script(reads="data"), every="5s"), task("slow", both, every="40s"), task("fast", both, every="20s"))
+    server = server_of(
+        task("last", Script(reads="data"), every="5s"), task("slow", both, every="40s"), task("fast", both, every="20s")
+    )
     catch_up(server, tmpdir)
     order = [task_id for task_id, _moment in server.started]
     assert order == sorted(order, key=["fast", "slow", "last"].index) and len(set(order)) == 3
@@ -163,7 +173,12 @@ def test_a_task_that_keeps_failing_is_given_up(tmpdir):
     server = server_of(task("a"))
     server.failing = {"a"}
     result = catch_up(server, tmpdir)
-    assert (times(server, "a"), result["made_up"], len(result["missed"]), result["has_failures"]) == ([10, 20, 30], [], 1, True)
+    assert (times(server, "a"), result["made_up"], len(result["missed"]), result["has_failures"]) == (
+        [10, 20, 30],
+        [],
+        1,
+        True,
+    )
 
 
 @pytest.mark.parametrize(

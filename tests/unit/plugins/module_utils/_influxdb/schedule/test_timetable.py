@@ -36,7 +36,8 @@ def test_scheduled_times(every, cron, seconds, expected):
 
 
 @pytest.mark.parametrize(
-    "every,cron", [("1mo", ""), ("", ""), ("0s", ""), ("1h x", ""), ("", "* * *"), ("", "0 0 L * *"), ("", "9-1 * * * *")]
+    "every,cron",
+    [("1mo", ""), ("", ""), ("0s", ""), ("1h x", ""), ("", "* * *"), ("", "0 0 L * *"), ("", "9-1 * * * *")],
 )
 def test_a_schedule_that_is_not_understood_is_an_error(every, cron):
     with pytest.raises(FleetError):

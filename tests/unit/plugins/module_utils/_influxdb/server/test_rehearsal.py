@@ -43,7 +43,14 @@ def try_it(tmp_path):
     def run(text, **changes):
         with io.open(config, "w", encoding="utf-8") as target:
             target.write(text)
-        params = {"program": program, "config": config, "staged_config": None, "service": "influxdb", "user": ME, "package": None}
+        params = {
+            "program": program,
+            "config": config,
+            "staged_config": None,
+            "service": "influxdb",
+            "user": ME,
+            "package": None,
+        }
         params.update({"environment_files": [], "timeout": 5}, **changes)
         result = rehearse(params, {"INFLUXDB_STATED": "yes"})
         with io.open(seen, encoding="utf-8") as source:
@@ -66,7 +73,10 @@ def test_addresses_that_cannot_be_read_do_not_pass(try_it):
 
 def test_the_startup_error_is_reported(try_it):
     found = try_it(u"problem='open server: open service: stat /usr/share/types.db: no such file'")
-    assert (found["starts"], found["problem"]) == (False, "run: open server: open service: stat /usr/share/types.db: no such file")
+    assert (found["starts"], found["problem"]) == (
+        False,
+        "run: open server: open service: stat /usr/share/types.db: no such file",
+    )
 
 
 @pytest.mark.parametrize(
@@ -76,10 +86,14 @@ def test_a_bind_address_must_exist_on_the_host(try_it, address, problem):
     assert try_it(u"printed='[http]\nbind-address = {0}:8086'".format(address))["problem"].partition(": ")[0] == problem
 
 
-@pytest.mark.parametrize(("enabled", "is_writable", "starts"), [("true", True, True), ("true", False, False), ("false", False, True)])
+@pytest.mark.parametrize(
+    ("enabled", "is_writable", "starts"), [("true", True, True), ("true", False, False), ("false", False, True)]
+)
 def test_the_socket_must_have_a_writable_directory(try_it, tmp_path, enabled, is_writable, starts):
     parent = str(tmp_path) if is_writable else "/proc/sys/kernel"  # not even root can write there
-    found = try_it(u"printed='[http]\nunix-socket-enabled = {0}\nbind-socket = {1}/gone/db.sock'".format(enabled, parent))
+    found = try_it(
+        u"printed='[http]\nunix-socket-enabled = {0}\nbind-socket = {1}/gone/db.sock'".format(enabled, parent)
+    )
     assert (found["starts"], parent + "/gone/db.sock cannot be created" in found["problem"]) == (starts, not starts)
 
 
@@ -102,7 +116,9 @@ def test_a_deprecated_setting_is_reported(try_it):
 def test_the_binary_of_a_package_is_tried_and_nothing_of_it_stays(try_it, tmp_path):
     tree, package = tmp_path / "tree", str(tmp_path / "new.deb")
     (tree / "DEBIAN").mkdir(parents=True)
-    (tree / "DEBIAN" / "control").write_bytes(b"Package: x\nVersion: 1\nArchitecture: all\nMaintainer: x <x@x>\nDescription: x\n")
+    (tree / "DEBIAN" / "control").write_bytes(
+        b"Package: x\nVersion: 1\nArchitecture: all\nMaintainer: x <x@x>\nDescription: x\n"
+    )
     (tree / "bin").mkdir()
     (tree / "bin" / "influxd").write_bytes(SERVER.format(seen=tmp_path / "seen").encode("utf-8"))
     (tree / "bin" / "influxd").chmod(0o755)

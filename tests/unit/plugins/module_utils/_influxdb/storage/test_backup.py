@@ -92,7 +92,18 @@ def test_a_backup_is_taken_and_verified(params):
     program = Program(PORTABLE)
     result = run(params, program)
     assert program.ran == [
-        ["timeout", "-k", "10", "60", "/usr/bin/influxd", "backup", "-portable", "-host", "127.0.0.1:8088", params["dest"]]
+        [
+            "timeout",
+            "-k",
+            "10",
+            "60",
+            "/usr/bin/influxd",
+            "backup",
+            "-portable",
+            "-host",
+            "127.0.0.1:8088",
+            params["dest"],
+        ]
     ]
     assert result == {
         "changed": True,
@@ -207,7 +218,15 @@ def damaged(params):
 
 @pytest.mark.parametrize(
     ("name", "size"),
-    [(".s4.tar.gz", 0), (".s4.tar.gz", 20), (".s4.tar.gz", 287), (".s9.tar.gz", 458), (".meta", 0), (".meta", 737), (".manifest", 100)],
+    [
+        (".s4.tar.gz", 0),
+        (".s4.tar.gz", 20),
+        (".s4.tar.gz", 287),
+        (".s9.tar.gz", 458),
+        (".meta", 0),
+        (".meta", 737),
+        (".manifest", 100),
+    ],
 )
 def test_a_truncated_file_is_found(damaged, name, size):
     verify, dest = damaged
@@ -391,7 +410,9 @@ def test_a_missing_file_of_a_legacy_backup_is_found(old_params, legacy):
 
 def test_an_archive_under_another_name_is_found(old_params, legacy):
     shutil.copytree(str(legacy), old_params["dest"])
-    os.rename(*[os.path.join(old_params["dest"], "metrics.keep.{0}.00".format(number)) for number in ("00001", "00002")])
+    os.rename(
+        *[os.path.join(old_params["dest"], "metrics.keep.{0}.00".format(number)) for number in ("00001", "00002")]
+    )
     with pytest.raises(FleetError) as caught:
         run(old_params, never, verify_only=True)
     assert "it holds metrics/keep/1/" in str(caught.value)
@@ -404,7 +425,9 @@ def test_a_metadata_backup(params, tmp_path):
     program = Program(source)
     shards = [shard("app", "two_hours", 20), shard("odd name-db", "default", 21)]
     result = run(params, program, kind="metadata", databases=["metrics", "odd name-db"], shards=shards)
-    assert [argv[4:] for argv in program.ran] == [["/usr/bin/influxd", "backup", "-host", "127.0.0.1:8088", params["dest"]]]
+    assert [argv[4:] for argv in program.ran] == [
+        ["/usr/bin/influxd", "backup", "-host", "127.0.0.1:8088", params["dest"]]
+    ]
     assert (result["files"], result["bytes"], result["shards"], result["absent"]) == (1, 1644, 0, [])
 
 
@@ -458,7 +481,9 @@ def test_a_backup_of_one_database_has_no_other_metadata(params):
     program = Program(PORTABLE)
     result = run(params, program, only_database="metrics", databases=["metrics"], shards=PORTABLE_SHARDS[:4])
     assert result["verified"] and program.ran[0][5:9] == ["backup", "-portable", "-db", "metrics"]
-    whole, reduced = (influxdb_backup.read_portable(folder, os.listdir(folder))[0] for folder in (PORTABLE, params["dest"]))
+    whole, reduced = (
+        influxdb_backup.read_portable(folder, os.listdir(folder))[0] for folder in (PORTABLE, params["dest"])
+    )
     [database] = [one for one in whole["databases"] if one["name"] == "metrics"]
     assert whole["users"] and database["continuous_queries"]
     assert reduced == dict(whole, users=[], databases=[dict(database, continuous_queries=[])])
@@ -467,7 +492,9 @@ def test_a_backup_of_one_database_has_no_other_metadata(params):
 def test_subscriptions_and_write_limits_are_removed_too():
     policy = metastore_files.policy(b"rp", metastore_files.group(1, [1]))
     more = metastore_files.message((6, metastore_files.message((1, b"sub"), (2, b"ALL"))), (7, 60), (8, 60))
-    plain, full = (metastore_files.metastore((5, metastore_files.database(b"db", one))) for one in (policy, policy + more))
+    plain, full = (
+        metastore_files.metastore((5, metastore_files.database(b"db", one))) for one in (policy, policy + more)
+    )
     assert influxdb_backup.only_database(full, "db") == plain
 
 

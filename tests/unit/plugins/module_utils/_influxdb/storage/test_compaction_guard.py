@@ -19,7 +19,9 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._swap i
 host = swaps.host
 
 
-@pytest.mark.parametrize("command", ["yes | /usr/bin/influx_inspect", "influx_inspect", "setpriv --reuid x /usr/bin/influx_inspect"])
+@pytest.mark.parametrize(
+    "command", ["yes | /usr/bin/influx_inspect", "influx_inspect", "setpriv --reuid x /usr/bin/influx_inspect"]
+)
 def test_each_form_of_the_compaction_is_skipped(tmpdir, command):
     guard = CompactionGuard("influxdb", str(tmpdir))
     guard.install()
@@ -46,18 +48,29 @@ def test_the_defaults_file_keeps_its_content_and_mode(tmpdir):
     defaults.chmod(0o600)
     guard = CompactionGuard("influxdb.service", str(tmpdir))
     assert [guard.install(), guard.install(), guard.remove(), guard.remove()] == [True, False, True, False]
-    assert (defaults.read(), swaps.mode_of(str(defaults)), defaults.dirpath().listdir()) == ("SECRET=1\n", 0o600, [defaults])
+    assert (defaults.read(), swaps.mode_of(str(defaults)), defaults.dirpath().listdir()) == (
+        "SECRET=1\n",
+        0o600,
+        [defaults],
+    )
 
 
 def hooks_for(host, old, new):
     os.makedirs(host.path("root/run/systemd/system"))
-    params = {"data_dir": host.path("data"), "wal_dir": host.path("wal"), "from_version": old, "to_version": new, "index_version": "tsi1"}
+    params = {
+        "data_dir": host.path("data"),
+        "wal_dir": host.path("wal"),
+        "from_version": old,
+        "to_version": new,
+        "index_version": "tsi1",
+    }
     copies = swaps.CountedStore(host, swaps.request_for(host).id).backup_dir
     return StorageHooks(params, CompactionGuard("influxdb", host.path("root")), copies, host.run_command)
 
 
 @pytest.mark.parametrize(
-    "old,new,expected", [("1.6.7rc0", "1.8.10", [False, False]), ("1.8.10", "1.12.4", [True, False]), ("1.11.8", "1.12.4", [True, True])]
+    "old,new,expected",
+    [("1.6.7rc0", "1.8.10", [False, False]), ("1.8.10", "1.12.4", [True, False]), ("1.11.8", "1.12.4", [True, True])],
 )
 def test_every_version_that_compacts_starts_guarded(host, old, new, expected):
     hooks, guarded, start = hooks_for(host, old, new), [], host.start

@@ -42,7 +42,13 @@ def run(tmpdir, old, new, configured="inmem", command=None):
 
 @pytest.mark.parametrize(
     "segment,size,expected",
-    [("0000", FULL, False), ("0000", 4096, True), ("0001", FULL, True), ("000a", 256 << 20, False), ("0001.initializing", 5, False)],
+    [
+        ("0000", FULL, False),
+        ("0000", 4096, True),
+        ("0001", FULL, True),
+        ("000a", 256 << 20, False),
+        ("0001.initializing", 5, False),
+    ],
 )
 def test_a_short_segment_means_compaction(tmpdir, segment, size, expected):
     assert is_compacted(str(database(tmpdir, [], size, segment))) == expected

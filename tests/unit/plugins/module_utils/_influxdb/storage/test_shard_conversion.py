@@ -113,7 +113,9 @@ def test_a_rollback_that_was_killed_continues(server, monkeypatch, name):
     assert server.now() == server.before
 
 
-@pytest.mark.parametrize("summary, text", [({"written": 3199}, "Points written: 3199"), ({"shards": 5}, "Shards converted: 5")])
+@pytest.mark.parametrize(
+    "summary, text", [({"written": 3199}, "Points written: 3199"), ({"shards": 5}, "Shards converted: 5")]
+)
 def test_a_summary_that_does_not_add_up_undoes_everything(server, summary, text):
     server.tsm.summary = summary
     with pytest.raises(FleetError) as error:

@@ -20,6 +20,9 @@ def test_chunk_bounds_and_series_order_do_not_matter():
 
 
 def test_every_part_of_a_value_matters():
-    variants = [chunk([1, 2], values) for values in ([0, 1], [1, 0], [0.0, 1.0], [-0.0, 1.0], [False, True], [b"0", b"1"], [b"01", b""])]
+    variants = [
+        chunk([1, 2], values)
+        for values in ([0, 1], [1, 0], [0.0, 1.0], [-0.0, 1.0], [False, True], [b"0", b"1"], [b"01", b""])
+    ]
     variants += [chunk([0, 2], [0, 1]), chunk([1, 2], [0, 1], series=b"m"), chunk([1, 2], [0, 1], field=b"w")]
     assert len({digests.of([one])[b"m"].total for one in variants}) == len(variants)

@@ -14,7 +14,13 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer
 
 @pytest.mark.parametrize(
     "value,literal",
-    [(0.1 + 0.2, b"0.30000000000000004"), (-0.0, b"-0.0"), (2**63 - 1, b"9223372036854775807i"), (Unsigned(7), b"7u"), (True, b"true")],
+    [
+        (0.1 + 0.2, b"0.30000000000000004"),
+        (-0.0, b"-0.0"),
+        (2**63 - 1, b"9223372036854775807i"),
+        (Unsigned(7), b"7u"),
+        (True, b"true"),
+    ],
 )
 def test_literals_keep_type_and_precision(value, literal):
     assert line_protocol.literals([value, value]) == [literal, literal]

@@ -17,7 +17,12 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils import 
 FOREVER = {"name": u"autogen", "duration": u"0s", "shard_group_duration": u"168h0m0s", "replica_n": 1, "default": True}
 WEEK = {"name": u'a "week"', "duration": u"168h0m0s", "shard_group_duration": None, "replica_n": 1, "default": False}
 QUERY = {"name": u"cq", "query": u"CREATE CONTINUOUS QUERY cq ON metrics BEGIN SELECT 1 END"}
-METRICS = {"name": u"metrics", "retention_policies": [FOREVER, WEEK], "continuous_queries": [QUERY], "subscriptions": []}
+METRICS = {
+    "name": u"metrics",
+    "retention_policies": [FOREVER, WEEK],
+    "continuous_queries": [QUERY],
+    "subscriptions": [],
+}
 OWN = {"name": u"_internal", "retention_policies": [WEEK], "continuous_queries": [], "subscriptions": []}
 READER = {"name": u"reader", "admin": False, "grants": {u"metrics": u"READ", u"other": u"WRITE"}}
 ROOT = {"name": u"root", "admin": True, "grants": {}}
@@ -72,7 +77,9 @@ def test_check_mode_and_a_second_run_create_nothing(carry):
 
 
 def test_an_interrupted_copy_resumes(carry):
-    server = Server([dict(METRICS, retention_policies=[FOREVER], continuous_queries=[])], [dict(READER, grants={}), ROOT])
+    server = Server(
+        [dict(METRICS, retention_policies=[FOREVER], continuous_queries=[])], [dict(READER, grants={}), ROOT]
+    )
     carry(server)
     assert [text.split(u" ON")[0] for text in server.done] == [
         u'CREATE RETENTION POLICY "a \\"week\\""',
@@ -130,7 +137,9 @@ def test_a_duration_that_no_server_shows_is_refused(carry):
         carry(Server(), metadata={"databases": [odd], "users": []})
 
 
-@pytest.mark.parametrize(("version", "due", "counts"), [("1.12.2", True, (1, 0)), ("1.12.2", False, (0, 0)), ("1.8.11", True, (0, 1))])
+@pytest.mark.parametrize(
+    ("version", "due", "counts"), [("1.12.2", True, (1, 0)), ("1.12.2", False, (0, 0)), ("1.8.11", True, (0, 1))]
+)
 def test_write_limits_are_set_on_request_or_reported(carry, version, due, counts):
     server = Server([METRICS])
     server.ping = lambda: {"version": version}
@@ -151,7 +160,9 @@ SOURCE = {"databases": [METRICS], "users": [dict(READER, grants={u"metrics": u"R
 def read_back(monkeypatch, *answers):
     """Copy SOURCE to an empty server, which then gives these answers. Return the server and the error, if any."""
     answers = [{"databases": [], "users": []}] + list(answers)
-    monkeypatch.setattr(metadata_copy, "read_metadata", lambda _server: answers.pop(0) if len(answers) > 1 else answers[0])
+    monkeypatch.setattr(
+        metadata_copy, "read_metadata", lambda _server: answers.pop(0) if len(answers) > 1 else answers[0]
+    )
     server = Server()
     params = {"metadata": SOURCE, "replication": 0, "passwords": {"reader": "x"}, "continuous_queries": True}
     try:
@@ -168,7 +179,12 @@ def stored(policy=None, query=None, **user):
 
 def test_another_spelling_and_a_late_data_node_are_no_mismatch(monkeypatch):
     query = dict(QUERY, query=u'CREATE CONTINUOUS QUERY "cq" ON metrics BEGIN SELECT 1.000 END')
-    assert read_back(monkeypatch, {"databases": [], "users": []}, stored(dict(FOREVER, shard_group_duration=u"168h"), query))[1] == ""
+    assert (
+        read_back(
+            monkeypatch, {"databases": [], "users": []}, stored(dict(FOREVER, shard_group_duration=u"168h"), query)
+        )[1]
+        == ""
+    )
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,12 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer.msgpack import Decoder
 
-PACKED = b"\x81\xa1k\xdc\x00\x02\x97\x07\xff\xc0\xc3\xcb\x3f\xf0\0\0\0\0\0\0\xd1\xff\x00\xbf" + b"\xff" * 31 + b"\xd9\x28" + b"x" * 40
+PACKED = (
+    b"\x81\xa1k\xdc\x00\x02\x97\x07\xff\xc0\xc3\xcb\x3f\xf0\0\0\0\0\0\0\xd1\xff\x00\xbf"
+    + b"\xff" * 31
+    + b"\xd9\x28"
+    + b"x" * 40
+)
 DOCUMENT = {b"k": [[7, -1, None, True, 1.0, -256, b"\xff" * 31], b"x" * 40]}
 
 

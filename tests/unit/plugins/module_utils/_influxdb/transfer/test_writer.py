@@ -95,15 +95,25 @@ def write(lines, servers, clock=None, connections=1, patience=60):
 
 
 def test_every_value_arrives_as_it_is(server):
-    lines = u'm\\ x,t=\xe9 f=1.5 1594598400123456789\nm\\ x,t=\xe9 s="a \\" b" -5\nm\\ x,t=\xe9 i=9223372036854775807i 1\n'.encode("utf-8")
+    lines = u'm\\ x,t=\xe9 f=1.5 1594598400123456789\nm\\ x,t=\xe9 s="a \\" b" -5\nm\\ x,t=\xe9 i=9223372036854775807i 1\n'.encode(
+        "utf-8"
+    )
     assert write(lines, [address(server)]) == {"stored_values": 3, "expired_values": 0, "refused": []}
     assert server.writes == [lines]
     [_failures, (path, login)] = server.heads
-    assert path == "/write?db=odd+name-db&rp=one+week&precision=ns&consistency=all" and login == "Basic YWRtaW46b2YgdGhlIHRhcmdldA=="
+    assert (
+        path == "/write?db=odd+name-db&rp=one+week&precision=ns&consistency=all"
+        and login == "Basic YWRtaW46b2YgdGhlIHRhcmdldA=="
+    )
 
 
 def test_a_busy_server_is_retried_with_backoff(server):
-    server.troubles = [(503, {"error": "timeout"}), (429, None), (500, {"error": "write failed"}), (404, {"error": "database not found"})]
+    server.troubles = [
+        (503, {"error": "timeout"}),
+        (429, None),
+        (500, {"error": "write failed"}),
+        (404, {"error": "database not found"}),
+    ]
     clock = Clock()
     assert write(LINES, [address(server)], clock)["stored_values"] == 1000
     assert server.writes == [LINES] * 5 and clock.slept == [0.5, 1.0, 2.0, 4.0]
@@ -161,7 +171,12 @@ def test_a_full_disk_fails_immediately(server, answer):
 
 @pytest.mark.parametrize(
     "answer",
-    ["engine: cache-max-memory-size exceeded: (1073741999/1073741824)", "engine is closed", "timeout", "write failed: shard is disabled"],
+    [
+        "engine: cache-max-memory-size exceeded: (1073741999/1073741824)",
+        "engine is closed",
+        "timeout",
+        "write failed: shard is disabled",
+    ],
 )
 def test_transient_errors_are_retried(server, answer):
     server.troubles = [(500, {"error": answer})]
@@ -197,7 +212,11 @@ def test_wrong_credentials_are_not_tried_again(server, code):
     server.troubles = [(code, {"error": "authorization failed"})]
     with pytest.raises(FleetError) as caught:
         write(LINES, [address(server)])
-    assert caught.value.facts["reason"] == "credentials" and "of the target" not in str(caught.value) and len(server.writes) == 1
+    assert (
+        caught.value.facts["reason"] == "credentials"
+        and "of the target" not in str(caught.value)
+        and len(server.writes) == 1
+    )
 
 
 @pytest.mark.parametrize("status", [400, 500])
@@ -206,7 +225,9 @@ def test_values_of_another_type_are_named_and_all_others_written(server, status)
     server.status, server.types = status, {b"load": b"i"}
     wrong = b"".join(b"disk,host=b load=0.5 %d\ndisk,host=c idle=t %d\n" % (number, number) for number in range(300))
     found = write(LINES + wrong, [address(server)])
-    reason = 'field type conflict: input field "load" on measurement "disk" is type float, already exists as type integer'
+    reason = (
+        'field type conflict: input field "load" on measurement "disk" is type float, already exists as type integer'
+    )
     assert found == {"stored_values": 1300, "expired_values": 0, "refused": [(reason, 300)]}
     assert len(server.points) == 1300 and len(server.writes) == 4
 
@@ -271,7 +292,9 @@ def test_several_requests_run_concurrently_and_settle_waits_for_all(server, monk
     writer.close()
 
 
-@pytest.mark.parametrize("text,said", [("{}", "cannot be understood"), ('{"error":"database is closed"}', "database is closed")])
+@pytest.mark.parametrize(
+    "text,said", [("{}", "cannot be understood"), ('{"error":"database is closed"}', "database is closed")]
+)
 def test_an_invalid_response_fails(server, text, said):
     import json
 

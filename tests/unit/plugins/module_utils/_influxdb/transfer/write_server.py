@@ -55,7 +55,8 @@ LINE = re.compile(br'((?:[^ \\]|\\.)+) ((?:[^=\\]|\\.)+)=("(?:[^"\\]|\\.)*"|[^ "
 
 
 CONFLICT = (
-    'partial write: field type conflict: input field "{0}" on measurement "{1}" is type float, already exists as type integer dropped={2}'
+    'partial write: field type conflict: input field "{0}" on measurement "{1}" is type float, '
+    "already exists as type integer dropped={2}"
 )
 
 
@@ -99,7 +100,9 @@ class Server(ThreadingMixIn, HTTPServer):
         if wrong:
             name = wrong[0][1].decode("utf-8"), wrong[0][0].split(b",")[0].decode("utf-8")
             told = CONFLICT.format(*(name + (len(wrong),)))
-            return self.status, {"error": told if self.status == 400 else "write failed: error code 1: write shard 3: " + told}
+            return self.status, {
+                "error": told if self.status == 400 else "write failed: error code 1: write shard 3: " + told
+            }
         if late:
             return 400, {"error": "partial write: points beyond retention policy dropped={0}".format(len(late))}
         return 204, None

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 """A shard goes uncounted only with evidence that the live server serves what its files hold."""
+
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
@@ -38,7 +39,9 @@ def plan(tmpdir, monkeypatch):
     monkeypatch.setattr(doubts.job, "ROUNDS", 1)
     tmpdir.join("data", SHARD, "1.tsm").write("data", ensure=True)
     dirs = {"data": str(tmpdir.join("data")), "wal": str(tmpdir.join("wal"))}
-    return lambda answers: doubts.plan_counts(Api(answers), dirs, [SHARD], {"full_census": False, "process": None, "unserved": {}})
+    return lambda answers: doubts.plan_counts(
+        Api(answers), dirs, [SHARD], {"full_census": False, "process": None, "unserved": {}}
+    )
 
 
 def test_a_shard_that_is_unchanged_since_the_start_is_not_counted(plan):

@@ -27,7 +27,11 @@ OLD_KERNEL = "MemTotal: 10240000 kB\nMemFree: 1024000 kB\nInactive(file): 204800
         (OLD_KERNEL, {}, (3000, 1000)),
         (OLD_KERNEL + "MemAvailable: 5120000 kB\n", {"memory.max": "max"}, (5000, 1000)),
         (OLD_KERNEL, {"memory.max": 900 * MIB, "memory.stat": "anon 104857600"}, (800, 256)),
-        (OLD_KERNEL, {"memory/memory.limit_in_bytes": 900 * MIB, "memory/memory.stat": "total_rss 104857600"}, (800, 256)),
+        (
+            OLD_KERNEL,
+            {"memory/memory.limit_in_bytes": 900 * MIB, "memory/memory.stat": "total_rss 104857600"},
+            (800, 256),
+        ),
     ],
 )
 def test_available_memory_and_reserve(tmpdir, meminfo, cgroup, expected):

@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 """The limits that a service will have after the change."""
+
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
@@ -92,7 +93,11 @@ def test_the_unit_of_the_package_replaces_an_unedited_one(tmpdir, more, is_packa
         ({}, kinds.PROCESSES, (700, 800)),
         ({"etc/default/influxdb": "OPEN_FILE_LIMIT=1024"}, kinds.OPEN_FILES, (1024, 1024)),
         ({"etc/default/influxdb": "ulimit -S -u 50"}, kinds.PROCESSES, (50, 800)),
-        ({"package/usr/lib/influxdb/scripts/init.sh": '#!/bin/sh\nN=${N:-3}\nif ! ulimit -n "$N"; then'}, kinds.OPEN_FILES, (3, 3)),
+        (
+            {"package/usr/lib/influxdb/scripts/init.sh": '#!/bin/sh\nN=${N:-3}\nif ! ulimit -n "$N"; then'},
+            kinds.OPEN_FILES,
+            (3, 3),
+        ),
         ({"etc/init.d/influxdb": INIT + "ulimit -f 10"}, kinds.FILE_SIZE, (10240, 10240)),
     ],
 )
@@ -106,7 +111,9 @@ def test_without_a_unit_or_a_script_the_running_server_counts(tmpdir):
     assert (amounts(limits, kinds.OPEN_FILES), len(limits.gaps)) == ((2048, 4096), 1)
 
 
-@pytest.mark.parametrize("files", [{UNIT: "[Service]\nLimitNOFILE=many"}, {"etc/init.d/influxdb": "#!/bin/sh\nulimit -n $(cat /etc/n)"}])
+@pytest.mark.parametrize(
+    "files", [{UNIT: "[Service]\nLimitNOFILE=many"}, {"etc/init.d/influxdb": "#!/bin/sh\nulimit -n $(cat /etc/n)"}]
+)
 def test_a_value_that_is_not_understood_is_a_gap(tmpdir, files):
     assert "is not understood" in read(tmpdir, files, shown=SHOWN if UNIT in files else "").gaps[0]
 

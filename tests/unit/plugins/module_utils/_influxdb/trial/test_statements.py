@@ -38,7 +38,13 @@ def test_what_could_write_is_refused_without_its_text(query):
 
 
 @pytest.mark.parametrize(
-    "queries", ["SHOW SERIES", ["SHOW SERIES"], [{"query": "SHOW SERIES"}], [{"query": "SHOW SERIES", "database": "db", "rp": "x"}]]
+    "queries",
+    [
+        "SHOW SERIES",
+        ["SHOW SERIES"],
+        [{"query": "SHOW SERIES"}],
+        [{"query": "SHOW SERIES", "database": "db", "rp": "x"}],
+    ],
 )
 def test_another_shape_is_refused(queries):
     with pytest.raises(FleetError, match="must be a dictionary"):
@@ -51,9 +57,18 @@ def test_another_shape_is_refused(queries):
         ("SELECT v FROM m; -- all\r\n", "SELECT v FROM m WHERE time < @"),
         ("SHOW TAG KEYS WHERE time > now() - 1h", "SHOW TAG KEYS WHERE time > @ - 1h"),
         ("SELECT tz, fill FROM m tz('UTC')", "SELECT tz, fill FROM m WHERE time < @ tz('UTC')"),
-        ("SELECT \"into\" FROM m where t='; now()' OR v limit 1", "SELECT \"into\" FROM m WHERE (t='; now()' OR v) AND time < @ limit 1"),
-        ("SELECT a/b FROM m WHERE t =~ /\\/ limit [(]/ LIMIT 1", "SELECT a/b FROM m WHERE (t =~ /\\/ limit [(]/) AND time < @ LIMIT 1"),
-        ("SELECT v FROM (SELECT v FROM m WHERE v>1 fill(0))", "SELECT v FROM (SELECT v FROM m WHERE v>1 fill(0)) WHERE time < @"),
+        (
+            "SELECT \"into\" FROM m where t='; now()' OR v limit 1",
+            "SELECT \"into\" FROM m WHERE (t='; now()' OR v) AND time < @ limit 1",
+        ),
+        (
+            "SELECT a/b FROM m WHERE t =~ /\\/ limit [(]/ LIMIT 1",
+            "SELECT a/b FROM m WHERE (t =~ /\\/ limit [(]/) AND time < @ LIMIT 1",
+        ),
+        (
+            "SELECT v FROM (SELECT v FROM m WHERE v>1 fill(0))",
+            "SELECT v FROM (SELECT v FROM m WHERE v>1 fill(0)) WHERE time < @",
+        ),
     ],
 )
 def test_a_query_that_reads_ends_at_one_time(query, expected):
@@ -63,10 +78,17 @@ def test_a_query_that_reads_ends_at_one_time(query, expected):
 
 def test_all_refused_queries_are_named_with_their_cause():
     with pytest.raises(FleetError, match=r'1 \("copy"\) .* INTO.* 2 .* a semicolon'):
-        validate([{"name": "copy", "database": "db", "query": "SELECT v INTO n FROM m"}, {"database": "db", "query": "SHOW A; SHOW B"}])
+        validate(
+            [
+                {"name": "copy", "database": "db", "query": "SELECT v INTO n FROM m"},
+                {"database": "db", "query": "SHOW A; SHOW B"},
+            ]
+        )
 
 
-@pytest.mark.parametrize(("condition", "problem"), [("$timeFilter", "variable"), ("t = 'a", "unclosed"), ('"t = 1', "unclosed")])
+@pytest.mark.parametrize(
+    ("condition", "problem"), [("$timeFilter", "variable"), ("t = 'a", "unclosed"), ('"t = 1', "unclosed")]
+)
 def test_a_query_that_no_version_can_run_is_refused(condition, problem):
     validate([{"database": "db", "query": "SELECT v FROM m WHERE t = '$a' OR t =~ /it's$/"}])
     with pytest.raises(FleetError, match=problem):

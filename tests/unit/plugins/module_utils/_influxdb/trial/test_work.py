@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 """The rules for continuous queries, subscriptions and logins in a trial."""
+
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
@@ -26,7 +27,11 @@ STORED = u"CREATE CONTINUOUS QUERY q ON db BEGIN SELECT mean(v) INTO db.rp.n FRO
 @pytest.mark.parametrize(
     "body, expected, seconds",
     [
-        ("SELECT a / b INTO db.rp.:MEASUREMENT FROM rp./x/ GROUP BY time(2h), *", "SELECT a / b FROM rp./x/ GROUP BY time(2h), *", 7200),
+        (
+            "SELECT a / b INTO db.rp.:MEASUREMENT FROM rp./x/ GROUP BY time(2h), *",
+            "SELECT a / b FROM rp./x/ GROUP BY time(2h), *",
+            7200,
+        ),
         (
             'SELECT max("into") INTO "from" FROM m WHERE t = \' END\' GROUP BY t, time(1w, 1d)',
             "SELECT max(\"into\") FROM m WHERE t = ' END' GROUP BY t, time(1w, 1d)",
@@ -38,7 +43,9 @@ STORED = u"CREATE CONTINUOUS QUERY q ON db BEGIN SELECT mean(v) INTO db.rp.n FRO
     ],
 )
 def test_the_select_of_a_continuous_query_cannot_write(body, expected, seconds):
-    select = statements.continuous_select('CREATE CONTINUOUS QUERY "begin" ON db RESAMPLE FOR 4h BEGIN {0} END'.format(body))
+    select = statements.continuous_select(
+        'CREATE CONTINUOUS QUERY "begin" ON db RESAMPLE FOR 4h BEGIN {0} END'.format(body)
+    )
     assert (select, statements.interval_of(select)) == (expected, seconds and seconds * 10**9)
 
 
@@ -68,7 +75,9 @@ def check_queries(answers):
     return outcome
 
 
-@pytest.mark.parametrize("mean, passes", [(0.12345678905, True), (0.12345678904999, True), (0.1234568, False), (None, False)])
+@pytest.mark.parametrize(
+    "mean, passes", [(0.12345678905, True), (0.12345678904999, True), (0.1234568, False), (None, False)]
+)
 def test_only_the_last_digits_of_a_float_may_differ(mean, passes):
     outcome = check_queries(dict(ANSWERS, trial=response("m", ["time", "mean"], [0, mean])))
     expected = (["1 continuous query"], []) if passes else ([], ["trial-continuous-queries"])
@@ -136,7 +145,9 @@ DELIVERY = {
 def delivery_problem(parts):
     lines = {parts[name] for name in ("first", "second") if parts.get(name)}
     sink = Received(lines, [Request(parts.get("path", ""), parts.get("login", ""))])
-    return subscriptions.delivery_problem(subscriptions.Kind("http", True, False), sink, [DELIVERY["first"], DELIVERY["second"]])
+    return subscriptions.delivery_problem(
+        subscriptions.Kind("http", True, False), sink, [DELIVERY["first"], DELIVERY["second"]]
+    )
 
 
 @pytest.mark.parametrize("variant", evidence.spoiled(DELIVERY), ids=str)
@@ -146,7 +157,10 @@ def test_only_an_intact_delivery_passes(variant):
 
 
 METADATA = {
-    "users": [{"name": "agent", "admin": False, "grants": {"db": "WRITE"}}, {"name": "root", "admin": True, "grants": {}}],
+    "users": [
+        {"name": "agent", "admin": False, "grants": {"db": "WRITE"}},
+        {"name": "root", "admin": True, "grants": {}},
+    ],
     "databases": [
         {"name": name, "retention_policies": [{"name": "rp", "default": True}, {"name": "long", "default": False}]}
         for name in ("db", "other", "_internal")
@@ -163,7 +177,11 @@ USAGE = new_usage([new_use(1, endpoint="/write", user="agent", resource="db")], 
         ({"resource": "other"}, False, [("agent", "WRITE", "other", "")]),
         ({"resource": "dropped"}, False, []),
         ({"refusal": "HTTP 401"}, True, []),
-        ({"endpoint": "/query", "resource": "", "user": "root"}, True, [("root", "READ", "db", ""), ("root", "READ", "other", "")]),
+        (
+            {"endpoint": "/query", "resource": "", "user": "root"},
+            True,
+            [("root", "READ", "db", ""), ("root", "READ", "other", "")],
+        ),
     ],
 )
 def test_the_rights_that_a_use_needs(use, requires_login, expected):
@@ -192,7 +210,11 @@ class Server2(object):
         return {"authorizations": [dict(self.record, id="1")] if path == logins.V1_USERS else []}
 
 
-TOKEN = {"token": "agent", "status": "active", "permissions": [{"action": "write", "resource": {"type": "buckets", "id": "b"}}]}
+TOKEN = {
+    "token": "agent",
+    "status": "active",
+    "permissions": [{"action": "write", "resource": {"type": "buckets", "id": "b"}}],
+}
 
 
 def check_tokens(live, trial, excluded=()):

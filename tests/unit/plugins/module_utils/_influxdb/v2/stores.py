@@ -26,7 +26,12 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recordi
 OLD, NEW = "2.7.12", "2.9.1"
 OPERATOR = "lab-operator-token"
 ORG, SECOND_ORG = "c441f904c56ccb93", "0c86ebd7ecb383e9"
-ADMIN_TOKEN, SENSORS_TOKEN, TASK, DASHBOARD = "11d92ace4f715000", "11d92ace65f15000", "11d92ace79507000", "11d92ace79c6d000"
+ADMIN_TOKEN, SENSORS_TOKEN, TASK, DASHBOARD = (
+    "11d92ace4f715000",
+    "11d92ace65f15000",
+    "11d92ace79507000",
+    "11d92ace79c6d000",
+)
 DAY = 86400 * 10**9
 OWNER = (os.geteuid(), os.getegid(), 0o600)
 
@@ -53,21 +58,29 @@ def change(found, bucket, key, **values):
 
 def add_token(found, key, description, **secret):
     record = dict(found.records(store.TOKENS)[SENSORS_TOKEN], id=key, description=description)
-    found.put(store.TOKENS, key, dict({name: record[name] for name in record if name not in ("token", "hashedToken")}, **secret))
+    found.put(
+        store.TOKENS,
+        key,
+        dict({name: record[name] for name in record if name not in ("token", "hashedToken")}, **secret),
+    )
 
 
 def write_sqlite(path, migrations, notebooks=()):
     if os.path.exists(path):
         os.unlink(path)
     with contextlib.closing(sqlite3.connect(path)) as database:
-        database.executescript("PRAGMA synchronous = OFF; CREATE TABLE migrations (id); CREATE TABLE notebooks (id, name, spec)")
+        database.executescript(
+            "PRAGMA synchronous = OFF; CREATE TABLE migrations (id); CREATE TABLE notebooks (id, name, spec)"
+        )
         database.executemany("INSERT INTO migrations VALUES (?)", [(number,) for number in range(migrations)])
         database.executemany("INSERT INTO notebooks VALUES (?, ?, '{}')", notebooks)
         database.commit()
 
 
 def group(number, first_day, days, deleted=0):
-    return message((1, number), (2, first_day * DAY), (3, (first_day + days) * DAY), (4, deleted), (5, message((1, number))))
+    return message(
+        (1, number), (2, first_day * DAY), (3, (first_day + days) * DAY), (4, deleted), (5, message((1, number)))
+    )
 
 
 def policy(name, *groups, **days):
@@ -107,23 +120,44 @@ def awkward(*more_groups):
 def upgraded(skeleton, path):
     """Return a store as influxd upgrade writes it, without the indexes that the conversion leaves alone."""
     found, parsed, databases, ids = real(OLD, path), meta_file.parse_metastore(skeleton), [], {}
-    for bucket in (store.BUCKETS, store.MAPPINGS, store.DEFAULT_MAPPINGS, metastore.DATABASE_INDEX, store.V1_USERS, store.V1_PASSWORDS):
+    for bucket in (
+        store.BUCKETS,
+        store.MAPPINGS,
+        store.DEFAULT_MAPPINGS,
+        metastore.DATABASE_INDEX,
+        store.V1_USERS,
+        store.V1_PASSWORDS,
+    ):
         found.root[bucket] = bolt.Bucket()
     for one, rule in [(db, own) for db in parsed["databases"] for own in db["retention_policies"]]:
         name, bucket, key = one["name"], "b{0:015}".format(len(databases)), "a{0:015}".format(len(databases))
         assert not name.startswith("_") and '"' not in name + rule["name"] and not rule["shard_groups"]
         ids.setdefault(name, []).append(bucket)
         found.put(store.BUCKETS, bucket, {"id": bucket, "name": name + "/" + rule["name"]})
-        found.put(store.MAPPINGS, key, {"id": key, "database": name, "retention_policy": rule["name"], "orgID": ORG, "bucketID": bucket})
+        found.put(
+            store.MAPPINGS,
+            key,
+            {"id": key, "database": name, "retention_policy": rule["name"], "orgID": ORG, "bucketID": bucket},
+        )
         found.root[metastore.DATABASE_INDEX][to_bytes(ORG + name + "/" + key)] = to_bytes(key)
         if rule["name"] == one["default_policy"] or len(ids[name]) == 1:
             found.root[store.DEFAULT_MAPPINGS][to_bytes(ORG + name)] = to_bytes(key)
         databases.append(database(bucket, "autogen", policy("autogen")))
     for number, one in enumerate(one for one in parsed["users"] if one["grants"] and not one["admin"]):
-        granted = [(bucket, action) for name, what in one["grants"].items() for bucket in ids[name] for action in metastore.ACTIONS[what]]
-        permissions = [{"action": action, "resource": {"type": "buckets", "id": bucket, "orgID": ORG}} for bucket, action in granted]
+        granted = [
+            (bucket, action)
+            for name, what in one["grants"].items()
+            for bucket in ids[name]
+            for action in metastore.ACTIONS[what]
+        ]
+        permissions = [
+            {"action": action, "resource": {"type": "buckets", "id": bucket, "orgID": ORG}}
+            for bucket, action in granted
+        ]
         key = "c{0:015}".format(number)
-        found.put(store.V1_USERS, key, {"id": key, "token": one["name"], "status": "active", "permissions": permissions})
+        found.put(
+            store.V1_USERS, key, {"id": key, "token": one["name"], "status": "active", "permissions": permissions}
+        )
         found.root[store.V1_PASSWORDS][to_bytes(key)] = to_bytes(meta_file.password_hashes(skeleton)[one["name"]])
     found.root[store.METASTORE][store.META_DB] = meta_db(*databases, highest=0)
     return found

@@ -54,7 +54,9 @@ def connect(monkeypatch, tmpdir):
 
 
 @pytest.mark.parametrize("count", [99, 100, 101, 250])
-@pytest.mark.parametrize("kind,ignores_paging", [("buckets", ()), ("tasks", ()), ("dashboards", ()), ("dashboards", ["dashboards"])])
+@pytest.mark.parametrize(
+    "kind,ignores_paging", [("buckets", ()), ("tasks", ()), ("dashboards", ()), ("dashboards", ["dashboards"])]
+)
 def test_a_long_list_of_any_organization_is_complete(connect, kind, ignores_paging, count):
     items = [{"id": "{0:016}".format(number), "name": u"ü", "orgID": SECOND_ORG} for number in range(count)]
     listed = connect(ignores_paging=ignores_paging, **{kind: items}).listed()
@@ -84,7 +86,9 @@ def test_a_bucket_is_queried_by_an_unambiguous_mapping_in_the_organization_of_th
 
 
 def test_a_virtual_mapping_is_not_an_object(connect):
-    assert [name for name in connect(dbrps=MAPPINGS[:2]).listed() if "DBRP" in name] == ['DBRP mapping "süd" (b1autogen)']
+    assert [name for name in connect(dbrps=MAPPINGS[:2]).listed() if "DBRP" in name] == [
+        'DBRP mapping "süd" (b1autogen)'
+    ]
 
 
 def test_an_empty_server_and_a_limited_token_are_refused(connect, tmpdir):

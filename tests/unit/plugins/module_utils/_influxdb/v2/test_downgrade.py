@@ -63,7 +63,11 @@ def test_a_revoked_token_stays_revoked(current, saved):
 
 @pytest.mark.parametrize(
     "secret,token,lost",
-    [({"hashedToken": store.hashed("t")}, OPERATOR, [LATER_NAME]), ({"hashedToken": store.hashed("t")}, "t", []), ({"token": "t"}, "", [])],
+    [
+        ({"hashedToken": store.hashed("t")}, OPERATOR, [LATER_NAME]),
+        ({"hashedToken": store.hashed("t")}, "t", []),
+        ({"token": "t"}, "", []),
+    ],
 )
 def test_a_new_token_is_named_and_removed_if_only_its_hash_is_known(current, saved, secret, token, lost):
     add_token(current, LATER, "später", **secret)
@@ -146,7 +150,10 @@ def test_a_killed_rollback_is_completed_by_the_next(tmpdir):
     for server in each_kill(tmpdir, lambda root: Server(root, 7).migrate(), Server.undo):
         server.undo()
         assert (server.store().authorization(OPERATOR)["token"], server.notebooks()) == (OPERATOR, ["01"])
-        assert len(store.tables(str(min(server.root.join("backup/metadata").listdir("*.sqlite.newer-?"))))["notebooks"]) == 2
+        assert (
+            len(store.tables(str(min(server.root.join("backup/metadata").listdir("*.sqlite.newer-?"))))["notebooks"])
+            == 2
+        )
 
 
 def test_an_object_that_the_earlier_schema_cannot_hold_stops_the_rollback(tmpdir):

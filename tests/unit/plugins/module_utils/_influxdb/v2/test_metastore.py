@@ -28,8 +28,11 @@ ALL = "ALL PRIVILEGES"
 
 
 def policies(content):
-    return {(
-        one["name"], rule["name"]): rule for one in meta_file.parse_metastore(content)["databases"] for rule in one["retention_policies"]}
+    return {
+        (one["name"], rule["name"]): rule
+        for one in meta_file.parse_metastore(content)["databases"]
+        for rule in one["retention_policies"]
+    }
 
 
 def bounds(rule):
@@ -43,7 +46,13 @@ def converted(tmpdir):
 
 def test_the_skeleton_has_valid_distinct_names_and_no_shards():
     found = policies(metastore.skeleton(awkward()))
-    assert sorted(found) == [("süd", "_raw"), ("süd", "autogen"), ("v1_own", "index"), ("v1_own_", "a'b"), ("v1_own_", "a'b_")]
+    assert sorted(found) == [
+        ("süd", "_raw"),
+        ("süd", "autogen"),
+        ("v1_own", "index"),
+        ("v1_own_", "a'b"),
+        ("v1_own_", "a'b_"),
+    ]
     assert not any(rule["shard_groups"] for rule in found.values()) and found["süd", "_raw"]["duration_ns"] == 30 * DAY
 
 
@@ -58,7 +67,10 @@ def test_the_skeleton_gives_administrators_every_grant_and_drops_grants_without_
 
 
 def test_a_new_shard_group_does_not_change_the_skeleton():
-    later = [meta_db(database("a", "", policy("b", *[group(1, 0, 7)] * count)), index=count, highest=count) for count in (0, 1)]
+    later = [
+        meta_db(database("a", "", policy("b", *[group(1, 0, 7)] * count)), index=count, highest=count)
+        for count in (0, 1)
+    ]
     assert metastore.skeleton(later[0]) == metastore.skeleton(later[1])
 
 
@@ -81,14 +93,20 @@ def policies_of(converted):
 def test_the_mappings_and_their_indexes_get_the_true_names(converted):
     metastore.complete(converted, awkward())
     mappings = converted.records(store.MAPPINGS)
-    assert set(converted.root[metastore.DATABASE_INDEX]) == {to_bytes(ORG + one["database"] + "/" + key) for key, one in mappings.items()}
+    assert set(converted.root[metastore.DATABASE_INDEX]) == {
+        to_bytes(ORG + one["database"] + "/" + key) for key, one in mappings.items()
+    }
     default = mappings[converted.root[store.DEFAULT_MAPPINGS][to_bytes(ORG + "_own")].decode()]
     assert (default["database"], default["retention_policy"]) == ("_own", 'a"b')
 
 
 @pytest.mark.parametrize(
     "bucket,named",
-    [(store.V1_USERS, 'The login of user "jürgen"'), (store.V1_PASSWORDS, "The login"), (store.DEFAULT_MAPPINGS, "The default policy")],
+    [
+        (store.V1_USERS, 'The login of user "jürgen"'),
+        (store.V1_PASSWORDS, "The login"),
+        (store.DEFAULT_MAPPINGS, "The default policy"),
+    ],
 )
 def test_what_the_command_has_dropped_is_an_error(converted, bucket, named):
     converted.root[bucket].clear()
@@ -98,7 +116,9 @@ def test_what_the_command_has_dropped_is_an_error(converted, bucket, named):
 
 def test_a_rollback_carries_back_new_shard_groups_and_retention_and_nothing_else():
     changed = policy("autogen", group(2, 11, 1), group(10, 0, 7), group(11, 20, 7, deleted=1), duration=90, shard=2)
-    newer = meta_db(database("b1", "autogen", changed), database("b2", "autogen", policy("autogen", group(12, 0, 7))), highest=12)
+    newer = meta_db(
+        database("b1", "autogen", changed), database("b2", "autogen", policy("autogen", group(12, 0, 7))), highest=12
+    )
     merged = metastore.carried_back(awkward(), newer, {"b1": ["süd", "autogen"], "deleted": ["süd", "_raw"]})
     before, after = policies(awkward()), policies(merged)
     rule = after.pop(("süd", "autogen"))
@@ -106,5 +126,9 @@ def test_a_rollback_carries_back_new_shard_groups_and_retention_and_nothing_else
     assert (rule["duration_ns"], rule["shard_group_duration_ns"]) == (90 * DAY, 2 * DAY)
     assert after == {key: before[key] for key in before if key != ("süd", "autogen")}
     parsed = meta_file.parse_metastore(merged)
-    assert (parsed["max_shard_id"], parsed["index"], parsed["users"]) == (12, 41, meta_file.parse_metastore(awkward())["users"])
+    assert (parsed["max_shard_id"], parsed["index"], parsed["users"]) == (
+        12,
+        41,
+        meta_file.parse_metastore(awkward())["users"],
+    )
     assert merged.index(group(10, 0, 7)) < merged.index(group(1, 10, 1))

@@ -76,7 +76,9 @@ class Upgraded(object):
         (Upgraded.revert, True, [b"late"], [b"created"]),
     ],
 )
-def test_each_replication_gets_a_queue_and_the_rest_is_kept_despite_a_kill(tmpdir, roll_back, snapshot_has_queues, live, aside):
+def test_each_replication_gets_a_queue_and_the_rest_is_kept_despite_a_kill(
+    tmpdir, roll_back, snapshot_has_queues, live, aside
+):
     for server in each_kill(tmpdir, lambda root: Upgraded(root, snapshot_has_queues), roll_back):
         roll_back(server)
         assert sorted(os.listdir(str(server.queues))) == [KEPT, DELETED]
@@ -106,4 +108,7 @@ def test_a_conversion_and_its_rollback_move_all_queues_aside(tmpdir, discards):
     segment.write("queued", ensure=True)
     server.undo(discards)
     assert not segment.exists() and queues.PART in server.conversion().record["new"]
-    assert sorted(contents(server.v2 / "engine/replicationq.dbfleet-aside").values()) == [b"left by an earlier 2.x", b"queued"]
+    assert sorted(contents(server.v2 / "engine/replicationq.dbfleet-aside").values()) == [
+        b"left by an earlier 2.x",
+        b"queued",
+    ]

@@ -25,11 +25,15 @@ def start(monkeypatch, tmpdir):
     """Return the environment of the next start, given the running process and the unit's environment file."""
 
     def environment(arguments=(), running=(), stated="", command="/usr/bin/influxd", pid=7):
-        monkeypatch.setattr(settings.procfs, "inspect", lambda _pid, name, _read: {"environ": dict(running), "cwd": "/home"}[name])
+        monkeypatch.setattr(
+            settings.procfs, "inspect", lambda _pid, name, _read: {"environ": dict(running), "cwd": "/home"}[name]
+        )
         monkeypatch.setattr(settings.procfs, "command_line", lambda _pid: ["influxd"] + list(arguments))
         monkeypatch.setattr(host, "run_command", lambda _argv: Result(127, "", ""))
         tmpdir.join("default").write(stated)
-        return settings.next_environment({"name": "influxdb", "exec": command, "pid": pid, "environment_files": [str(tmpdir / "default")]})
+        return settings.next_environment(
+            {"name": "influxdb", "exec": command, "pid": pid, "environment_files": [str(tmpdir / "default")]}
+        )
 
     return environment
 
@@ -46,19 +50,28 @@ def start(monkeypatch, tmpdir):
 )
 def test_flags_override_variables_and_other_variables_are_left_out(start, arguments, expected):
     found = start(arguments, stated="INFLUXD_BOLT_PATH=/variable\nLD_PRELOAD=x\n")
-    assert found == dict({"INFLUXD_" + name: value for name, value in expected.items()}, PWD="/home", INFLUXD_CONFIG_PATH="/home/")
+    assert found == dict(
+        {"INFLUXD_" + name: value for name, value in expected.items()}, PWD="/home", INFLUXD_CONFIG_PATH="/home/"
+    )
 
 
 @pytest.mark.parametrize(
     "command,expected",
-    [("/usr/bin/influxd run", None), ("/usr/lib/influxdb/scripts/influxd-systemd-start.sh", None), ("/opt/start.sh", "/running")],
+    [
+        ("/usr/bin/influxd run", None),
+        ("/usr/lib/influxdb/scripts/influxd-systemd-start.sh", None),
+        ("/opt/start.sh", "/running"),
+    ],
 )
 def test_a_variable_that_the_unit_lacks_is_gone_unless_a_custom_script_may_set_it(start, command, expected):
     assert start(running={"INFLUXD_BOLT_PATH": "/running"}, command=command).get("INFLUXD_BOLT_PATH") == expected
 
 
 def test_a_stopped_service_has_the_flags_of_its_unit(start):
-    assert start(["--bolt-path=/running"], command="/usr/bin/influxd --bolt-path /unit", pid=0)["INFLUXD_BOLT_PATH"] == "/unit"
+    assert (
+        start(["--bolt-path=/running"], command="/usr/bin/influxd --bolt-path /unit", pid=0)["INFLUXD_BOLT_PATH"]
+        == "/unit"
+    )
 
 
 @pytest.mark.parametrize(
@@ -87,7 +100,11 @@ def test_a_configuration_directory_is_searched_in_the_order_of_the_server(start,
     ],
 )
 def test_printed_values_are_unquoted(printed, value):
-    assert settings.parse("first: 1\nname: {0}\nlast: 2\n".format(printed)) == {"first": "1", "name": value, "last": "2"}
+    assert settings.parse("first: 1\nname: {0}\nlast: 2\n".format(printed)) == {
+        "first": "1",
+        "name": value,
+        "last": "2",
+    }
 
 
 def read(monkeypatch, result):
@@ -97,7 +114,11 @@ def read(monkeypatch, result):
 
 def test_the_binary_decides_between_variables_and_file_and_its_paths_become_absolute(monkeypatch):
     found = read(monkeypatch, Result(0, to_native(response("print-config with overrides")[1]), ""))
-    assert [found[name] for name in ("engine-path", "sqlite-path", "tls-cert")] == ["/variable", "/home/<directory>/influxd.sqlite", ""]
+    assert [found[name] for name in ("engine-path", "sqlite-path", "tls-cert")] == [
+        "/variable",
+        "/home/<directory>/influxd.sqlite",
+        "",
+    ]
 
 
 @pytest.mark.parametrize("code", [0, 1])

@@ -66,7 +66,12 @@ def test_a_changed_definition_changes_its_item_and_progress_does_not(old, new, b
 @pytest.mark.parametrize("kind,names", [("notebooks", []), ("users", [SENSORS])])
 def test_only_the_permissions_that_migrations_add_are_ignored(old, new, kind, names):
     added = {"action": "read", "resource": {"type": kind}}
-    change(new, store.TOKENS, SENSORS_TOKEN, permissions=[added] + new.records(store.TOKENS)[SENSORS_TOKEN]["permissions"][::-1])
+    change(
+        new,
+        store.TOKENS,
+        SENSORS_TOKEN,
+        permissions=[added] + new.records(store.TOKENS)[SENSORS_TOKEN]["permissions"][::-1],
+    )
     assert differing(old, new) == names
 
 

@@ -29,7 +29,10 @@ HTTPS = {"[http] https-enabled": "true", "[http] https-certificate": "/ü.pem"}
     [
         ({}, {}),
         ({"[retention] check-interval": "30m"}, {}),
-        ({"[data] wal-fsync-delay": "1s", "reporting-disabled": "true"}, {"storage-wal-fsync-delay": "1s", "reporting-disabled": "true"}),
+        (
+            {"[data] wal-fsync-delay": "1s", "reporting-disabled": "true"},
+            {"storage-wal-fsync-delay": "1s", "reporting-disabled": "true"},
+        ),
         ({"[http] bind-address": "10.0.0.1:1"}, {"http-bind-address": "10.0.0.1:1"}),
         (HTTPS, {"tls-cert": "/ü.pem", "tls-key": "/ü.pem"}),
         (
@@ -43,7 +46,10 @@ HTTPS = {"[http] https-enabled": "true", "[http] https-certificate": "/ü.pem"}
         ({"[http] auth-enabled": "true", "[http] ping-auth-enabled": "true"}, {"metrics-disabled": "true"}),
         ({"[http] auth-enabled": "false", "[http] ping-auth-enabled": "true"}, {}),
         ({"[http] pprof-enabled": "false"}, {"pprof-disabled": "true"}),
-        ({"[retention] enabled": "false", "[retention] check-interval": "1m"}, {"storage-retention-check-interval": translation.NEVER}),
+        (
+            {"[retention] enabled": "false", "[retention] check-interval": "1m"},
+            {"storage-retention-check-interval": translation.NEVER},
+        ),
     ],
 )
 def test_customized_settings_keep_their_effect(changed, expected):

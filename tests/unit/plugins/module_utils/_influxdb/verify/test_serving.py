@@ -19,7 +19,8 @@ class OldServer(object):
         self.version = [0, 11, 1]
         self.requests = []
         self._series = [
-            {"name": probe.measurement, "tags": dict(probe.tags), "columns": ["time", "v"], "values": [[1, 1.0]]} for probe in probes
+            {"name": probe.measurement, "tags": dict(probe.tags), "columns": ["time", "v"], "values": [[1, 1.0]]}
+            for probe in probes
         ]
 
     def series(self, text, _database, _chunked):
