@@ -34,6 +34,13 @@ options:
       - Query each series in every shard. By default, a large inmem shard gets a sample if the server reports all of its series.
     type: bool
     default: false
+  trial_follows:
+    description:
+      - Take only a sample of a large tsi1 shard, and leave its other series and its tags to M(dbfleet.upgrade.influxdb_trial).
+      - Unless the trial passes all of RV(deferred), check again with O(query_all).
+        Otherwise the verification blames the change for earlier problems.
+    type: bool
+    default: false
   survey:
     description:
       - Used by the roles, to save a module run. The options C(service), C(program), C(config) and C(clients) of
@@ -110,6 +117,10 @@ baseline:
   description: File checksums and known problems. Save it as C(checked.json) in O(backup_dir) for the snapshot and the verification.
   returned: success
   type: dict
+deferred:
+  description: The C(shards) and C(policies) that O(trial_follows) has left to the trial. Each policy has the digests of its series file.
+  returned: success
+  type: dict
 progress:
   description: The shards and bytes that were read, and the series that were queried.
   returned: success
@@ -126,7 +137,12 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-ARGUMENTS = dict(job.ARGUMENTS, query_all={"type": "bool", "default": False}, survey={"type": "dict"})
+ARGUMENTS = dict(
+    job.ARGUMENTS,
+    query_all={"type": "bool", "default": False},
+    trial_follows={"type": "bool", "default": False},
+    survey={"type": "dict"},
+)
 
 
 def _survey(params, check_mode):

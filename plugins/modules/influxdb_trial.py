@@ -93,6 +93,18 @@ options:
     type: dict
     default: {}
     version_added: 0.4.0
+  deferred_shards:
+    description: The shards whose series a data check has left to the trial. Each series is queried, also if the shard is counted.
+    type: list
+    elements: str
+    default: []
+    version_added: 0.4.0
+  deferred_policies:
+    description: The retention policies, as C(DATABASE/POLICY), whose tag queries a data check has left to the trial.
+    type: list
+    elements: str
+    default: []
+    version_added: 0.4.0
   full_census:
     description: Count every value of every shard on both servers.
     type: bool
@@ -182,7 +194,13 @@ served:
   returned: after a trial
   type: dict
 probes_passed:
-  description: The shards that were not counted, and in which the trial server returned every value that it was asked for.
+  description: The deferred or uncounted shards in which the trial server returned every value that it was asked for.
+  returned: unless in check mode
+  type: list
+  elements: str
+  version_added: 0.4.0
+tags_passed:
+  description: The O(deferred_policies) whose tags selected only their own series on the trial server.
   returned: unless in check mode
   type: list
   elements: str

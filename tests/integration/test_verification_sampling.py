@@ -286,6 +286,56 @@ def test_the_trial_finds_one_series_that_only_the_live_server_has_in_its_series_
 
 
 @tsi1
+def test_before_a_trial_the_live_server_gets_a_sample_and_no_tag_queries(change, queried, monkeypatch):
+    monkeypatch.setattr(tag_index, "wrong_selections", lambda _api, _task: pytest.fail("the tags were queried"))
+    result = change.check(trial_follows=True)
+    assert len(queried()) < SAMPLE
+    assert result["deferred"]["shards"] == [SHARD]
+    assert list(result["deferred"]["policies"]) == ["db/autogen"]
+    assert result["baseline"]["series_files"] == {}
+
+
+@tsi1
+@pytest.mark.parametrize("cause", ["small", "query_all", "no count"])
+def test_no_series_are_deferred_without_need_or_evidence(change, queried, monkeypatch, cause):
+    if cause == "small":
+        monkeypatch.setattr(sampling, "SMALL_INDEX", 1 << 20)
+    if cause == "no count":
+        monkeypatch.setattr(Api, "shard_sizes", lambda _api, _name: {})
+    deferred = change.check(trial_follows=True, query_all=cause == "query_all")["deferred"]
+    assert len(queried()) > HOSTS
+    assert deferred["shards"] == []
+    assert bool(deferred["policies"]) == (cause == "no count")
+
+
+def test_inmem_defers_nothing(change):
+    assert change.check(trial_follows=True)["deferred"] == {"shards": [], "policies": {}}
+
+
+@tsi1
+@pytest.mark.parametrize("damage", ["none", "series", "tags"])
+def test_the_trial_sends_the_deferred_queries_also_for_a_counted_shard(server, change, tmp_path, monkeypatch, damage):
+    if damage == "series":
+        server.stop()
+        rename_a_series(server)
+        server.start()
+    if damage == "tags":
+        monkeypatch.setattr(tag_index, "wrong_selections", lambda _api, _task: {"host": "a foreign series"})
+    deferred = change.check(trial_follows=True)["deferred"]
+    trial = Trial(server, tmp_path / "state")
+    try:
+        result = trial.run(
+            verify_files=False, deferred_shards=deferred["shards"], deferred_policies=list(deferred["policies"])
+        )
+    finally:
+        trial.call(state="absent")
+    assert (result["served"]["differences"], result["served"]["probed_shards"]) == ([], 0)
+    assert result["probes_passed"] == ([] if damage == "series" else [SHARD])
+    if damage != "series":
+        assert result["tags_passed"] == ([] if damage == "tags" else ["db/autogen"])
+
+
+@tsi1
 def test_the_tags_of_a_policy_are_queried_before_its_shards(change, monkeypatch):
     paths = []
     monkeypatch.setattr(Check, "shard", lambda _check, task: paths.append(task.path) or {})

@@ -45,6 +45,8 @@ ARGUMENTS = {
     "exclude": {"type": "list", "elements": "str", "default": []},
     "unserved": {"type": "dict", "default": {}},
     "served_shards": {"type": "dict", "default": {}},
+    "deferred_shards": {"type": "list", "elements": "str", "default": []},
+    "deferred_policies": {"type": "list", "elements": "str", "default": []},
     "full_census": {"type": "bool", "default": False},
     "queries": {"type": "list", "elements": "dict", "default": []},
     "usage": {"type": "dict", "default": {}},

@@ -64,12 +64,19 @@ class Screening(Job):
 
     def policy(self, task):
         # type: (Any) -> Dict[str, Any]
-        return {}
+        """Query the tags of a retention policy if the check has deferred that."""
+        if task.path not in self.params["deferred_policies"]:
+            return {}
+        wrong = self.wrong_tags(task)
+        return {"has_right_tags": not wrong["tags"] and not wrong["skipped"]}
 
     def end(self):
         # type: () -> Dict[str, Any]
-        """Return as "failed" the shards that must be counted after all, and as "served" those without any failure."""
+        """Return as "failed" the shards that must be counted after all, and as "served" those without any failure.
+
+        "tags_passed" has the retention policies whose tags select only their own series.
+        """
         passed = {os.path.basename(path) for path in self.results("passed")}
         failed = [shard for number, shard in self._wanted.items() if number not in passed]
         served = [self._wanted[os.path.basename(path)] for path in self.results("served")]
-        return {"failed": failed, "served": sorted(served)}
+        return {"failed": failed, "served": sorted(served), "tags_passed": sorted(self.results("has_right_tags"))}

@@ -76,9 +76,7 @@ class Supervisor(object):
     def _supervise(self):
         # type: () -> str
         # pylint: disable-next=ansible-bad-function
-        switch = subprocess.Popen(
-            KILL_SWITCH, stdin=subprocess.PIPE, preexec_fn=os.setpgrp
-        )
+        switch = subprocess.Popen(KILL_SWITCH, stdin=subprocess.PIPE, preexec_fn=os.setpgrp)
         worker = fork(lambda: self._work(switch))
         try:
             os.setpgid(worker, switch.pid)
@@ -129,6 +127,7 @@ class Supervisor(object):
             comparison={} if problem else reported["comparison"],
             served={} if problem else reported["served"],
             probes_passed=[] if problem else reported.get("probes_passed", []),
+            tags_passed=[] if problem else reported.get("tags_passed", []),
             queries=reported.get("queries", []),
             findings=reported.get("findings", []),
             passed=reported.get("passed", []),

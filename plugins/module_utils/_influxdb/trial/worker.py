@@ -295,10 +295,12 @@ class Worker(object):
         served.compare(trial)
         ping = Probe(params["url"] + "/ping", certificate=params["certificate"]).request(params["timeout"])
         self._report(version=ping.version)
-        if served.uncounted:
-            probed = self._complete("probes", Screening(params, served.uncounted))
-            self._report(probes_passed=probed["served"])
-            served.count_too(probed["failed"] + caches.differing())
+        shards = served.uncounted.union(params["deferred_shards"])
+        if shards:
+            probed = self._complete("probes", Screening(params, shards))
+            self._report(probes_passed=probed["served"], tags_passed=probed["tags_passed"])
+            failed = [shard for shard in probed["failed"] if shard in served.uncounted]
+            served.count_too(failed + caches.differing())
         if params["verify_files"]:
             self._by_files = self._complete("verification", Verification(params))["comparison"]
         return trial

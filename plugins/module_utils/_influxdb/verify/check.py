@@ -45,7 +45,11 @@ class Check(job.Job):
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
         super(Check, self).__init__(params)
-        self._sampling = Sampling(self.api, self.dirs, self.index_files, {})
+        self._queries_all = bool(
+            params.get("query_all") or params["cluster"]
+        )  # a data node may answer from another replica
+        trial_follows = bool(params.get("trial_follows")) and not self._queries_all
+        self._sampling = Sampling(self.api, self.dirs, self.index_files, {}, trial_follows)
 
     def shards(self):
         # type: () -> List[str]
@@ -96,11 +100,12 @@ class Check(job.Job):
             result["unserved"].append("Shard {0}, {1}".format(task.path, found["examples"][min(found["examples"])]))
             result.update(counts=found["counts"], names=found["names"])
         result.update(skipped=found.get("skipped"), unqueried=found.get("unqueried"))
+        result["is_deferred"] = found.get("is_deferred")
 
     def _search(self, task, live):
         # type: (Any, Outline) -> Dict[str, Any]
         self._sampling.begin_note(task, live)
-        if self.params.get("query_all") or self.params["cluster"]:  # a data node may answer from another replica
+        if self._queries_all:
             return Search(self.api, self.dirs, task, self.pause).run(Probes(live))
         return self._sampling.search(task, live, self.pause)
 
@@ -134,6 +139,9 @@ class Check(job.Job):
             return {}
         if "series_file" not in task.memo:  # before the queries, so that their result vouches for no later content
             task.memo["series_file"] = self.index_files.series_digests(task.path)
+        its_shards = [path for path, _size, _files in self.state["tasks"] if os.path.dirname(path) == task.path]
+        if task.memo["series_file"] and self._sampling.defers_tags(its_shards):
+            return {"deferred_series_file": task.memo["series_file"]}
         found = self.wrong_tags(task)
         if not found["tags"] and not found["skipped"]:
             found["series_file"] = task.memo["series_file"]
@@ -183,6 +191,10 @@ class Check(job.Job):
                 "unlisted": unlisted,
                 "series_files": self.results("series_file"),
                 "served_shards": self.results("note"),
+            },
+            "deferred": {
+                "shards": sorted(self.results("is_deferred")),
+                "policies": self.results("deferred_series_file"),
             },
         }
 

@@ -133,7 +133,8 @@ class Job(object):
         # type: () -> List[Any]
         """Return what must be the same for an interrupted run's results to hold."""
         options = [
-            self.params.get(name) for name in ("level", "timeout", "backup_dir", "data_dir", "wal_dir", "query_all")
+            self.params.get(name)
+            for name in ("level", "timeout", "backup_dir", "data_dir", "wal_dir", "query_all", "trial_follows")
         ]
         return native([STATE_FORMAT, self.api.started() or time.time()] + options)
 

@@ -12,7 +12,8 @@ against each:
     the index misleads     it is inmem, which each start builds from the files; or it is tsi1, a trial server has returned every one of
                            these series, and nothing has damaged the index since (index_files.py)
 
-The live server cannot vouch for a tsi1 index, because it also serves from files that were deleted under it.
+The live server cannot vouch for a tsi1 index, because it also serves from files that were deleted under it. If a trial follows, the
+check therefore takes only a sample there, and defers the other series to the trial server.
 
 Every series is queried without that evidence, after any failure in the sample, in a small shard, and where a field has two types.
 A sample cannot see that an index lacks a series if clients have added another one since the files were read. It also trusts the
@@ -34,6 +35,8 @@ __metaclass__ = type
 import os
 
 from ..._host.paths import os_path
+from ..formats.errors import Damaged
+from ..formats.outline import Outline
 from ..snapshot.snapshot import is_same_file
 from .index_files import IndexFiles  # noqa: F401 (read by type comments)
 from .probes import Probes, SampleProbes
@@ -41,7 +44,7 @@ from .task import Task  # noqa: F401 (read by type comments)
 from .unserved import Search, every_failure
 
 try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -56,8 +59,9 @@ COUNTS_UNTIL = [2]
 class Sampling(object):
     """Searches the shards of one server for unserved data. notes: those of the check, by shard."""
 
-    def __init__(self, api, dirs, index_files, notes):
-        # type: (Any, Dict[str, str], IndexFiles, Dict[str, Dict[str, Any]]) -> None
+    def __init__(self, api, dirs, index_files, notes, trial_follows=False):
+        # type: (Any, Dict[str, str], IndexFiles, Dict[str, Dict[str, Any]], bool) -> None
+        self._trial_follows = trial_follows
         self._api = api
         self._dirs = dirs
         self._notes = notes
@@ -66,16 +70,33 @@ class Sampling(object):
 
     def search(self, task, outline, pause, relevant=every_failure):
         # type: (Task, Any, float, Callable[[Any], Any]) -> Dict[str, Any]
-        """Return the result of a Search: for a sample if that suffices, otherwise for every series."""
+        """Return the result of a Search: for a sample if that suffices, otherwise for every series.
+
+        is_deferred is added if the sample suffices only because a trial follows.
+        """
         has_begun_in_full = "search" in task.memo
         if not has_begun_in_full and self._may_sample(task.path, outline):
             outline.excerpt = self._excerpt(task, outline)
             found = Search(self._api, self._dirs, task, pause, "sample").run(SampleProbes(outline))
             stored = outline.count_series()
             if is_served(found) and not outline.mixed and self._index_has(task.path, stored):
-                return found
+                return dict(found, is_deferred=self._trial_follows and self._is_tsi1(task.path))
             outline.excerpt = None
         return Search(self._api, self._dirs, task, pause).run(Probes(outline), relevant)
+
+    def defers_tags(self, shards):
+        # type: (Iterable[str]) -> bool
+        """Return whether the trial server is to get the tag queries of a retention policy with these shards."""
+        if not self._trial_follows or not self._has_counts():
+            return False
+        for path in shards:
+            try:
+                with Outline(self._dirs, os_path(path), reads_wal=False) as outline:
+                    if _is_large(outline):
+                        return True
+            except Damaged:  # the check of that shard reports it
+                return False
+        return False
 
     def begin_note(self, task, outline):
         # type: (Task, Any) -> None
@@ -111,6 +132,8 @@ class Sampling(object):
             return False
         if not self._is_tsi1(path):
             return self._has_counts() or self._api.version < SERIES_FILE_SINCE
+        if self._trial_follows:
+            return self._has_counts()
         note = self._notes.get(path, {})
         if not (note.get("is_tried") and "index_files" in note and self._has_counts()):
             return False
@@ -122,7 +145,7 @@ class Sampling(object):
         if self._api.version < SERIES_FILE_SINCE:
             return True
         expected = stored
-        if self._is_tsi1(path):
+        if self._is_tsi1(path) and not self._trial_follows:
             note = self._notes[path]
             if stored > note["series"]:  # nothing has queried the new ones
                 return False

@@ -55,6 +55,17 @@ def snapshot_obstacle(node: InfluxNode, snapshot: Facts, method: str) -> str:
 
 def data_findings(check: Facts, obstacle: str) -> list[Finding]:
     """Return the findings for a result of influxdb_data_check."""
+    findings = problem_findings(check)
+    findings += _unseen_findings(check.get("unseen", ()))
+    findings += _method_findings(check["snapshot"], obstacle)
+    if not obstacle:
+        findings += _space_findings(check["snapshot"])
+        findings += estimates.upgrade(check)
+    return findings
+
+
+def problem_findings(check: Facts) -> list[Finding]:
+    """Return the findings for what influxdb_data_check found damaged, unserved or out of its reach."""
     kinds: tuple[tuple[str, Severity, str, list[str], str], ...] = (
         (
             "data-damaged",
@@ -93,10 +104,7 @@ def data_findings(check: Facts, obstacle: str) -> list[Finding]:
             f"raise the server's limit or influxdb_timeout, or add {ACCEPT_PARTIAL} to fleet_accept",
         ),
     )
-    found = [finding(id_, level, f"{lead}: {first_few(items)}", fix) for id_, level, lead, items, fix in kinds if items]
-    found += _unseen_findings(check.get("unseen", ()))
-    found += _method_findings(check["snapshot"], obstacle)
-    return found if obstacle else [*found, *_space_findings(check["snapshot"]), *estimates.upgrade(check)]
+    return [finding(id_, level, f"{lead}: {first_few(items)}", fix) for id_, level, lead, items, fix in kinds if items]
 
 
 def _unseen_findings(unseen: Sequence[str]) -> list[Finding]:

@@ -28,6 +28,7 @@ from dbfleet_lab.packaging import vendor_packages
 OLD, NEW = "1.8.10", "1.12.4"
 STORAGE = "/var/lib/influxdb"
 START_TIMEOUT = 600
+RUN_LIMIT = 3600
 DURATION, UNITS = r"([\d.]+) (s|min|h)\b", {"s": 1, "min": 60, "h": 3600}
 ESTIMATES = {"downtime": "{} of downtime", "verification": "{} of verification", "trial": "adds {}"}
 
@@ -96,7 +97,7 @@ class Server(Fleet):
     def play(self, command: list[str]) -> float:
         """Run a playbook that must install the new version, and return its seconds."""
         begun = time.monotonic()
-        self.run([*command, "-e", "ansible_pipelining=false"])
+        self.run([*command, "-e", "ansible_pipelining=false"], limit=RUN_LIMIT)
         seconds = time.monotonic() - begun
         if (version := self.client.wait().lstrip("v")) != self.new:
             raise ToolError(f"{self.label}: {version} serves, expected {self.new}")

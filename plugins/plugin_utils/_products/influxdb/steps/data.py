@@ -11,7 +11,7 @@ from .....module_utils._verdict import objection
 from ...._node.changes import read_note
 from ...._node.gates import require_complete
 from ...._node.query_record import query_record
-from ...._records import Facts, Result, Verification
+from ...._records import Facts, Finding, Result, Verification
 from ..node import has_raft
 from ..scope import InfluxServer
 from ..verification import (
@@ -19,6 +19,7 @@ from ..verification import (
     data_findings,
     missing,
     not_compared,
+    problem_findings,
     snapshot_obstacle,
     stale_baseline,
 )
@@ -37,8 +38,11 @@ def _read_options(db: InfluxServer) -> Facts:
     }
 
 
-def check_data(db: InfluxServer) -> None:
-    """Check the files, and that the running version serves them. Choose the verification method."""
+def check_data(db: InfluxServer, trial_follows: bool = False) -> None:
+    """Check the files, and that the running version serves them. Choose the verification method.
+
+    If a trial follows, the check leaves the most expensive queries to it. query_deferred() makes up for any that it does not pass.
+    """
     fleet = db.fleet
     # What an earlier attempt found unserved must not fail this one again.
     query_all = bool(db.node["state"]["unproved"]) or "data-missing" in fleet.accept
@@ -49,6 +53,7 @@ def check_data(db: InfluxServer) -> None:
         backup_dir=f"{fleet.state_dir}/backup",
         **_read_options(db),
         query_all=query_all,
+        trial_follows=trial_follows,
         survey=db.survey,
     )
     fleet.usage = check.get("usage", {})
@@ -57,6 +62,28 @@ def check_data(db: InfluxServer) -> None:
     fleet.findings += data_findings(check, obstacle)
     fleet.node = {**fleet.node, "snapshot_bytes": 0 if obstacle else check["snapshot"]["bytes"]}
     db.uses_snapshot = not obstacle
+
+
+def query_deferred(db: InfluxServer) -> list[Finding]:
+    """Query every series of the live server if the check has deferred some that no trial has passed. Return the new findings.
+
+    The baseline must know what was unserved before the change. The second check vouches for nothing: where a trial has failed,
+    the verification still queries every series and tag.
+    """
+    fleet = db.fleet
+    if not any(db.data_check.get("deferred", {}).values()):
+        return []
+    check = db.host.call(
+        "influxdb_data_check", backup_dir=f"{fleet.state_dir}/backup", **_read_options(db), query_all=True
+    )
+    baseline = {
+        **db.data_check["baseline"],
+        "damaged": sorted({*db.data_check["baseline"]["damaged"], *check["baseline"]["damaged"]}),
+        "unserved": check["baseline"]["unserved"],
+        "unserved_names": check["baseline"]["unserved_names"],
+    }
+    db.data_check = {**db.data_check, "baseline": baseline, "deferred": {}}
+    return [problem for problem in problem_findings(check) if problem not in fleet.findings]
 
 
 def inspect_snapshots(db: InfluxServer, backup_dir: str, check_restore: bool = False) -> Result:

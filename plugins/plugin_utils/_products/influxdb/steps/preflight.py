@@ -19,7 +19,7 @@ from ..preflight import LOST, node_findings, with_copies
 from ..rollback import metadata_loss_findings
 from ..scope import InfluxDB
 from ..summaries import config_summary
-from ..trial import trial_outcome
+from ..trial import trial_outcome, trial_refusal
 from ..verification import (
     restore_findings,
 )
@@ -81,8 +81,10 @@ def _check_upgrade(db: InfluxDB) -> None:
         keep_unit=node.get("keeps_unit"),
     )
     if node["server"] and not node["resume"] and can_inspect(fleet.findings):
-        data.check_data(db)
+        data.check_data(db, trial_follows=not trial_refusal(node, fleet.target_version, {}, db.trial))
         plan_trial(db, fleet.target_version)
+        if not db.tries:
+            fleet.findings += data.query_deferred(db)
     if node["server"] and not node["resume"]:
         check_clients(db, fleet.target_version)
 

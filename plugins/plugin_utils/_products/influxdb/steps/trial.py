@@ -10,11 +10,13 @@ from collections.abc import Collection
 from typing import Any
 
 from ...._ansible import console
+from ...._node.checks import blocker_messages
 from ...._records import Facts, Finding, Result
 from ...._versions import release
 from ..scope import InfluxDB
 from ..trial import QUESTION, missing_trial, trial_outcome, trial_refusal
 from ..trial_queries import input_findings, not_run
+from .data import query_deferred
 
 
 def trial_id(db: InfluxDB) -> str:
@@ -105,7 +107,15 @@ def try_restart(db: InfluxDB) -> None:
         version, package = fleet.plan_node["to"], fleet.new_package
 
     options = {"exclude": baseline["damaged"], "unserved": baseline["unserved"], **db.trial_options}
-    result = run_trial(db, **options, served_shards=baseline.get("served_shards"), package=package.get("path"))
+    deferred = db.data_check.get("deferred", {})
+    result = run_trial(
+        db,
+        **options,
+        served_shards=baseline.get("served_shards"),
+        deferred_shards=deferred.get("shards", []),
+        deferred_policies=list(deferred.get("policies", {})),
+        package=package.get("path"),
+    )
     outcome = trial_outcome(result, version, fleet.accept, db.trial)
     db.host.call("influxdb_trial", state="absent", state_dir=fleet.state_dir)
 
@@ -121,6 +131,28 @@ def try_restart(db: InfluxDB) -> None:
     damaged = baseline["damaged"] + outcome["lost_shards"]
     served_shards = _mark_tried(baseline.get("served_shards", {}), result.get("probes_passed", ()))
     db.data_check = {**db.data_check, "baseline": {**baseline, "damaged": damaged, "served_shards": served_shards}}
+    if deferred:
+        _settle_deferred(db, result)
+
+
+def _settle_deferred(db: InfluxDB, result: Result) -> None:
+    """Credit the trial with the deferred queries that it has passed, and send any others to the live server."""
+    deferred, baseline = db.data_check["deferred"], db.data_check["baseline"]
+    shards = [shard for shard in deferred["shards"] if shard not in result.get("probes_passed", ())]
+    policies = dict(deferred["policies"])
+    series_files = dict(baseline["series_files"])
+    for policy in result.get("tags_passed", ()):
+        series_files[policy] = policies.pop(policy)
+    db.data_check = {
+        **db.data_check,
+        "baseline": {**baseline, "series_files": series_files},
+        "deferred": {"shards": shards, "policies": policies},
+    }
+    if blocker_messages(db.fleet.findings, db.fleet.accept):  # the node will not change
+        return
+    for problem in query_deferred(db):
+        db.fleet.findings += [problem]
+        _show_unless_blocking(db, problem)
 
 
 def _mark_tried(notes: Facts, passed: Collection[str]) -> Facts:

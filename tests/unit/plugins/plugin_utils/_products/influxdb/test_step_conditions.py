@@ -130,6 +130,73 @@ def test_the_baseline_says_which_large_shards_the_trial_server_has_served():
     }
 
 
+DIGESTS = {"00/0000": [9, 1]}
+DEFERRING_CHECK = {
+    **CHECK,
+    "baseline": {**CHECK["baseline"], "series_files": {}},
+    "deferred": {"shards": ["db/rp/2"], "policies": {"db/rp": DIGESTS}},
+}
+FULL_CHECK = {
+    **CHECK,
+    "unserved": ["Shard db/rp/2, cpu"],
+    "baseline": {
+        "damaged": [],
+        "unserved": {"db/rp/2": {"cpu": 1}},
+        "unserved_names": {"db/rp/2": "abc"},
+        "series_files": {"db/rp": DIGESTS},
+    },
+}
+
+
+def try_deferred(shards, policies, differences=()):
+    served = {"differences": list(differences), "sentence": "", "skipped": [], "lost_shards": []}
+    result = {"comparison": {}, "problem": "", "version": PLAN["to"], "seconds": 1, "served": served}
+    result |= {"probes_passed": shards, "tags_passed": policies}
+    db, modules = node({"influxdb_trial": result, "influxdb_data_check": FULL_CHECK}, fleet_new_package=PACKAGE)
+    db.data_check = DEFERRING_CHECK
+    trial.try_restart(db)
+    return db, modules
+
+
+def test_a_trial_that_passes_the_deferred_queries_spares_the_live_server():
+    db, modules = try_deferred(["db/rp/2"], ["db/rp"])
+    arguments = modules.arguments("influxdb_trial")[0]
+    assert (arguments["deferred_shards"], arguments["deferred_policies"]) == (["db/rp/2"], ["db/rp"])
+    assert "influxdb_data_check" not in modules.names
+    assert db.data_check["baseline"]["series_files"] == {"db/rp": DIGESTS}
+
+
+@pytest.mark.parametrize(("shards", "policies"), [([], ["db/rp"]), (["db/rp/2"], [])])
+def test_what_the_trial_does_not_pass_is_queried_on_the_live_server(shards, policies):
+    db, modules = try_deferred(shards, policies)
+    assert modules.arguments("influxdb_data_check")[0]["query_all"]
+    assert [one["id"] for one in db.fleet.findings] == ["data-unserved"]
+    baseline = db.data_check["baseline"]
+    assert (baseline["unserved_names"], baseline["damaged"]) == ({"db/rp/2": "abc"}, ["db/rp/1"])
+    assert list(baseline["series_files"]) == policies
+
+
+def test_a_node_that_the_trial_refuses_is_not_checked_again():
+    _db, modules = try_deferred([], [], differences=["cpu"])
+    assert "influxdb_data_check" not in modules.names
+
+
+@pytest.mark.parametrize(
+    ("policy", "planned", "checks"),
+    [
+        ("auto", {"memory_limit_bytes": 1}, ["trial_follows"]),
+        ("auto", {"failed": True, "msg": "too little memory", "reason": "memory"}, ["trial_follows", "query_all"]),
+        ("never", {}, [""]),
+    ],
+)
+def test_preflight_defers_queries_only_to_a_trial_that_will_run(policy, planned, checks):
+    check = CHECK if policy == "never" else {**DEFERRING_CHECK, "baseline": FULL_CHECK["baseline"]}
+    db, modules = node({"influxdb_trial": planned, "influxdb_data_check": check}, influxdb_trial=policy)
+    preflight.preflight(db)
+    calls = modules.arguments("influxdb_data_check")
+    assert ["".join(name for name in ("trial_follows", "query_all") if call.get(name)) for call in calls] == checks
+
+
 @pytest.mark.parametrize(("role", "query_all"), [("influxdb", False), ("influxdb2", True)])
 def test_the_check_before_a_conversion_queries_every_series(role, query_all):
     db, modules = node({}, fleet_role=role)
