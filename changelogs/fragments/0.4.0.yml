@@ -34,7 +34,7 @@ minor_changes:
   - The modules for HTTP APIs accept ``hostname``, ``login_host``, ``login_user``, ``login_username`` and ``login_password``.
   - influxdb_metastore_backup - warns if it takes no backup because the node runs 0.12 or later.
   - influxdb - preflight, the trial and the verification query a sample of a shard with many series, if the server reports all of them. With tsi1,
-    only the verification does.
+    the trial queries them all.
   - The collection no longer replaces Ansible's search for a module's imports, nor caches compiled modules on the nodes. A run takes a few seconds longer.
 security_fixes:
   - The password in a subscription's URL was in module results and in the fact ``influxdb_node``, and so in the events of AWX, in ARA and in junit's XML.
