@@ -112,3 +112,22 @@ def test_a_blocked_start_is_stopped_after_the_timeout():
     with pytest.raises(FleetError, match="60 seconds without progress"):
         Starting(node, node).wait(node, lambda: None)
     assert node.stopped and node.time < 61
+
+
+class Overtaken(Slow):
+    """Another's stop command has overtaken every start."""
+
+    starts = 0
+
+    def was_interrupted(self, _job):
+        return True
+
+    def start(self):
+        self.starts += 1
+        return self
+
+
+def test_a_start_that_was_overtaken_before_its_protection_is_repeated_once():
+    node = Overtaken(up=5.0, ended=3.0)
+    Starting(node, node).wait(node, lambda: None)
+    assert node.starts == 1
