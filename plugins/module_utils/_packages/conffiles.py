@@ -4,9 +4,12 @@
 
 """Tracks which configuration files of a package are edited, for dpkg and rpm alike.
 
-Both record the digest of each configuration file as packaged, and an update silently replaces a file that still has that digest. A rebuilt
-package must therefore never contain an edited file byte for byte. Earlier versions of this collection built such packages. The record that
-one of them leaves in the package database is called "tainted" here.
+Both record the digest of each configuration file as packaged, and an update silently replaces a file that still has
+that digest. A rebuilt package must therefore never contain an edited file byte for byte. Earlier versions of this
+collection built such packages. The record that one of them leaves in the package database is called "tainted" here.
+
+In doubt, a file counts as edited: if its digest cannot be verified, and, with a tainted record, unless a staged
+original package or the package manager's own lists show that the vendor shipped this content.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -34,7 +37,10 @@ ALGORITHMS = {32: "md5", 40: "sha1", 56: "sha224", 64: "sha256", 96: "sha384", 1
 """By the length of a hexadecimal digest."""
 
 Conffile = collections.namedtuple("Conffile", ["path", "location", "digest"])
-"""path: in the package; location: on disk; digest: as recorded, or LINK and the target for a symbolic link that rpm recorded."""
+"""A configuration file. path: in the package; location: on disk; digest: as recorded.
+
+For a symbolic link that rpm recorded, the digest is LINK and the target.
+"""
 
 
 def read_bytes(path):
@@ -48,26 +54,38 @@ def has_digest(location, digest):
     """Return whether a file matches a recorded digest. A file that cannot be verified counts as edited."""
     if digest.startswith(LINK):
         return os.path.islink(location) and LINK + os.readlink(location) == digest
-    try:
-        return (
-            os.path.isfile(location)
-            and hashlib.new(ALGORITHMS[len(digest)], read_bytes(location)).hexdigest() == digest
-        )
-    except (KeyError, ValueError):  # dpkg's "newconffile", or MD5 in FIPS mode
+    if len(digest) not in ALGORITHMS:  # such as dpkg's "newconffile"
         return False
+    try:
+        if not os.path.isfile(location):
+            return False
+        return hashlib.new(ALGORITHMS[len(digest)], read_bytes(location)).hexdigest() == digest
+    except ValueError:  # MD5 in FIPS mode
+        return False
+
+
+def is_as_recorded(conffile):
+    # type: (Conffile) -> bool
+    """Return whether the package manager takes a file for unedited."""
+    return has_digest(conffile.location, conffile.digest)
 
 
 def staged(stage):
     # type: (str) -> List[Dict[str, Any]]
     """Return the metadata of the packages in the staging directory, each with its path."""
-    found = [
-        dict(read_json(note), path=note[: -len(".json")]) for note in sorted(glob.glob(os.path.join(stage, "*.json")))
-    ]
-    return [one for one in found if "name" in one and "source" in one and os.path.isfile(one["path"])]
+    records = []
+    for record_file in sorted(glob.glob(os.path.join(stage, "*.json"))):
+        record = dict(read_json(record_file), path=record_file[: -len(".json")])
+        if "name" in record and "source" in record and os.path.isfile(record["path"]):
+            records.append(record)
+    return records
 
 
 class Conffiles(object):
-    """A package manager's records of configuration files. root prefixes paths on disk; stage is the staging directory."""
+    """A package manager's records of configuration files.
+
+    root prefixes paths on disk. In the methods, name is an installed package, and stage the staging directory.
+    """
 
     def __init__(self, run, root=""):
         # type: (Callable[..., Any], str) -> None
@@ -86,7 +104,10 @@ class Conffiles(object):
 
     def vendor_digests(self, name, packages):
         # type: (str, List[str]) -> List[Dict[str, str]]
-        """Return digests by path from each source that shows what the vendor shipped; packages are original package files."""
+        """Return the digests by path from each source that shows what the vendor shipped.
+
+        packages are the paths of original package files.
+        """
         raise NotImplementedError
 
     def suspects(self, name, stage):
@@ -95,35 +116,35 @@ class Conffiles(object):
         listed = self.listed(name)
         if not listed or not self.is_tainted(name):
             return []
-        originals = [one["path"] for one in staged(stage) if one["name"] == name and one["source"] != "rebuilt"]
-        known = self.vendor_digests(name, originals)
-        unchanged = [one for one in listed if has_digest(one.location, one.digest)]
-        shipped = [
-            one for one in unchanged if any(has_digest(one.location, digests.get(one.path, "")) for digests in known)
-        ]
-        return [one for one in listed if one not in shipped]
+        records = [record for record in staged(stage) if record["name"] == name]
+        originals = [record["path"] for record in records if record["source"] != "rebuilt"]
+        vendor_digests = self.vendor_digests(name, originals)
+        return [conffile for conffile in listed if not _is_vendors(conffile, vendor_digests)]
 
     def unprotected(self, name, stage):
         # type: (str, str) -> List[str]
         """Return the files that may be edited and that the next update would replace nevertheless."""
-        return [one.location for one in self.suspects(name, stage) if has_digest(one.location, one.digest)]
+        return [conffile.location for conffile in self.suspects(name, stage) if is_as_recorded(conffile)]
 
     def edited(self, name, stage):
         # type: (str, str) -> Set[Conffile]
         """Return the files that are edited or deleted, or have to be treated as edited."""
-        return {one for one in self.listed(name) if not has_digest(one.location, one.digest)} | set(
-            self.suspects(name, stage)
-        )
+        differing = {conffile for conffile in self.listed(name) if not is_as_recorded(conffile)}
+        return differing | set(self.suspects(name, stage))
 
     def substitutes(self, name, stage, directory):
         # type: (str, str, str) -> Dict[str, str]
-        """Write what a rebuilt package contains in place of edited and deleted files; return those files by path in the package."""
-        found = {}
-        for number, one in enumerate(self.edited(name, stage)):
-            if not os.path.isdir(one.location):
-                found[one.path] = os.path.join(directory, "conffile-{0}".format(number))
-                _write_substitute(one.location, found[one.path])
-        return found
+        """Write what a rebuilt package contains in place of edited and deleted files.
+
+        Return the written files by their paths in the package.
+        """
+        substitutes = {}
+        for number, conffile in enumerate(self.edited(name, stage)):
+            if not os.path.isdir(conffile.location):
+                substitute = os.path.join(directory, "conffile-{0}".format(number))
+                _write_substitute(conffile.location, substitute)
+                substitutes[conffile.path] = substitute
+        return substitutes
 
 
 class NoConffiles(Conffiles):
@@ -138,12 +159,25 @@ class NoConffiles(Conffiles):
         return False
 
 
-def _write_substitute(location, target):
+def _is_vendors(conffile, vendor_digests):
+    # type: (Conffile, List[Dict[str, str]]) -> bool
+    """Return whether a file is as recorded, and one of the sources shows that the vendor shipped it so."""
+    if not is_as_recorded(conffile):
+        return False
+    return any(has_digest(conffile.location, digests.get(conffile.path, "")) for digests in vendor_digests)
+
+
+def _write_substitute(location, substitute):
     # type: (str, str) -> None
-    """A deleted file gets a blank substitute: the package manager only respects the deletion of a file that it has on record."""
-    info = os.stat(location) if os.path.isfile(location) else None
-    with open(target, "wb") as stream:
-        stream.write((read_bytes(location) if info else b"") + PADDING)
-    if info:
-        os.chown(target, info.st_uid, info.st_gid)
-    os.chmod(target, stat.S_IMODE(info.st_mode) if info else 0o644)
+    """Write a padded copy of an edited file, with its owner and mode, or a blank file for a deleted one."""
+    if not os.path.isfile(location):
+        # The package manager only respects the deletion of a file that it has on record.
+        with open(substitute, "wb") as stream:
+            stream.write(PADDING)
+        os.chmod(substitute, 0o644)
+        return
+    status = os.stat(location)
+    with open(substitute, "wb") as stream:
+        stream.write(read_bytes(location) + PADDING)
+    os.chown(substitute, status.st_uid, status.st_gid)
+    os.chmod(substitute, stat.S_IMODE(status.st_mode))

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks, before any change, that a package can be installed."""
+"""Checks, before any change, that a package can be installed.
+
+The package need not be on the node: its metadata is enough. The package manager judges its relations and file
+conflicts. This file adds what only the file system shows: files that cannot be replaced, unsafe links, overlays that
+would fill up, and the operator's changes to packaged paths. An archive install has no package manager to ask.
+
+The result lists obstacles, and the caller decides which of them block. What the package's scripts will do is not seen.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -31,78 +38,119 @@ DPKG_SCRIPTS = "/var/lib/dpkg"
 READ_ONLY = 1  # ST_RDONLY of statvfs(3)
 FS_IOC_GETFLAGS = 0x80086601 if array.array("l").itemsize == 8 else 0x80046601
 IMMUTABLE = 0x10  # FS_IMMUTABLE_FL of linux/fs.h
+MOUNT_POINT_FIELD = 4
+"""Its index in a line of /proc/self/mountinfo."""
 
 
 def describe(package, replaced, run, mounts="/proc/self/mountinfo"):
     # type: (Dict[str, Any], List[str], Callable[[List[str]], Any], str) -> Dict[str, Any]
     """Return everything node_install_info reports. package: the module's parameters; replaced: paths of files."""
-    common = {"unsafe_links": links.unsafe(replaced + package.get("directories", []))}  # type: Dict[str, Any]
-    common.update(kept=[], dangling=[], overwritten=[], unrotated=[], noexec=is_noexec(package.get("state_dir") or "/"))
-    common.update(
-        reset=[], overlays=overlay.shortages(package.get("directories", []) + ["/var/lib/" + package["name"]])
-    )
+    directories = package.get("directories", [])
+    result = {
+        "unsafe_links": links.unsafe(replaced + directories),
+        "kept": [],
+        "dangling": [],
+        "overwritten": [],
+        "unrotated": [],
+        "noexec": is_noexec(package.get("state_dir") or "/"),
+        "reset": [],
+        "overlays": overlay.shortages(directories + ["/var/lib/" + package["name"]]),
+    }  # type: Dict[str, Any]
     if package.get("binary"):
-        targets = sorted(installation.binaries(package["binary"], run).values()) + [
-            path for path in replaced if os.path.exists(path)
-        ]
-        return dict(
-            common,
-            manager="archive",
-            status="",
-            unmet=[],
-            displaced=[],
-            diverted=[],
-            fixed=unreplaceable(targets, [], mounts),
-        )
+        result.update(_archive_obstacles(package["binary"], replaced, run, mounts))
+    else:
+        result.update(_package_obstacles(package, replaced, run, mounts))
+    return result
+
+
+def _archive_obstacles(binary, replaced, run, mounts):
+    # type: (str, List[str], Callable[[List[str]], Any], str) -> Dict[str, Any]
+    targets = sorted(installation.binaries(binary, run).values())
+    targets += [path for path in replaced if os.path.exists(path)]
+    return {
+        "manager": "archive",
+        "status": "",
+        "unmet": [],
+        "displaced": [],
+        "diverted": [],
+        "fixed": unreplaceable(targets, [], mounts),
+    }
+
+
+def _package_obstacles(package, replaced, run, mounts):
+    # type: (Dict[str, Any], List[str], Callable[[List[str]], Any], str) -> Dict[str, Any]
     manager = installed.package(package["name"], run)["manager"]
-    found = (rpm_dependencies if manager == "rpm" else deb_dependencies).obstacles(package, run)
-    records = read_only_manager(manager == "rpm", run)
-    changes = records.changed_paths(package["name"])
-    common["reset"] = [one.path for one in changes if one.found != layout.DIRECTORY and not layout.is_kept(one)]
-    found["diverted"] = [one for one in found["diverted"] if not one["to"].endswith(layout.ASIDE)]
-    spared = replaced + [one["path"] for one in found["diverted"]]
-    packaged = [path for path in package["files"] if path not in spared and layout.kind_of(path) == layout.FILE]
+    is_rpm = manager == "rpm"
+    if is_rpm:
+        obstacles = rpm_dependencies.obstacles(package, run)
+    else:
+        obstacles = deb_dependencies.obstacles(package, run)
+    reset = []
+    for change in read_only_manager(is_rpm, run).changed_paths(package["name"]):
+        if change.found != layout.DIRECTORY and not layout.is_kept(change):
+            reset.append(change.path)
+
+    # Our own diversions, which a killed swap leaves, are no obstacle.
+    diversions = [diversion for diversion in obstacles["diverted"] if not diversion["to"].endswith(layout.ASIDE)]
+    obstacles["diverted"] = diversions
+    skipped = replaced + [diversion["path"] for diversion in diversions]
+    packaged = [path for path in package["files"] if path not in skipped and layout.kind_of(path) == layout.FILE]
     fixed = unreplaceable(replaced + packaged, package["files"], mounts)
     if manager == "dpkg" and is_noexec(DPKG_SCRIPTS):
         fixed.append({"path": DPKG_SCRIPTS, "why": "noexec"})
+
+    result = {"reset": reset, "manager": manager, "fixed": fixed}  # type: Dict[str, Any]
+    result.update(obstacles)
     if package.get("service"):
-        common.update(service_files.predict(package, manager, run))
-    return dict(common, manager=manager, fixed=fixed, **found)
+        result.update(service_files.predict(package, manager, run))
+    return result
 
 
 def unreplaceable(replaced, files, mounts):
     # type: (List[str], List[str], str) -> List[Dict[str, str]]
-    """Return the files that cannot be replaced by renaming another one over them, and directories that cannot be written to."""
+    """Return path and reason of each file that a rename cannot replace, and each directory that cannot be written.
+
+    replaced: the files to check, with their directories; files: further ones, of which only the directories count.
+    """
     points = mount_points(mounts)
-    found = []
-    for path in replaced:
-        real = os.path.realpath(path)
-        if real in points:
-            found.append({"path": real, "why": "mounted"})
-        elif _is_immutable(real):
-            found.append({"path": real, "why": "immutable"})
-    directories = sorted(
-        {_existing(os.path.dirname(path)) for path in files + [os.path.realpath(path) for path in replaced]}
-    )
-    for directory in directories:
+    real_paths = [os.path.realpath(path) for path in replaced]
+    obstacles = []
+    for path in real_paths:
+        if path in points:
+            obstacles.append({"path": path, "why": "mounted"})
+        elif _is_immutable(path):
+            obstacles.append({"path": path, "why": "immutable"})
+
+    directories = {_nearest_existing(os.path.dirname(path)) for path in files + real_paths}
+    for directory in sorted(directories):
         if os.statvfs(directory).f_flag & READ_ONLY:
-            found.append({"path": directory, "why": "read-only"})
+            obstacles.append({"path": directory, "why": "read-only"})
         elif _is_immutable(directory):
-            found.append({"path": directory, "why": "immutable"})
-    return found
+            obstacles.append({"path": directory, "why": "immutable"})
+    return obstacles
 
 
-def mount_points(path):
+def mount_points(mountinfo):
     # type: (str) -> List[str]
-    """Return all mount points, including files. proc(5) escapes whitespace in octal."""
-    with io.open(path, encoding="utf-8", errors="replace") as stream:
-        points = [line.split(" ")[4] for line in stream if line.count(" ") > 4]
-    return [re.sub(r"\\([0-7]{3})", lambda match: chr(int(match.group(1), 8)), point) for point in points]
+    """Return all mount points in a mountinfo file, including files."""
+    points = []
+    with io.open(mountinfo, encoding="utf-8", errors="replace") as stream:
+        for line in stream:
+            fields = line.split(" ")
+            if len(fields) > MOUNT_POINT_FIELD + 1:
+                points.append(_unescape(fields[MOUNT_POINT_FIELD]))
+    return points
+
+
+def _unescape(path):
+    # type: (str) -> str
+    """Decode the octal escapes with which proc(5) writes whitespace."""
+    return re.sub(r"\\([0-7]{3})", lambda match: chr(int(match.group(1), 8)), path)
 
 
 def _is_immutable(path):
     # type: (str) -> bool
-    """chattr +i; file systems without such flags have no immutable files."""
+    """Return whether a path has the flag of chattr +i."""
     flags = array.array("l", [0])
     try:
         descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
@@ -110,15 +158,16 @@ def _is_immutable(path):
         return False
     try:
         fcntl.ioctl(descriptor, FS_IOC_GETFLAGS, flags, True)
-    except (IOError, OSError):
+    except (IOError, OSError):  # a file system without such flags
         return False
     finally:
         os.close(descriptor)
     return bool(flags[0] & IMMUTABLE)
 
 
-def _existing(directory):
+def _nearest_existing(directory):
     # type: (str) -> str
+    """Return a directory, or its nearest parent that exists."""
     while not os.path.isdir(directory):
         directory = os.path.dirname(directory)
     return directory

@@ -23,14 +23,17 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+COMMAND_NOT_FOUND = 127
 DPKG_FORMAT = "${Status}\\n${Version}\\n${Architecture}\\n${Conffiles}\\n"
 RPM_VERSION = "%|EPOCH?{%{EPOCH}:}|%{VERSION}-%{RELEASE}"
 RPM_FORMAT = RPM_VERSION + "\\n%{ARCH}\\n"
+RPM_DIGEST_DIFFERS = "5"
+"""A flag in the output of rpm -V."""
 
 
 def architecture(run):
     # type: (Callable[[List[str]], Any]) -> str
-    """Return the package manager's architecture name, or else the kernel's."""
+    """Return dpkg's architecture name, or else the kernel's."""
     result = run(["dpkg", "--print-architecture"])
     return result.out.strip() if result.rc == 0 else platform.machine()
 
@@ -38,78 +41,123 @@ def architecture(run):
 def package(name, run, root=""):
     # type: (str, Callable[[List[str]], Any], str) -> Dict[str, Any]
     """Describe a package. If both dpkg and rpm exist, use the one that installed it, or else the system."""
-    known = [found for found in (dpkg_package(name, run, root), rpm_package(name, run)) if found]
-    installed = [found for found in known if found["installed"]]
-    if (
-        not installed and len(known) > 1 and run(["rpm", "-q", "--whatprovides", "rpm"]).rc == 0
-    ):  # dpkg is only a tool here
-        return known[1]
-    return (installed or known or [_package("none", name)])[0]
+    by_dpkg = dpkg_package(name, run, root)
+    by_rpm = rpm_package(name, run)
+    if by_dpkg and by_dpkg["installed"]:
+        return by_dpkg
+    if by_rpm and by_rpm["installed"]:
+        return by_rpm
+    if by_dpkg and by_rpm and run(["rpm", "-q", "--whatprovides", "rpm"]).rc == 0:  # dpkg is only a tool here
+        return by_rpm
+    if by_dpkg:
+        return by_dpkg
+    if by_rpm:
+        return by_rpm
+    return _package("none", name)
 
 
 def unprotected_conffiles(packages, state_dir, run, root=""):
     # type: (List[Dict[str, Any]], str, Callable[[List[str]], Any], str) -> Dict[str, List[str]]
-    """Return, by package, the configuration files whose edits an update would discard. Staged (displaced) packages are included."""
+    """Return, by package, the configuration files whose edits an update would discard.
+
+    packages are results of package(). Staged packages, such as displaced ones, are included.
+    """
     stage = os.path.join(state_dir, "stage")
-    more = {one["name"] for one in staged(stage)} - {one["name"] for one in packages}
-    found = {}
-    for one in packages + [package(name, run, root) for name in sorted(more)]:
-        if any(conffile["modified"] is False for conffile in one["conffiles"]):
-            records = RpmConffiles(run, root) if one["manager"] == "rpm" else DebConffiles(run, root)
-            found[one["name"]] = records.unprotected(one["name"], stage)
-    return {name: paths for name, paths in found.items() if paths}
+    staged_names = {record["name"] for record in staged(stage)}
+    further_names = staged_names - {described["name"] for described in packages}
+    further_packages = [package(name, run, root) for name in sorted(further_names)]
+
+    unprotected = {}
+    for described in packages + further_packages:
+        # An update replaces only the files that the package manager takes for unedited.
+        if not any(conffile["modified"] is False for conffile in described["conffiles"]):
+            continue
+        records = RpmConffiles(run, root) if described["manager"] == "rpm" else DebConffiles(run, root)
+        paths = records.unprotected(described["name"], stage)
+        if paths:
+            unprotected[described["name"]] = paths
+    return unprotected
 
 
 def dpkg_package(name, run, root=""):
     # type: (str, Callable[[List[str]], Any], str) -> Optional[Dict[str, Any]]
     """Return dpkg's record of a package, or None without dpkg."""
     result = run(["dpkg-query", "-W", "-f", DPKG_FORMAT, name])
-    if result.rc == 127:
+    if result.rc == COMMAND_NOT_FOUND:
         return None
-    status, version, arch, rest = (result.out + "\n\n\n").split("\n", 3)
+    padded = result.out + "\n\n\n"  # a failed query prints nothing
+    status, version, arch, conffiles = padded.split("\n", 3)
     if result.rc != 0 or status.split()[-1] in ("not-installed", "config-files"):
         return _package("dpkg", name, status=status or None)
-    return _package("dpkg", name, True, version, arch, status, dpkg_conffiles(rest, root))
+    return _package("dpkg", name, True, version, arch, status, dpkg_conffiles(conffiles, root))
 
 
 def dpkg_conffiles(text, root=""):
     # type: (str, str) -> List[Dict[str, Any]]
-    """Return the configuration files and whether each is modified (None if unknown)."""
-    fields = [line.split() for line in text.splitlines() if line.strip().startswith("/")]
-    return [
-        {"path": line[0], "modified": _modified(root + line[0], line[1])} for line in fields if line[-1] != "obsolete"
-    ]
+    """Return the configuration files and whether each is modified (None if unknown). text: dpkg's field Conffiles."""
+    conffiles = []
+    for line in text.splitlines():
+        words = line.split()
+        if not line.strip().startswith("/") or words[-1] == "obsolete":
+            continue
+        path = words[0]
+        md5 = words[1]
+        conffiles.append({"path": path, "modified": _is_modified(root + path, md5)})
+    return conffiles
 
 
 def rpm_package(name, run):
     # type: (str, Callable[[List[str]], Any]) -> Optional[Dict[str, Any]]
     """Return rpm's record of a package, or None without rpm."""
     result = run(["rpm", "-q", "--qf", RPM_FORMAT, name])
-    if result.rc == 127:
+    if result.rc == COMMAND_NOT_FOUND:
         return None
     if result.rc != 0:
         return _package("rpm", name)
     version, arch = result.out.splitlines()[:2]
-    listed = run(["rpm", "-q", "--configfiles", name]).out.splitlines()
-    checked = run(["rpm", "-V", "--nodeps", "--noscripts", "--configfiles", name]).out
-    return _package("rpm", name, True, version, arch, "installed", rpm_conffiles(listed, checked))
+    paths = run(["rpm", "-q", "--configfiles", name]).out.splitlines()
+    verification = run(["rpm", "-V", "--nodeps", "--noscripts", "--configfiles", name]).out
+    return _package("rpm", name, True, version, arch, "installed", rpm_conffiles(paths, verification))
 
 
-def rpm_conffiles(paths, checked):
+def rpm_conffiles(paths, verification):
     # type: (List[str], str) -> List[Dict[str, Any]]
-    """Return an rpm's configuration files. checked: the output of rpm -V, which lists only modified files."""
-    flags = {line.split()[-1]: line.split()[0] for line in checked.splitlines() if "/" in line}
-    states = [(path, flags.get(path, "")) for path in paths if path.startswith("/")]
-    return [{"path": path, "modified": None if flag == "missing" else "5" in flag} for path, flag in states]
+    """Return the configuration files and whether each is modified (None if it is missing).
+
+    verification is the output of rpm -V, which lists only differing files: the flags first, and the path last.
+    """
+    flags_by_path = {}
+    for line in verification.splitlines():
+        if "/" in line:
+            words = line.split()
+            flags_by_path[words[-1]] = words[0]
+
+    conffiles = []
+    for path in paths:
+        if path.startswith("/"):
+            flags = flags_by_path.get(path, "")
+            is_modified = None if flags == "missing" else RPM_DIGEST_DIFFERS in flags
+            conffiles.append({"path": path, "modified": is_modified})
+    return conffiles
 
 
 def of_image(name, version):
     # type: (str, Optional[str]) -> Dict[str, Any]
-    return _package("image", name, bool(version), version)
+    """Describe a container's image as a package. Without a version, it is not installed."""
+    return _package("image", name, installed=bool(version), version=version)
 
 
-def _package(manager, name, installed=False, version=None, arch=None, status=None, conffiles=None):
-    # type: (str, str, bool, Optional[str], Optional[str], Optional[str], Optional[List[Dict[str, Any]]]) -> Dict[str, Any]
+def _package(
+    manager,  # type: str
+    name,  # type: str
+    installed=False,  # type: bool
+    version=None,  # type: Optional[str]
+    arch=None,  # type: Optional[str]
+    status=None,  # type: Optional[str]
+    conffiles=None,  # type: Optional[List[Dict[str, Any]]]
+):
+    # type: (...) -> Dict[str, Any]
+    """Return a package's description as node_info reports it."""
     return {
         "manager": manager,
         "installed": installed,
@@ -122,8 +170,9 @@ def _package(manager, name, installed=False, version=None, arch=None, status=Non
     }
 
 
-def _modified(path, md5):
+def _is_modified(path, md5):
     # type: (str, str) -> Optional[bool]
+    """Return whether a file differs from its digest, or None if that is unknown."""
     try:
         with io.open(path, "rb") as stream:
             return hashlib.md5(stream.read()).hexdigest() != md5

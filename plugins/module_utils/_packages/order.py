@@ -16,8 +16,17 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-END = (0, 0)
-"""Ends every sequence. Only ~ sorts before it."""
+# How dpkg ranks the characters between numbers. A letter has its code, and any other character follows all letters.
+DPKG_TILDE = -1
+DPKG_END = 0
+DPKG_AFTER_LETTERS = 256
+
+# How rpm ranks the kinds of segments. Only ~ sorts before the end of a version.
+RPM_TILDE = -1
+RPM_END = 0
+RPM_CARET = 1
+RPM_LETTERS = 2
+RPM_NUMBER = 3
 
 
 def is_newer(first, second, manager):
@@ -31,28 +40,57 @@ def newest_first(versions, manager):
     return sorted(versions, key=functools.partial(sort_key, manager=manager), reverse=True)
 
 
+def without_epoch(version):
+    # type: (str) -> str
+    _epoch, _colon, rest = version.rpartition(":")
+    return rest
+
+
 def sort_key(version, manager):
     # type: (str, str) -> Any
-    """Return the key of EPOCH:VERSION-REVISION."""
-    epoch, _colon, rest = version.rpartition(":")
-    upstream, _dash, revision = rest.rpartition("-") if "-" in rest else (rest, "", "")
+    """Return the key of EPOCH:VERSION-REVISION, in which epoch and revision are optional."""
+    epoch, _colon, upstream = version.rpartition(":")
+    revision = ""
+    if "-" in upstream:
+        upstream, _dash, revision = upstream.rpartition("-")
     key = _rpm_key if manager == "rpm" else _dpkg_key
     return int(epoch or 0), key(upstream), key(revision)
 
 
 def _dpkg_key(text):
-    # type: (str) -> List[Any]
-    """deb-version(7): text and numbers alternate, and letters sort before other characters."""
-    parts = [part for part in re.findall(r"([^0-9]*)([0-9]*)", text) if any(part)] or [("", "")]
-    ranks = [
-        [-1 if sign == "~" else ord(sign) + 256 * (not sign.isalpha()) for sign in words] for words, _number in parts
-    ]
-    return [(rank + [0], int(number or 0)) for rank, (_words, number) in zip(ranks, parts)] + [([0], 0)]
+    # type: (str) -> List[Tuple[List[int], int]]
+    """Return the key of a version or revision by deb-version(7), in which text and numbers alternate."""
+    key = []
+    # An empty text equals "0".
+    for characters, number in re.findall(r"([^0-9]*)([0-9]*)", text or "0"):
+        if characters or number:
+            ranks = [_dpkg_rank(character) for character in characters]
+            key.append((ranks + [DPKG_END], int(number or 0)))
+    key.append(([DPKG_END], 0))
+    return key
+
+
+def _dpkg_rank(character):
+    # type: (str) -> int
+    if character == "~":
+        return DPKG_TILDE
+    if character.isalpha():
+        return ord(character)
+    return DPKG_AFTER_LETTERS + ord(character)
 
 
 def _rpm_key(text):
     # type: (str) -> List[Tuple[int, Any]]
-    """rpm-version(7): separators do not count, and a number is newer than letters."""
-    signs = {"~": (-1, 0), "^": (1, 0)}
-    parts = re.findall(r"[0-9]+|[A-Za-z]+|[~^]", text)
-    return [signs.get(part) or ((3, int(part)) if part.isdigit() else (2, part)) for part in parts] + [END]
+    """Return the key of a version or release by rpm-version(7), in which separators do not count."""
+    key = []  # type: List[Tuple[int, Any]]
+    for segment in re.findall(r"[0-9]+|[A-Za-z]+|[~^]", text):
+        if segment == "~":
+            key.append((RPM_TILDE, 0))
+        elif segment == "^":
+            key.append((RPM_CARET, 0))
+        elif segment.isdigit():
+            key.append((RPM_NUMBER, int(segment)))
+        else:
+            key.append((RPM_LETTERS, segment))
+    key.append((RPM_END, 0))
+    return key

@@ -2,68 +2,101 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Predicts whether a change fills an overlay file system. A chown or a hard link copies a whole file from its lower layer."""
+"""Predicts whether a change fills an overlay file system.
+
+A chown or a hard link copies a whole file from a lower layer to the upper one, unless the overlay has metacopy. So the
+prediction is the size of all given files that are not in the upper layer yet. Inside a container that layer is hidden:
+every file then counts, and the result says that it is not exact.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import os
 
 from .._host import procfs
 
 try:
-    from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 METACOPY = "/sys/module/overlay/parameters/metacopy"
+"""The kernel's default for the mount option of that name."""
+ESCAPED_SPACE = "\\040"
+
+Mount = collections.namedtuple("Mount", ["point", "type", "options"])
 
 
 def shortages(directories, mounts="/proc/self/mounts"):
     # type: (List[str], str) -> List[Dict[str, Any]]
     """Return each overlay that has less free space than the files of these directories take up in its lower layers."""
-    rows = [line.split() for line in procfs.read_text(mounts).splitlines()]
-    table = {row[1].replace("\\040", " "): row for row in rows}
-    by_mount = {}  # type: Dict[str, List[str]]
+    mount_by_point = _read_mounts(mounts)
+    directories_by_point = {}  # type: Dict[str, List[str]]
     for directory in {os.path.realpath(path) for path in directories if os.path.isdir(path)}:
-        above = [point for point in table if os.path.join(directory, "").startswith(os.path.join(point, ""))]
-        if above:
-            by_mount.setdefault(max(above, key=len), []).append(directory)
-    found = [
-        _describe(point, table[point][3], by_mount[point]) for point in sorted(by_mount) if "overlay" in table[point][2]
-    ]
-    return [one for one in found if one["needed"] > one["free"]]
+        with_slash = os.path.join(directory, "")
+        points_above = [point for point in mount_by_point if with_slash.startswith(os.path.join(point, ""))]
+        if points_above:
+            nearest = max(points_above, key=len)
+            directories_by_point.setdefault(nearest, []).append(directory)
+
+    too_small = []
+    for point in sorted(directories_by_point):
+        mount = mount_by_point[point]
+        if "overlay" in mount.type:
+            overlay = _describe(mount, directories_by_point[point])
+            if overlay["needed"] > overlay["free"]:
+                too_small.append(overlay)
+    return too_small
 
 
-def _describe(point, text, directories):
-    # type: (str, str, List[str]) -> Dict[str, Any]
-    """Inside a container the upper layer is hidden, so every file counts. With metacopy, no content is copied."""
-    options = dict(option.partition("=")[::2] for option in text.replace("\\040", " ").split(","))
-    upper, disk = options.get("upperdir", ""), os.statvfs(point)
-    copies_content = options.get("metacopy", procfs.read_text(METACOPY).strip()) not in ("on", "Y")
-    paths = {
-        os.path.join(top, name)
-        for one in directories
-        if copies_content
-        for top, _below, names in os.walk(one)
-        for name in names
-    }
-    lower = [
-        path for path in paths if not (upper and os.path.lexists(os.path.join(upper, os.path.relpath(path, point))))
-    ]
-    return {
-        "path": point,
-        "needed": sum(_sizes(lower)),
-        "free": disk.f_bavail * disk.f_frsize,
-        "exact": os.path.isdir(upper),
-    }
+def _read_mounts(path):
+    # type: (str) -> Dict[str, Mount]
+    """Return the last mount at each mount point."""
+    mounts = {}
+    for line in procfs.read_text(path).splitlines():
+        fields = [field.replace(ESCAPED_SPACE, " ") for field in line.split()]
+        mount = Mount(point=fields[1], type=fields[2], options=fields[3])
+        mounts[mount.point] = mount
+    return mounts
 
 
-def _sizes(paths):
-    # type: (List[str]) -> Iterator[int]
-    for path in paths:
-        try:
-            yield os.lstat(path).st_size
-        except OSError:  # the server has removed it
-            continue
+def _describe(mount, directories):
+    # type: (Mount, List[str]) -> Dict[str, Any]
+    """Return an overlay's path, the bytes that are needed and free, and whether the former are exact."""
+    options = {}
+    for option in mount.options.split(","):
+        name, _equals, value = option.partition("=")
+        options[name] = value
+    upper = options.get("upperdir", "")
+    disk = os.statvfs(mount.point)
+    has_metacopy = options.get("metacopy", procfs.read_text(METACOPY).strip()) in ("on", "Y")
+
+    needed = 0
+    if not has_metacopy:
+        for path in _files_below(directories):
+            is_in_upper = upper and os.path.lexists(os.path.join(upper, os.path.relpath(path, mount.point)))
+            if not is_in_upper:
+                needed += _size_of(path)
+    return {"path": mount.point, "needed": needed, "free": disk.f_bavail * disk.f_frsize, "exact": os.path.isdir(upper)}
+
+
+def _files_below(directories):
+    # type: (List[str]) -> Set[str]
+    """Return each file once, even if the directories are nested."""
+    paths = set()
+    for top in directories:
+        for directory, _subdirectories, names in os.walk(top):
+            for name in names:
+                paths.add(os.path.join(directory, name))
+    return paths
+
+
+def _size_of(path):
+    # type: (str) -> int
+    try:
+        return os.lstat(path).st_size
+    except OSError:  # the server has removed it
+        return 0

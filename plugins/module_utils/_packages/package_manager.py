@@ -25,6 +25,7 @@ Installed = collections.namedtuple("Installed", ["version", "intact"])
 """version: "" if the package is not installed; intact: False after an interrupted or failed installation."""
 
 Fields = collections.namedtuple("Fields", ["name", "version"])
+"""What a package file says that it holds."""
 
 LEFT_BESIDE = (".dpkg-dist", ".dpkg-new", ".dpkg-old", ".rpmnew", ".rpmsave", ".rpmorig")
 """Suffixes of the files that dpkg and rpm leave beside an edited configuration file."""
@@ -33,10 +34,14 @@ DISPENSABLE = tuple("/usr/share/" + name for name in ("doc", "man", "info", "loc
 TAIL = 30
 """Output lines to keep. Missing dependencies are listed before the error."""
 LOCK_PAUSE = 2.0
+"""Seconds between attempts while another process holds the lock."""
 
 
 class PackageManager(object):
-    """install(argv) returns the exit code (None after a timeout) and the output."""
+    """What dpkg and rpm share.
+
+    install(argv) runs a command that changes packages. It returns the exit code (None after a timeout) and the output.
+    """
 
     program = ""
 
@@ -51,7 +56,7 @@ class PackageManager(object):
 
     def changed_paths(self, name):
         # type: (str) -> List[Change]
-        """Return the paths of an installed package whose type or link target was changed, except for configuration files."""
+        """Return an installed package's paths whose type or link target was changed, except configuration files."""
         raise NotImplementedError
 
     def divert(self, path):
@@ -71,7 +76,7 @@ class PackageManager(object):
     @contextlib.contextmanager
     def _changing(self, names):
         # type: (List[str]) -> Iterator[None]
-        """Surround the commands that install or remove these packages."""
+        """Keep the operator's links, and lend our lock, while the block installs or removes these packages."""
         self.links.save(names)
         try:
             with self.lock.lent():
@@ -85,23 +90,27 @@ class PackageManager(object):
         """Return whether the output says that another process holds the lock."""
         raise NotImplementedError
 
-    def _change(self, argv, what, objects):
+    def _change(self, argv, verb, objects):
         # type: (List[str], str, Iterable[str]) -> str
-        """Run the package manager and return its output. Retries while its lock is held."""
+        """Run the package manager and return its output. Retries while its lock is held.
+
+        verb and objects describe the command in an error.
+        """
         waited = 0.0
-        code, text = self._install(argv)
-        while code != 0 and self.locked(text) and waited < LIMIT:
+        exit_code, output = self._install(argv)
+        while exit_code != 0 and self.locked(output) and waited < LIMIT:
             self._sleep(LOCK_PAUSE)
             waited += LOCK_PAUSE
-            code, text = self._install(argv)
+            exit_code, output = self._install(argv)
         named = " and ".join(objects)
-        if code is None:
+        if exit_code is None:
             raise FleetError("{0} timed out on {1} and is still running".format(self.program, named))
-        if code != 0:
-            raise self._failure("could not {0} {1} (exit code {2})".format(what, named, code), text)
-        return text
+        if exit_code != 0:
+            raise self._failure("could not {0} {1} (exit code {2})".format(verb, named, exit_code), output)
+        return output
 
-    def _failure(self, what, text):
+    def _failure(self, problem, output):
         # type: (str, str) -> FleetError
-        last = [line for line in text.splitlines() if line.strip()][-TAIL:]
-        return FleetError("{0} {1}".format(self.program, what), log_tail=last)
+        """Return the error for a failed command, with the end of its output as log_tail."""
+        lines = [line for line in output.splitlines() if line.strip()]
+        return FleetError("{0} {1}".format(self.program, problem), log_tail=lines[-TAIL:])

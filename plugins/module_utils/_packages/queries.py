@@ -19,4 +19,6 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def read_only_manager(is_rpm, run):
     # type: (bool, Callable[..., Any]) -> Union[Dpkg, Rpm]
-    return (Rpm if is_rpm else Dpkg)(None, None, run)  # type: ignore[arg-type]  # it installs nothing
+    """Return rpm or dpkg, without the means to install anything."""
+    manager_class = Rpm if is_rpm else Dpkg
+    return manager_class(install=None, sleep=None, run=run)  # type: ignore[arg-type]

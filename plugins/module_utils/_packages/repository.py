@@ -14,7 +14,7 @@ import tempfile
 from .. import _release
 from .._errors import FleetError, split_remedy
 from . import signing_keys, staging
-from .order import is_newer
+from .order import is_newer, without_epoch
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
@@ -26,16 +26,13 @@ def has_newer_revision(wanted, packages):
     # type: (staging.Wanted, Any) -> bool
     """Return whether the repositories offer an update of the installed package within the wanted version."""
     try:
-        present, available = (
-            packages.installed(wanted.name)["version"],
-            staging.Repository(packages).locate(wanted, "")["version"],
-        )
+        installed_version = packages.installed(wanted.name)["version"]
+        available_version = staging.Repository(packages).locate(wanted, dest="")["version"]
     except FleetError:
         return False
+    manager = "rpm" if packages.ending == ".rpm" else "dpkg"
     # dnf's list has no epochs.
-    return is_newer(
-        available.rpartition(":")[2], present.rpartition(":")[2], "rpm" if packages.ending == ".rpm" else "dpkg"
-    )
+    return is_newer(without_epoch(available_version), without_epoch(installed_version), manager)
 
 
 def describe_candidate(wanted, packages):
@@ -46,7 +43,7 @@ def describe_candidate(wanted, packages):
     """
     directory = tempfile.mkdtemp(prefix="dbfleet-")
     try:
-        path, _digest = staging.Repository(packages).fetch(wanted, directory)
+        path = staging.Repository(packages).fetch(wanted, directory).path
         record = staging.verify(path, wanted, packages)
         return dict(
             packages.describe(path),
@@ -63,13 +60,17 @@ def describe_candidate(wanted, packages):
         why = "The package {0} {1} for {2} is not available: {3}".format(
             wanted.name, wanted.version, wanted.arch, problem
         )
-        if not remedy:
-            key = signing_keys.apt_remedy(packages.run) if packages.ending == ".deb" else ""
-            remedy = (
-                (key and key + "; then ")
-                + packages.fresh
-                + ", check that its sources hold the version, or give the package as a file"
-            )
-        raise FleetError(why, None, remedy, reason="package-repository", why=why)
+        raise FleetError(why, remedy=remedy or _general_remedy(packages), reason="package-repository", why=why)
     finally:
         shutil.rmtree(directory)
+
+
+def _general_remedy(packages):
+    # type: (Any) -> str
+    """Return what to do about an unavailable package, beginning with a signing key if apt lacks one."""
+    remedy = packages.refresh_advice + ", check that its sources hold the version, or give the package as a file"
+    if packages.ending == ".deb":
+        key_remedy = signing_keys.apt_remedy(packages.run)
+        if key_remedy:
+            return key_remedy + "; then " + remedy
+    return remedy

@@ -2,12 +2,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Predicts what a change of package does to the files that define a service. Read-only."""
+"""Predicts what a change of package does to the files that define a service. Read-only.
+
+An edited unit, init script or environment file stays across the change, and with keep_unit an unedited one too. A unit
+or script that stays may name a file of the old package which the new one lacks, and the service would then not start.
+
+Of a unit, only the paths in its effective start commands count. Of an init script, and of a script of the operator's
+that a unit starts, every absolute path outside comment lines counts. A path that a script computes is not seen, nor is
+what a further script names.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import os
 import re
 
@@ -18,80 +27,118 @@ from .deb.conffiles import listed_files
 from .queries import read_only_manager
 
 try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 PATH = re.compile(r"/[\w./+-]+")
 SCRIPT_BYTES = 1 << 16
+"""A file of this size or more is not read as a script."""
+
+Reference = collections.namedtuple("Reference", ["file", "path"])
+"""A path that a file of the service names."""
 
 
 def predict(package, manager, run):
     # type: (Dict[str, Any], str, Callable[..., Any]) -> Dict[str, Any]
     """Return kept, dangling, overwritten and unrotated of node_install_info. package: the module's parameters."""
     name = package["name"]
-    found = service_info.service(package["service"], service_info.init_system(run), [], run)
+    service = service_info.service(package["service"], service_info.init_system(run), [], run)
     is_rpm = manager == "rpm"
-    records = read_only_manager(is_rpm, run)
-    listed = run(["rpm", "-ql", name] if is_rpm else ["dpkg-query", "-L", name]).out
-    staying = set(
-        map(_normal, package["files"] + ([] if is_rpm else [one.path for one in records.conffiles().listed(name)]))
-    )
-    owned = {_normal(path) for path, _location in listed_files(listed) if not os.path.isdir(path)}
-    removed = owned - staying
-    files = [path for path in service_info.service_files(found) if os.path.isfile(path) and os.path.getsize(path)]
-    kept = [path for path in files if package["keep_unit"] or not records.brought(name, path)]
+    packages = read_only_manager(is_rpm, run)
+
+    def is_as_packaged(path):
+        # type: (str) -> bool
+        return packages.brought(name, path)
+
+    owned = _installed_files(name, is_rpm, run)
+    remaining = list(package["files"])
+    if not is_rpm:  # dpkg leaves the configuration files that a package no longer has
+        remaining += [conffile.path for conffile in packages.conffiles().listed(name)]
+    removed = owned - {_normalize(path) for path in remaining}
+
+    files = [path for path in service_info.service_files(service) if os.path.isfile(path) and os.path.getsize(path)]
+    kept = [path for path in files if package["keep_unit"] or not is_as_packaged(path)]
+    kept_units = [path for path in kept if path in service["unit_files"]]
+
     # A drop-in can replace the unit's commands, so only the effective ones count.
-    units = [path for path in kept if path in found["unit_files"]]
-    commands = PATH.findall(
-        " ".join(word for one in unit_start.start_commands(package["service"], run) for word in one)
-    )
-    packaged = [
-        path for path in commands if _normal(path) in owned and _is_script(path) and not path.startswith("/etc/")
-    ]
-    named = [(path, word) for path in units for word in _paths_in(path) if word in commands]
-    scripts = [word for _path, word in named if _is_script(word) and not records.brought(name, word)]
-    scripts += [path for path in kept if path in found["scripts"] and not found["unit_files"]]
-    named += [(path, word) for path in scripts for word in _paths_in(path)]
-    logs_to_file = not found["unit_files"] or any(
-        "/var/log/" in word for path in units + scripts for word in _paths_in(path)
-    )
+    started = _paths_in_start_commands(package["service"], run)
+    references = [reference for reference in _references_in(kept_units) if reference.path in started]
+    kept_scripts = [path for _unit, path in references if _is_script(path) and not is_as_packaged(path)]
+    if not service["unit_files"]:
+        kept_scripts += [path for path in kept if path in service["scripts"]]
+    references += _references_in(kept_scripts)
+    dangling = sorted({reference for reference in references if _normalize(reference.path) in removed})
+
+    packaged_scripts = [path for path in started if _normalize(path) in owned and _is_script(path)]
+    overwritten = {path for path in packaged_scripts if not path.startswith("/etc/") and not is_as_packaged(path)}
+
+    unrotated = []
+    if not service["unit_files"] or _names_log_file(kept_units + kept_scripts):
+        unrotated = sorted(path for path in removed if path.startswith("/etc/logrotate.d/"))
+
+    main_files = service["unit_files"][:1] + service["scripts"]  # the other unit files are drop-ins
+    kept_main_files = [path for path in kept if path in main_files]
     return {
-        "kept": [path for path in kept if path in found["unit_files"][:1] + found["scripts"]],
-        "dangling": [{"file": path, "path": word} for path, word in sorted(set(named)) if _normal(word) in removed],
-        "overwritten": sorted({path for path in packaged if not records.brought(name, path)}),
-        "unrotated": sorted(path for path in removed if path.startswith("/etc/logrotate.d/") and logs_to_file),
+        "kept": kept_main_files,
+        "dangling": [{"file": reference.file, "path": reference.path} for reference in dangling],
+        "overwritten": sorted(overwritten),
+        "unrotated": unrotated,
     }
 
 
 def require_usable(path, packages, name, service):
     # type: (str, Any, str, str) -> None
-    """Raise FleetError if an edited file of the service uses a file that the package at path lacks. packages: Debs or Rpms."""
+    """Raise FleetError if an edited service file uses a file that the package at path lacks. packages: Debs or Rpms."""
     package = {"name": name, "service": service, "files": packages.describe(path)["files"], "keep_unit": False}
-    for one in predict(package, "rpm" if path.endswith(".rpm") else "dpkg", packages.run)["dangling"]:
+    manager = "rpm" if path.endswith(".rpm") else "dpkg"
+    dangling = predict(package, manager, packages.run)["dangling"]
+    if dangling:
+        problem = "{file} was edited and stays, but it uses {path}, which the rollback package does not have"
         raise FleetError(
-            "{file} was edited and stays, but it uses {path}, which the rollback package does not have".format(**one),
+            problem.format(**dangling[0]),
             remedy="restore the packaged file and move your settings to a drop-in, or make it start the server directly",
             reason="service-file-dangling",
         )
 
 
-def _normal(path):
+def _installed_files(name, is_rpm, run):
+    # type: (str, bool, Callable[..., Any]) -> Set[str]
+    """Return the normalized paths of an installed package, without its directories."""
+    query = ["rpm", "-ql", name] if is_rpm else ["dpkg-query", "-L", name]
+    return {_normalize(file.path) for file in listed_files(run(query).out) if not os.path.isdir(file.path)}
+
+
+def _paths_in_start_commands(service_name, run):
+    # type: (str, Callable[..., Any]) -> List[str]
+    paths = []  # type: List[str]
+    for command in unit_start.start_commands(service_name, run):
+        paths += PATH.findall(" ".join(command))
+    return paths
+
+
+def _references_in(files):
+    # type: (List[str]) -> List[Reference]
+    """Return the absolute paths that these units or scripts name outside comment lines."""
+    references = []  # type: List[Reference]
+    for file in files:
+        for line in read_text(file).splitlines():
+            if not line.lstrip().startswith(("#", ";")):
+                references += [Reference(file, path) for path in PATH.findall(line)]
+    return references
+
+
+def _names_log_file(files):
+    # type: (List[str]) -> bool
+    return any("/var/log/" in reference.path for reference in _references_in(files))
+
+
+def _normalize(path):
     # type: (str) -> str
-    """Packages spell one file as /lib/NAME or /usr/lib/NAME."""
+    """Resolve the links in a path's directory, because packages spell one file as /lib/NAME or /usr/lib/NAME."""
     return os.path.join(os.path.realpath(os.path.dirname(path)), os.path.basename(path))
 
 
 def _is_script(path):
     # type: (str) -> bool
     return os.path.isfile(path) and os.path.getsize(path) < SCRIPT_BYTES and read_text(path).startswith("#!")
-
-
-def _paths_in(path):
-    # type: (str) -> List[str]
-    return [
-        word
-        for line in read_text(path).splitlines()
-        if not line.lstrip().startswith(("#", ";"))
-        for word in PATH.findall(line)
-    ]

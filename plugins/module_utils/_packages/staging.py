@@ -4,6 +4,12 @@
 
 """Stages verified package files on a node: copied, downloaded or rebuilt from the installed files.
 
+The staging directory (dest) holds each package beside its record, PACKAGE.json. A package is moved there only after
+its name, version and architecture were checked, and its content too: by a given digest, or else by reading all of it.
+A rebuilt package is compared with the files that it was built from. A staged package is reused only while it has the
+digest in its record.
+
+Without a given digest, nothing here shows that a package is the vendor's, beyond the node's own rules for signatures.
 The parameter packages is the node's package format: Debs, Rpms or Archives.
 """
 
@@ -40,14 +46,24 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Wanted = collections.namedtuple("Wanted", ["name", "version", "arch", "sha256", "is_exact"])
-"""version: the upstream version (1.3.9) or the package version (1.3.9-1); sha256: the published digest, or None;
-is_exact: the version is that of a package, even if it has no revision."""
+"""A requested package.
+
+version: the upstream version (1.3.9) or the package version (1.3.9-1); sha256: the published digest, or None;
+is_exact: the version is that of a package, even if it has no revision.
+"""
+
+Fetched = collections.namedtuple("Fetched", ["path", "digest"])
+"""A package that a source has fetched. digest: its SHA-256 if that vouches for the content, else None."""
 
 TEMPORARY = ".package-"
 KEEPS_EDITS = "keeps_edits"
-"""Key in a package's metadata: installing it leaves edited configuration files marked as edited."""
-PERMITTED, CHECKED = "permitted", ("file", "repository")
-"""Key in a package's metadata: the node's rules for its source were applied. The sources that have such rules."""
+"""Key in a package's record: installing it leaves edited configuration files marked as edited."""
+PERMITTED = "permitted"
+"""Key in a package's record: the node's rules for its source were applied."""
+SOURCES_WITH_RULES = ("file", "repository")
+
+NAMED_FILES = 5
+"""How many differing files an error names."""
 
 ANY_ARCH = ("all", "noarch")
 """The architectures of portable packages."""
@@ -56,15 +72,21 @@ ANY_ARCH = ("all", "noarch")
 def wanted_here(name, version, arch=None, digest=None, run=None, binary=None):
     # type: (str, str, Optional[str], Optional[str], Any, Optional[str]) -> Tuple[Any, Wanted]
     """Return the node's package format and the requested package. binary selects an archive install."""
+    packages = None  # type: Any
     if binary:
-        return Archives(binary, run or run_command), Wanted(
-            name, version, arch or installation.architecture(binary), digest, False
-        )
-    run = run or run_with_proxies
-    found = installed.package(name, run)
-    if found["manager"] == "rpm":
-        return Rpms(run), Wanted(name, version, arch or found["arch"] or platform.machine(), digest, False)
-    return Debs(run), Wanted(name, version, arch or installed.architecture(run), digest, False)
+        packages = Archives(binary, run or run_command)
+        arch = arch or installation.architecture(binary)
+    else:
+        run = run or run_with_proxies
+        current = installed.package(name, run)
+        if current["manager"] == "rpm":
+            packages = Rpms(run)
+            if not arch:
+                arch = current["arch"] or platform.machine()
+        else:
+            packages = Debs(run)
+            arch = arch or installed.architecture(run)
+    return packages, Wanted(name, version, arch, digest, is_exact=False)
 
 
 def unpack(path, directory, binary=None):
@@ -74,8 +96,10 @@ def unpack(path, directory, binary=None):
     os.mkdir(directory, 0o700)
     if binary and path.endswith(Archives.ending):
         Archives(binary).unpack(path, directory)
+    elif path.endswith(Rpms.ending):
+        Rpms().unpack(path, directory)
     else:
-        (Rpms() if path.endswith(Rpms.ending) else Debs()).unpack(path, directory)
+        Debs().unpack(path, directory)
 
 
 def obtain(sources, wanted, dest, packages, check_mode=False):
@@ -84,85 +108,131 @@ def obtain(sources, wanted, dest, packages, check_mode=False):
 
     Raises FleetError with the reason no-rollback-package and each source's error in tried.
     """
-    # A rebuilt package has no published digest. It must not pass for a new revision of its version.
-    takes_rebuilt = (
-        not wanted.sha256 or Installed.result in [source.result for source in sources] or _swap_is_unfinished(dest)
-    )
-    kept = existing(dest, wanted, (Archives,) if isinstance(packages, Archives) else (Debs, Rpms), takes_rebuilt)
-    if kept and kept["source"] in set(CHECKED) & {source.result for source in sources} and not kept.get(PERMITTED):
-        kept = None  # staged by an earlier version, which did not apply the node's rules
-    if kept:
-        kept.pop(PERMITTED, None)
-    if kept and (kept.pop(KEEPS_EDITS, False) or kept["source"] != Installed.result or _swap_is_unfinished(dest)):
-        return dict(kept, changed=False)
-    if kept:  # rebuilt by an earlier version: rebuild it while that is still possible
+    staged = _reusable(sources, wanted, dest, packages)
+    if staged:
+        staged.pop(PERMITTED, None)
+        keeps_edits = staged.pop(KEEPS_EDITS, False)
+        is_tainting = staged["source"] == Installed.result and not keeps_edits
+        if not is_tainting or _swap_is_unfinished(dest):
+            return dict(staged, changed=False)
+        # It was rebuilt by an earlier version: rebuild it while that is still possible.
         sources = [source for source in sources if source.result == Installed.result]
-    tried = collections.OrderedDict()  # type: Dict[str, str]
+
+    errors = collections.OrderedDict()  # type: Dict[str, str]
     for source in sources:
         try:
             record = source.locate(wanted, dest) if check_mode else take(source, wanted, dest, packages)
         except FleetError as error:
-            tried[source.name] = str(error)
+            errors[source.name] = str(error)
         else:
             return dict(record, changed=True)
-    if kept:
-        return dict(kept, changed=False)
+    if staged:
+        return dict(staged, changed=False)
+
+    reasons = " ".join("{0}: {1}".format(name, error) for name, error in errors.items())
     raise FleetError(
-        "The package {0} {1} for {2} is not available. {3}".format(
-            wanted.name, wanted.version, wanted.arch, " ".join("{0}: {1}".format(*one) for one in tried.items())
-        ),
+        "The package {0} {1} for {2} is not available. {3}".format(wanted.name, wanted.version, wanted.arch, reasons),
         "one of these sources to have it",
         "put the package file on the node and name it (path and sha256), then run again",
         reason="no-rollback-package",
-        tried=tried,
+        tried=errors,
     )
+
+
+def _reusable(sources, wanted, dest, packages):
+    # type: (List[Any], Wanted, str, Any) -> Optional[Dict[str, Any]]
+    """Return the record of an already staged package that can serve this request, if there is one."""
+    requested_sources = [source.result for source in sources]
+    # A rebuilt package has no published digest. It must not pass for a new revision of its version.
+    takes_rebuilt = not wanted.sha256 or Installed.result in requested_sources or _swap_is_unfinished(dest)
+    formats = (Archives,) if isinstance(packages, Archives) else (Debs, Rpms)
+    record = existing(dest, wanted, formats, takes_rebuilt)
+    if not record:
+        return None
+    needs_permission = record["source"] in SOURCES_WITH_RULES and record["source"] in requested_sources
+    if needs_permission and not record.get(PERMITTED):  # staged by an earlier version, without the node's rules
+        return None
+    return record
 
 
 def rebuild(name, dest, manager, records):
     # type: (str, str, str, Any) -> Dict[str, Any]
     """Rebuild an installed package and stage it. manager: dpkg or rpm; records: its Conffiles."""
-    packages = (Rpms if manager == "rpm" else Debs)(records.run, records.root)  # type: Any
-    found = packages.installed(name)
-    return take(Installed(packages), Wanted(name, found["version"], found["arch"], None, True), dest, packages)
+    package_format = Rpms if manager == "rpm" else Debs  # type: Any
+    packages = package_format(records.run, records.root)
+    current = packages.installed(name)
+    wanted = Wanted(name, current["version"], current["arch"], sha256=None, is_exact=True)
+    return take(Installed(packages), wanted, dest, packages)
+
+
+def _state_dir_of(dest):
+    # type: (str) -> str
+    return os.path.dirname(os.path.normpath(dest))
 
 
 def _swap_is_unfinished(dest):
     # type: (str) -> bool
-    """An unfinished swap has recorded the digests of the staged packages, so they must not be replaced."""
-    swap = run_state.swap(os.path.dirname(os.path.normpath(dest)))
+    """Return whether a swap is unfinished. It has recorded the staged packages' digests, so they must stay."""
+    swap = run_state.swap(_state_dir_of(dest))
     return swap is not None and swap["outcome"] not in ("swapped", "restored")
 
 
 def existing(dest, wanted, formats=(Debs, Rpms), takes_rebuilt=True):
     # type: (str, Wanted, Any, bool) -> Optional[Dict[str, Any]]
-    """Return the record of the requested package if dest has it intact, else None. The newest revision comes first."""
-    notes = [note for one in formats for note in glob.glob(os.path.join(dest, "*" + one.ending + ".json"))]
-    records = [dict(record, path=note[: -len(".json")]) for note, record in zip(notes, map(read_json, notes)) if record]
-    found = [record for record in records if matches(record, wanted)]
-    for record in sorted(
-        found, key=lambda one: sort_key(one["version"], "rpm" if one["path"].endswith(".rpm") else "dpkg"), reverse=True
-    ):
-        is_published = wanted.sha256 in (None, record["sha256"]) or (record["source"] == "rebuilt" and takes_rebuilt)
-        if is_published and os.path.isfile(record["path"]) and digest_of(record["path"]) == record["sha256"]:
+    """Return the record of the newest revision of the requested package that dest has intact, else None.
+
+    takes_rebuilt: accept a rebuilt package although it does not have the requested digest.
+    """
+    candidates = [record for record in _records_in(dest, formats) if matches(record, wanted)]
+    for record in sorted(candidates, key=_version_key, reverse=True):
+        has_wanted_digest = wanted.sha256 in (None, record["sha256"])
+        is_acceptable = has_wanted_digest or (record["source"] == Installed.result and takes_rebuilt)
+        if is_acceptable and os.path.isfile(record["path"]) and digest_of(record["path"]) == record["sha256"]:
             return record
     return None
 
 
+def _records_in(dest, formats):
+    # type: (str, Any) -> List[Dict[str, Any]]
+    """Return the readable records of the staged packages of these formats, each with its package's path."""
+    records = []
+    for package_format in formats:
+        for record_file in glob.glob(os.path.join(dest, "*" + package_format.ending + ".json")):
+            record = read_json(record_file)
+            if record:
+                records.append(dict(record, path=record_file[: -len(".json")]))
+    return records
+
+
+def _version_key(record):
+    # type: (Dict[str, Any]) -> Any
+    manager = "rpm" if record["path"].endswith(".rpm") else "dpkg"
+    return sort_key(record["version"], manager)
+
+
 def for_rollback(wanted, dest, backup_id, packages):
     # type: (Wanted, str, str, Any) -> Wanted
-    """Narrow a version to the revision that a change began with: the recorded one once it has begun, else the installed one."""
-    state_dir = os.path.dirname(os.path.normpath(dest))
-    recorded = (
-        read_json(os.path.join(state_dir, "backup", backup_id, "swap", "before.json")).get("package", {}).get("version")
-    )
+    """Narrow a version to the revision that a change began with.
+
+    That is the one in the change's backup once it has begun, and the installed one before that or after its rollback.
+    If that revision belongs to another version, the other one is tried. If neither fits, wanted stays as it is.
+    """
+    state_dir = _state_dir_of(dest)
+    before = read_json(os.path.join(state_dir, "backup", backup_id, "swap", "before.json"))
+    recorded_version = before.get("package", {}).get("version")
     try:
-        present = packages.installed(wanted.name)["version"]
+        installed_version = packages.installed(wanted.name)["version"]
     except FleetError:
-        present = None
+        installed_version = None
+
     swap = run_state.swap(state_dir) or {}
-    is_undone = swap.get("id") == backup_id and swap["outcome"] == "restored"
-    for version in filter(None, [present, recorded] if is_undone else [recorded, present]):
-        if matches({"name": wanted.name, "version": version, "arch": wanted.arch}, wanted):
+    is_rolled_back = swap.get("id") == backup_id and swap["outcome"] == "restored"
+    if is_rolled_back:
+        candidates = [installed_version, recorded_version]
+    else:
+        candidates = [recorded_version, installed_version]
+    for version in candidates:
+        if version and _is_wanted_version(version, wanted):
             return wanted._replace(version=version, is_exact=True)
     return wanted
 
@@ -172,19 +242,32 @@ def take(source, wanted, dest, packages):
     """Fetch a package into dest, verify it and write its record beside it."""
     source.locate(wanted, dest)
     lock.private_dir(dest)
-    for left in glob.glob(os.path.join(dest, TEMPORARY + "*")):  # left by a killed run
-        shutil.rmtree(left)
+    for leftover in glob.glob(os.path.join(dest, TEMPORARY + "*")):  # of a killed run
+        shutil.rmtree(leftover)
     directory = tempfile.mkdtemp(prefix=TEMPORARY, dir=dest)
     try:
-        brought, digest = source.fetch(wanted, directory)
-        record = dict(verify(brought, wanted._replace(sha256=digest), packages), source=source.result)
+        fetched = source.fetch(wanted, directory)
+        record = verify(fetched.path, wanted._replace(sha256=fetched.digest), packages)
+        record["source"] = source.result
         path = os.path.join(dest, packages.file_name(record))
-        _write_record(os.path.join(directory, "note"), dict(record, **{KEEPS_EDITS: True, PERMITTED: True}))
-        os.rename(brought, path)
-        os.rename(os.path.join(directory, "note"), path + ".json")
+        record_file = os.path.join(directory, "note")
+        _write_record(record_file, record)
+        os.rename(fetched.path, path)
+        os.rename(record_file, path + ".json")
     finally:
         shutil.rmtree(directory)
     return dict(record, path=path)
+
+
+def _write_record(path, record):
+    # type: (str, Dict[str, Any]) -> None
+    """Write a package's record, with the marks that those of earlier versions lack."""
+    marked = dict(record)
+    marked[KEEPS_EDITS] = True
+    marked[PERMITTED] = True
+    with io.open(path, "w", encoding="utf-8") as stream:
+        stream.write(u"" + json.dumps(marked, indent=1, sort_keys=True))
+    os.chmod(path, 0o644)
 
 
 # Verification
@@ -192,45 +275,50 @@ def take(source, wanted, dest, packages):
 
 def verify(path, wanted, packages):
     # type: (str, Wanted, Any) -> Dict[str, Any]
-    """Verify a package file and return sha256, size, name, version and arch. A matching digest saves reading the payload."""
+    """Verify that a package file is the requested one and readable. Return name, version, arch, sha256 and size."""
     record = dict(packages.fields(path), sha256=digest_of(path), size=os.path.getsize(path))
     if not matches(record, wanted):
         raise FleetError(
             "{0} is {1} {2} for {3}".format(path, record["name"], record["version"], record["arch"]),
             "{0} {1} for {2}".format(wanted.name, wanted.version, wanted.arch),
         )
-    if record["sha256"] != wanted.sha256:
-        packages.members(path)
+    if record["sha256"] != wanted.sha256:  # a matching digest saves reading the payload
+        packages.members(path)  # raises FleetError for a damaged one
     return record
 
 
 def require_digest(path, expected):
     # type: (str, Optional[str]) -> None
     """Raise FleetError if a file's SHA-256 differs from expected, unless that is None."""
-    found = digest_of(path)
-    if expected and found != expected:
-        raise FleetError("{0} has the sha256 {1}".format(path, found), expected, "get the file again")
+    digest = digest_of(path)
+    if expected and digest != expected:
+        raise FleetError("{0} has the sha256 {1}".format(path, digest), expected, "get the file again")
 
 
 def matches(record, wanted):
     # type: (Dict[str, Any], Wanted) -> bool
     """Return whether name, version and arch are the requested ones."""
-    version = record["version"]
+    is_wanted_version = _is_wanted_version(record["version"], wanted)
+    if record["name"] != wanted.name or not is_wanted_version:
+        return False
+    return record["arch"] == wanted.arch or record["arch"] in ANY_ARCH
+
+
+def _is_wanted_version(version, wanted):
+    # type: (str, Wanted) -> bool
+    """Return whether a package version is the requested one, which may lack its epoch, or be only the upstream part."""
     spellings = [version, re.sub(r"^\d+:", "", version)]
     if not wanted.is_exact:
         spellings += [_release.canonical(version), _release.number(version)]
-    return record["name"] == wanted.name and wanted.version in spellings and record["arch"] in (wanted.arch,) + ANY_ARCH
+    return wanted.version in spellings
 
 
-def _write_record(path, record):
-    # type: (str, Dict[str, Any]) -> None
-    with io.open(path, "w", encoding="utf-8") as stream:
-        stream.write(u"" + json.dumps(record, indent=1, sort_keys=True))
-    os.chmod(path, 0o644)
-
-
-# Sources. locate() is read-only and raises FleetError if the package is not available. fetch() returns the package's path, and its
-# digest if that vouches for the content. result is the source's name in the module's result.
+# Sources. Each has:
+#
+# name                      its name in the module's options and in an error
+# result                    its name in the module's result and in a package's record
+# locate(wanted, dest)      the record that the package would get; read-only; raises FleetError if it is not available
+# fetch(wanted, directory)  brings the package into a temporary directory inside dest
 
 
 class File(object):
@@ -250,16 +338,20 @@ class File(object):
         require_digest(self.path, wanted.sha256)
         record = verify(self.path, wanted, self.packages)
         self.packages.require_permitted(self.path)
-        require_disk_space(dest, 0 if self._is_in(dest) else record["size"])
-        return dict(record, source=self.result, path=os.path.join(dest, self.packages.file_name(record)))
+        needed = 0 if self._is_in(dest) else record["size"]
+        require_disk_space(dest, needed)
+        return _as_staged(record, self, dest)
 
     def fetch(self, wanted, directory):
-        # type: (Wanted, str) -> Tuple[str, Optional[str]]
+        # type: (Wanted, str) -> Fetched
         copy = os.path.join(directory, "package" + self.packages.ending)
-        bring = os.link if self._is_in(os.path.dirname(directory)) else shutil.copyfile
-        bring(os.path.realpath(str(self.path)), copy)
+        original = os.path.realpath(str(self.path))
+        if self._is_in(os.path.dirname(directory)):
+            os.link(original, copy)
+        else:
+            shutil.copyfile(original, copy)
         require_digest(copy, wanted.sha256)
-        return copy, wanted.sha256
+        return Fetched(copy, wanted.sha256)
 
     def _is_in(self, dest):
         # type: (str) -> bool
@@ -278,14 +370,15 @@ class Cache(File):
 
     def locate(self, wanted, dest):
         # type: (Wanted, str) -> Dict[str, Any]
-        why = FleetError("no {0} {1} in {2}".format(wanted.name, wanted.version, self.packages.cache))
+        """Select the first cached file that is the requested package, for fetch(). Else raise the last one's error."""
+        last_error = FleetError("no {0} {1} in {2}".format(wanted.name, wanted.version, self.packages.cache))
         for path in self.packages.cached(wanted.name):
             self.path = path
             try:
                 return super(Cache, self).locate(wanted, dest)
             except FleetError as error:
-                why = error
-        raise why
+                last_error = error
+        raise last_error
 
 
 class Repository(object):
@@ -299,21 +392,22 @@ class Repository(object):
 
     def locate(self, wanted, dest):
         # type: (Wanted, str) -> Dict[str, Any]
-        version = self._available(wanted)
+        version = self._newest_revision(wanted)
         record = {"name": wanted.name, "version": version, "arch": wanted.arch, "sha256": wanted.sha256, "size": None}
-        return dict(record, source=self.result, path=os.path.join(dest, self.packages.file_name(record)))
+        return _as_staged(record, self, dest)
 
     def fetch(self, wanted, directory):
-        # type: (Wanted, str) -> Tuple[str, Optional[str]]
-        path = self.packages.download(wanted.name, self._available(wanted), directory)
+        # type: (Wanted, str) -> Fetched
+        path = self.packages.download(wanted.name, self._newest_revision(wanted), directory)
         require_digest(path, wanted.sha256)
-        return path, wanted.sha256
+        return Fetched(path, wanted.sha256)
 
-    def _available(self, wanted):
+    def _newest_revision(self, wanted):
         # type: (Wanted) -> str
+        """Return the newest package version in the repositories that is the requested one."""
         versions = self.packages.available(wanted.name)
         for version in versions:
-            if matches({"name": wanted.name, "version": version, "arch": wanted.arch}, wanted):
+            if _is_wanted_version(version, wanted):
                 return version
         raise FleetError("the node's repositories offer {0}".format(", ".join(versions) or "no version of it"))
 
@@ -330,21 +424,24 @@ class Installed(object):
 
     def locate(self, wanted, dest):
         # type: (Wanted, str) -> Dict[str, Any]
-        found = self.packages.installed(wanted.name)
-        if not matches(found, wanted):
-            raise FleetError("{0} for {1} is installed".format(found["version"], found["arch"]))
-        require_disk_space(dest, 2 * size_of([source for _path, source in self._files(wanted.name)]))
-        record = {"name": wanted.name, "version": found["version"], "arch": found["arch"], "sha256": None, "size": None}
-        return dict(record, source=self.result, path=os.path.join(dest, self.packages.file_name(record)))
+        current = self.packages.installed(wanted.name)
+        version = current["version"]
+        if not matches(current, wanted):
+            raise FleetError("{0} for {1} is installed".format(version, current["arch"]))
+        locations = [location for _path, location in self._files(wanted.name)]
+        require_disk_space(dest, 2 * size_of(locations))  # for an intermediate copy, and for the package
+        record = {"name": wanted.name, "version": version, "arch": current["arch"], "sha256": None, "size": None}
+        return _as_staged(record, self, dest)
 
     def fetch(self, wanted, directory):
-        # type: (Wanted, str) -> Tuple[str, Optional[str]]
-        sources = collections.OrderedDict(self._files(wanted.name))
-        sources.update(self.packages.conffiles.substitutes(wanted.name, os.path.dirname(directory), directory))
-        files = list(sources.items())
+        # type: (Wanted, str) -> Fetched
+        locations = collections.OrderedDict(self._files(wanted.name))
+        dest = os.path.dirname(directory)
+        locations.update(self.packages.conffiles.substitutes(wanted.name, dest, directory))
+        files = list(locations.items())
         package = self.packages.build(wanted.name, files, directory)
         compare(self.packages.members(package), files)
-        return package, digest_of(package)
+        return Fetched(package, digest_of(package))
 
     def _files(self, name):
         # type: (str) -> List[Tuple[str, str]]
@@ -356,19 +453,36 @@ class Installed(object):
         return files
 
 
+def _as_staged(record, source, dest):
+    # type: (Dict[str, Any], Any, str) -> Dict[str, Any]
+    """Return a package's record with its source, and the path that it gets in dest."""
+    return dict(record, source=source.result, path=os.path.join(dest, source.packages.file_name(record)))
+
+
 def compare(packed, files):
     # type: (Dict[str, str], List[Tuple[str, str]]) -> None
-    """Raise FleetError unless the package contains every installed file, byte for byte."""
-    regular = {path: source for path, source in files if os.path.isfile(source) and not os.path.islink(source)}
-    wrong = sorted(set(packed) ^ set(regular)) or [path for path in regular if digest_of(regular[path]) != packed[path]]
-    if wrong:
-        raise FleetError("the rebuilt package differs from what is installed: {0}".format(", ".join(sorted(wrong)[:5])))
+    """Raise FleetError unless a package holds exactly the regular ones of these files, byte for byte.
+
+    packed: the digests of its files by path; files: the package path and the disk path of each file.
+    """
+    locations = {path: location for path, location in files if _is_regular(location)}
+    differing = set(packed) ^ set(locations)
+    if not differing:
+        differing = {path for path in locations if digest_of(locations[path]) != packed[path]}
+    if differing:
+        named = ", ".join(sorted(differing)[:NAMED_FILES])
+        raise FleetError("the rebuilt package differs from what is installed: {0}".format(named))
+
+
+def _is_regular(path):
+    # type: (str) -> bool
+    return os.path.isfile(path) and not os.path.islink(path)
 
 
 def size_of(paths):
     # type: (List[str]) -> int
     """Return the bytes of the regular files among paths."""
-    return sum(os.path.getsize(path) for path in paths if os.path.isfile(path) and not os.path.islink(path))
+    return sum(os.path.getsize(path) for path in paths if _is_regular(path))
 
 
 def require_disk_space(dest, needed):

@@ -28,42 +28,60 @@ def detect(names, service, processes, state_dir, run):
     program = names["program"]
     if program not in tar_file.TOOLS or names["package"] == "influxdb2":  # 2.x is supported only as a package
         return {}
-    candidates = (service["exec"] or "").split()
-    candidates += [path for one in processes if one["service"] for path in (one["args"][0], one["exe"])]
-    # Recovery and rollback need the staged record if a script starts the stopped service, or if the service has a custom name.
-    candidates += [one.get("binary", "") for one in staged(os.path.join(state_dir, "stage"))]
-    binary = next(
-        (
-            path
-            for path in candidates
-            if os.path.isabs(path) and os.path.basename(path) == program and architecture(path)
-        ),
-        "",
-    )
-    found = fields(binary, run, service) if binary and not _is_packaged(binary, run) else {}
-    # A data node and InfluxDB OSS have the same binary and service names.
-    if not found.get("version") or (found["name"] == "influxdb") != (names["package"] == "influxdb"):
+    binary = _find_server(program, service, processes, state_dir)
+    if not binary or _is_packaged(binary, run):
         return {}
-    return dict(found, manager="archive", installed=True, status="installed", upstream=found["version"], binary=binary)
+    server = fields(binary, run, service)
+    if not server["version"]:
+        return {}
+    # A data node and InfluxDB OSS have the same binary and service names.
+    is_oss = server["name"] == "influxdb"
+    is_oss_wanted = names["package"] == "influxdb"
+    if is_oss != is_oss_wanted:
+        return {}
+    return dict(
+        server, manager="archive", installed=True, status="installed", upstream=server["version"], binary=binary
+    )
+
+
+def _find_server(program, service, processes, state_dir):
+    # type: (str, Dict[str, Any], List[Dict[str, Any]], str) -> str
+    """Return the first executable of this name in the service's command, its processes or a staged record, or ""."""
+    candidates = (service["exec"] or "").split()
+    for process in processes:
+        if process["service"]:
+            candidates += [process["args"][0], process["exe"]]
+    # Recovery and rollback need the staged record if a script starts the stopped service, or if the service has a
+    # custom name.
+    candidates += [record.get("binary", "") for record in staged(os.path.join(state_dir, "stage"))]
+    for path in candidates:
+        if os.path.isabs(path) and os.path.basename(path) == program and _is_elf(path):
+            return path
+    return ""
 
 
 def fields(binary, run, service=None):
     # type: (str, Callable[..., Any], Optional[Dict[str, Any]]) -> Dict[str, str]
     """Return name, version and arch of an installed server."""
-    found = version(binary, run, service)
+    server_version = version(binary, run, service)
     return {
-        "name": tar_file.package_name(found, os.path.basename(binary)),
-        "version": found,
+        "name": tar_file.package_name(server_version, os.path.basename(binary)),
+        "version": server_version,
         "arch": architecture(binary),
     }
 
 
 def version(binary, run, service=None):
     # type: (str, Callable[..., Any], Optional[Dict[str, Any]]) -> str
-    """Return the version that a server binary prints, or "". It runs as the service's user, who may be able to replace it."""
-    output = run([binary, "version"], account=account_for(binary, service)).out if os.path.exists(binary) else ""
-    match = re.search(r"^InfluxDB\D*(\d\S*)", output, re.MULTILINE)
-    return str(_release.canonical(match.group(1))) if match and _release.FORM.match(match.group(1)) else ""
+    """Return the version that a server binary prints, or ""."""
+    if not os.path.exists(binary):
+        return ""
+    # It runs as the service's user, who may be able to replace it.
+    output = run([binary, "version"], account=account_for(binary, service)).out
+    printed = re.search(r"^InfluxDB\D*(\d\S*)", output, re.MULTILINE)
+    if not printed or not _release.FORM.match(printed.group(1)):
+        return ""
+    return str(_release.canonical(printed.group(1)))
 
 
 def architecture(path):
@@ -72,20 +90,34 @@ def architecture(path):
     if not os.path.isfile(path):
         return ""
     with open(path, "rb") as stream:
-        return tar_file.architecture(stream.read(20))
+        return tar_file.architecture(stream.read(tar_file.ELF_HEAD_BYTES))
+
+
+def _is_elf(path):
+    # type: (str) -> bool
+    return bool(architecture(path))
 
 
 def binaries(binary, run):
     # type: (str, Callable[..., Any]) -> Dict[str, str]
-    """Return the real paths of the server and its installed tools, by name. Wrapper scripts and packaged tools are left out."""
-    server, real = os.path.basename(binary), os.path.realpath(binary)
-    found = {server: real}
-    for directory in (os.path.dirname(binary), os.path.dirname(real)):
-        tools = {name: os.path.realpath(os.path.join(directory, name)) for name in tar_file.TOOLS.get(server, ())}
-        found.update((name, path) for name, path in tools.items() if architecture(path) and not _is_packaged(path, run))
-    return found
+    """Return the real paths of the server and its installed tools, by name.
+
+    Tools are searched beside the server, and beside its real path, which wins. Wrapper scripts and packaged tools are
+    left out.
+    """
+    server = os.path.basename(binary)
+    real_binary = os.path.realpath(binary)
+    paths = {server: real_binary}
+    for directory in (os.path.dirname(binary), os.path.dirname(real_binary)):
+        for tool in tar_file.TOOLS.get(server, ()):
+            path = os.path.realpath(os.path.join(directory, tool))
+            if _is_elf(path) and not _is_packaged(path, run):
+                paths[tool] = path
+    return paths
 
 
 def _is_packaged(path, run):
     # type: (str, Callable[..., Any]) -> bool
-    return any(run(query + [os.path.realpath(path)]).rc == 0 for query in (["dpkg-query", "-S"], ["rpm", "-qf"]))
+    """Return whether dpkg or rpm owns a file."""
+    real_path = os.path.realpath(path)
+    return run(["dpkg-query", "-S", real_path]).rc == 0 or run(["rpm", "-qf", real_path]).rc == 0

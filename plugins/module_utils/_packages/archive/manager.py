@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The package manager interface for archive installs: replaces binaries in place."""
+"""The package manager interface for archive installs: replaces binaries in place.
+
+All new binaries are written beside the old ones, and the new server must print the expected version, before the first
+one is renamed into place. A failure until then leaves the old binaries as they were. The renames are separate steps,
+so a marker file shows an installation that was killed in between. Only binaries that are already installed are
+replaced, and they keep their owner, mode and, on Python 3, extended attributes. No other file is installed.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -39,22 +45,25 @@ class ArchiveManager(object):
 
     def restore_links(self):
         # type: () -> None
-        """Binaries are replaced at the targets of their links."""
+        """Do nothing: binaries are replaced at the targets of their links."""
 
     def installed(self, _name):
         # type: (str) -> Installed
-        return Installed(installation.version(self._binary, self._run, self._service), not os.path.exists(self._marker))
+        version = installation.version(self._binary, self._run, self._service)
+        return Installed(version, intact=not os.path.exists(self._marker))
 
     def fields(self, path):
         # type: (str) -> Fields
-        """Use the record of node_package if it matches, which saves decompressing the archive."""
+        """Return the name and version in an archive."""
+        # The record of node_package, if it matches, saves decompressing the archive.
         record = read_json(path + ".json")
-        found = record if record.get("sha256") == files.digest_of(path) else tar_file.describe(path)
-        return Fields(found["name"], found["version"])
+        if record.get("sha256") != files.digest_of(path):
+            record = tar_file.describe(path)
+        return Fields(record["name"], record["version"])
 
     def install(self, path, targets=None):
         # type: (str, Optional[Dict[str, str]]) -> None
-        """Write all new binaries beside the old ones (targets, by name), test the server binary, then rename them into place."""
+        """Replace binaries with those of an archive. targets: their paths by name; by default, the installed ones."""
         targets = targets or installation.binaries(self._binary, self._run)
         was_intact = not os.path.exists(self._marker)
         write_json(self._marker, {"archive": path}, durable=True)
@@ -73,14 +82,16 @@ class ArchiveManager(object):
 
     def _prepare(self, path, targets):
         # type: (str, Dict[str, str]) -> List[str]
+        """Write the new binaries beside their targets, and test the server. Return the targets that the archive has."""
         _discard(targets)
         names = tar_file.extract(path, {name: target + files.NEW for name, target in targets.items()})
         for name in names:
             copy_attributes(targets[name], targets[name] + files.NEW)
-        server, expected = os.path.basename(self._binary), self.fields(path).version
-        found = installation.version(targets[server] + files.NEW, self._run, self._service)
-        if found != expected:
-            problem = "reports version " + found if found else "does not run on this host"
+        server = os.path.basename(self._binary)
+        expected = self.fields(path).version
+        reported = installation.version(targets[server] + files.NEW, self._run, self._service)
+        if reported != expected:
+            problem = "reports version " + reported if reported else "does not run on this host"
             raise FleetError(
                 "{0} from {1} {2}".format(server, path, problem), "version " + expected, "use another build"
             )
@@ -88,6 +99,7 @@ class ArchiveManager(object):
 
     def changed_at(self, _name):
         # type: (str) -> float
+        """Return the Unix time at which the server binary was last replaced or changed."""
         return os.stat(self._binary).st_ctime
 
     def conffiles(self):
@@ -96,17 +108,19 @@ class ArchiveManager(object):
 
     def brought(self, _name, _path):
         # type: (str, str) -> bool
-        """Unit files always belong to the operator."""
+        """Return False: unit files always belong to the operator."""
         return False
 
     def remove(self, names):
         # type: (List[str]) -> None
+        """Refuse to remove any package."""
         if names:
             raise FleetError("An archive cannot displace the packages {0}".format(", ".join(names)))
 
 
 def _discard(targets):
     # type: (Dict[str, str]) -> None
+    """Remove the new binaries that are not yet in place."""
     for target in targets.values():
         files.discard_new(target)
 
@@ -114,9 +128,9 @@ def _discard(targets):
 def copy_attributes(old, new):
     # type: (str, str) -> None
     """Copy owner, mode and extended attributes (capabilities, ACL, SELinux label), and flush the file."""
-    info = os.stat(old)
-    os.chown(new, info.st_uid, info.st_gid)
-    os.chmod(new, stat.S_IMODE(info.st_mode))
+    status = os.stat(old)
+    os.chown(new, status.st_uid, status.st_gid)
+    os.chmod(new, stat.S_IMODE(status.st_mode))
     try:
         names = os.listxattr(old)
     except (AttributeError, OSError):  # Python 2.7, or a file system without them

@@ -8,7 +8,6 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import functools
 import hashlib
 import os
 import tarfile
@@ -26,7 +25,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 
 class Archives(object):
-    """The counterpart of Debs and Rpms for the service that runs `binary`. Archives have no download cache and no repository."""
+    """The counterpart of Debs and Rpms for the service that runs binary. There is no cache and no repository."""
 
     ending = tar_file.SUFFIX
     cache = "the staging directory"
@@ -43,25 +42,29 @@ class Archives(object):
 
     def fields(self, path):
         # type: (str) -> Dict[str, str]
-        found, server = tar_file.describe(path), os.path.basename(self.binary)
-        if server not in found["binaries"]:
+        """Return name, version and arch of an archive, which must contain the server, and that server's path."""
+        archive = tar_file.describe(path)
+        server = os.path.basename(self.binary)
+        if server not in archive["binaries"]:
             raise FleetError("{0} does not contain {1}".format(path, server))
-        return {"name": found["name"], "version": found["version"], "arch": found["arch"], "binary": self.binary}
+        return {"name": archive["name"], "version": archive["version"], "arch": archive["arch"], "binary": self.binary}
 
     def members(self, path):
         # type: (str) -> Dict[str, str]
         """Return the SHA-256 of each file, by name."""
-        found = {}
-        for name, _member, stream in tar_file.entries(path):
+        digests = {}
+        for entry in tar_file.entries(path):
             digest = hashlib.sha256()
-            for chunk in iter(functools.partial(stream.read, 1 << 20), b""):
+            chunk = entry.content.read(tar_file.CHUNK)
+            while chunk:
                 digest.update(chunk)
-            found[name] = digest.hexdigest()
-        return found
+                chunk = entry.content.read(tar_file.CHUNK)
+            digests[entry.name] = digest.hexdigest()
+        return digests
 
     def require_permitted(self, path):
         # type: (str) -> None
-        """No package manager has a say."""
+        """Accept any archive: no package manager has a say."""
 
     def unpack(self, path, root):
         # type: (str, str) -> None
@@ -69,28 +72,35 @@ class Archives(object):
         directory = root + os.path.normpath(os.path.dirname(self.binary))
         links.make_dirs(directory, 0o755)  # a test start runs them as the service's user
         destinations = {name: os.path.join(directory, name) for name in tar_file.BINARIES}
-        for entry in [root] + [destinations[name] for name in tar_file.extract(path, destinations)]:
-            os.chmod(entry, 0o755)
+        extracted = tar_file.extract(path, destinations)
+        os.chmod(root, 0o755)
+        for name in extracted:
+            os.chmod(destinations[name], 0o755)
 
     def cached(self, _name):
         # type: (str) -> List[str]
         return []
 
-    available = cached
+    def available(self, _name):
+        # type: (str) -> List[str]
+        return []
 
     def installed(self, _name):
         # type: (str) -> Dict[str, str]
+        """Return name, version and arch of the installed server."""
         return installation.fields(self.binary, self.run)
 
     def files(self, _name):
         # type: (str) -> List[Tuple[str, str]]
+        """Return the name and the path of each installed binary."""
         return sorted(installation.binaries(self.binary, self.run).items())
 
     def build(self, name, files, directory):
         # type: (str, List[Tuple[str, str]], str) -> str
         """Pack the installed binaries for a rollback, and return the archive's path."""
-        path, top = os.path.join(directory, "package" + self.ending), "{name}-{version}/".format(**self.installed(name))
+        path = os.path.join(directory, "package" + self.ending)
+        top = "{name}-{version}/".format(**self.installed(name))
         with tarfile.open(path, "w:gz", compresslevel=1, dereference=True) as archive:
-            for member, source in files:
-                archive.add(source, top + member)
+            for binary_name, location in files:
+                archive.add(location, top + binary_name)
         return path

@@ -4,7 +4,8 @@
 
 """Tests whether the node's dpkg supports the compression of a package.
 
-Distributions added xz and zstd in different dpkg versions, so dpkg is given an empty package with the same member names.
+Distributions added xz and zstd in different dpkg versions, so dpkg is given an empty package with the same member
+names.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -19,8 +20,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-# An empty tar archive (1,024 zero bytes) in each format, in base64.
-_EMPTY = {
+_EMPTY_TAR = b"\0" * 1024
+# The same in each compression format, in base64.
+_COMPRESSED_EMPTY_TAR = {
     "gz": "H4sIAAAAAAACA2NgGAWjYBSMVAAALq+17wAEAAA=",
     "bz2": "QlpoOTFBWSZTWXT1rfcAAARAAMAAAAggADCAKmlFrDi7kinChIOnrW+4",
     "xz": "/Td6WFoAAATm1rRGAgAhARYAAAB0L+Wj4AP/AAtdAABv/f//o7d/RjIAAAAMJ2kgl2N4wwABJ4AIAAAALnmurbHEZ/sCAAAAAARZWg==",
@@ -35,12 +37,24 @@ def is_readable(members, run):
     with tempfile.NamedTemporaryFile(prefix="dbfleet-", suffix=".deb") as probe:
         probe.write(b"!<arch>\n" + _member("debian-binary", b"2.0\n"))
         for name in members.split():
-            probe.write(_member(name, base64.b64decode(_EMPTY.get(name.rpartition(".")[2], "")) or b"\0" * 1024))
+            probe.write(_member(name, _empty_archive(name)))
         probe.flush()
         return bool(run(["dpkg-deb", "--fsys-tarfile", probe.name]).rc == 0)
 
 
+def _empty_archive(name):
+    # type: (str) -> bytes
+    """Return an empty tar archive, compressed as the name says if that format is known."""
+    _stem, _dot, suffix = name.rpartition(".")
+    if suffix in _COMPRESSED_EMPTY_TAR:
+        return base64.b64decode(_COMPRESSED_EMPTY_TAR[suffix])
+    return _EMPTY_TAR
+
+
 def _member(name, content):
     # type: (str, bytes) -> bytes
-    header = "{0:<16}{1:<12}{1:<6}{1:<6}{2:<8}{3:<10}`\n".format(name, 0, 100644, len(content))
-    return header.encode("ascii") + content + b"\n" * (len(content) % 2)
+    """Return a member of an ar archive, padded to an even length."""
+    layout = "{name:<16}{time:<12}{uid:<6}{gid:<6}{mode:<8}{size:<10}`\n"
+    header = layout.format(name=name, time=0, uid=0, gid=0, mode=100644, size=len(content))
+    padding = b"\n" if len(content) % 2 else b""
+    return header.encode("ascii") + content + padding

@@ -8,25 +8,34 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import os
 import re
 
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
-from ..conffiles import Conffile, Conffiles, has_digest, read_bytes
+from ..conffiles import Conffile, Conffiles, is_as_recorded, read_bytes
 from . import deb_file
 
 try:
-    from typing import Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ENTRY = re.compile(r"^ (/.*?) (\S+)((?: obsolete| remove-on-upgrade)*)$", re.MULTILINE)
+MD5SUM = re.compile(r"(?m)^([0-9a-f]{32}) +(?:\./)?(.+)$")
+DIVERTED_TO = re.compile(r"(?:locally diverted|diverted by \S+) to: (/.*)")
 REBUILT = "Rebuilt-By"
 """The control field of a rebuilt package, which dpkg keeps in its status file."""
 BUILD_SLACK = 2.0
 """Seconds that a vendor's build may take between its other files and the list of configuration files."""
+
+Entry = collections.namedtuple("Entry", ["path", "digest", "is_obsolete"])
+"""A line of dpkg's field Conffiles."""
+
+ListedFile = collections.namedtuple("ListedFile", ["path", "location"])
+"""An installed file. path: in the package; location: on disk, which differs if the file is diverted."""
 
 
 class DebConffiles(Conffiles):
@@ -34,76 +43,84 @@ class DebConffiles(Conffiles):
 
     def listed(self, name):
         # type: (str) -> List[Conffile]
-        record = {path: digest for path, digest, flags in self._entries(name) if not flags}
-        locations = self._locations(name) if record else {}
-        return [Conffile(path, locations.get(path, self.root + path), record[path]) for path in sorted(record)]
+        digests = {entry.path: entry.digest for entry in self._entries(name) if not entry.is_obsolete}
+        if not digests:
+            return []
+        locations = self._locations(name)
+        return [Conffile(path, locations.get(path, self.root + path), digests[path]) for path in sorted(digests)]
 
     def obsolete(self, name):
         # type: (str) -> List[str]
         """Return the configuration files that only earlier versions of the package shipped."""
-        return [path for path, _digest, flags in self._entries(name) if flags]
+        return [entry.path for entry in self._entries(name) if entry.is_obsolete]
 
     def is_tainted(self, name):
         # type: (str) -> bool
-        """Either md5sums contradicts a file that counts as unedited, or the list of configuration files is newer than the vendor's build.
-
-        dpkg preserves modification times, and that list is the one file that a tainting package did not copy.
-        """
-        if self._query("-W", "-f", "${" + REBUILT + "}", name):
+        """Return whether md5sums contradicts the record, or the list of configuration files is newer than the build."""
+        if self._query("-W", "-f", "${" + REBUILT + "}", name):  # the tainting packages did not have this field
             return False
-        known = self._md5sums(name)
-        if any(
-            known.get(one.path, one.digest) != one.digest and has_digest(one.location, one.digest)
-            for one in self.listed(name)
-        ):
-            return True
-        path = self._info(name, "conffiles")
-        return os.path.exists(path) and os.path.getmtime(path) > self._built_at(name) + BUILD_SLACK
+        md5sums = self._md5sums(name)
+        for conffile in self.listed(name):
+            is_contradicted = conffile.path in md5sums and md5sums[conffile.path] != conffile.digest
+            if is_contradicted and is_as_recorded(conffile):
+                return True
+        # dpkg preserves modification times, and that list is the one file that a tainting package did not copy.
+        conffile_list = self._info_file(name, "conffiles")
+        if not os.path.exists(conffile_list):
+            return False
+        return os.path.getmtime(conffile_list) > self._built_at(name) + BUILD_SLACK
 
     def vendor_digests(self, name, packages):
         # type: (str, List[str]) -> List[Dict[str, str]]
-        found = [self._md5sums(name)]
+        sources = [self._md5sums(name)]
         for path in packages:
             try:
-                found.append(deb_file.members(path))
+                sources.append(deb_file.members(path))
             except FleetError:  # a damaged package is no evidence
                 continue
-        return found
+        return sources
 
     def _built_at(self, name):
         # type: (str) -> float
-        """Return the time of the vendor's build: that of md5sums, which is generated last, or else of the newest packaged file."""
-        paths = [self._info(name, "md5sums")]
-        if not os.path.exists(paths[0]):
-            conffiles = [entry[0] for entry in self._entries(name)]
-            paths = [self._info(name, script) for script in ("preinst", "postinst", "prerm", "postrm")]
+        """Return the time of the vendor's build, or infinity if no file shows it."""
+        md5sums = self._info_file(name, "md5sums")
+        if os.path.exists(md5sums):  # a build generates it last
+            paths = [md5sums]
+        else:
+            conffiles = [entry.path for entry in self._entries(name)]
+            paths = [self._info_file(name, script) for script in ("preinst", "postinst", "prerm", "postrm")]
             paths += [location for path, location in self._locations(name).items() if path not in conffiles]
-        return max(
-            [os.path.getmtime(path) for path in paths if os.path.isfile(path) and not os.path.islink(path)]
-            or [float("inf")]
-        )
+        times = [os.path.getmtime(path) for path in paths if os.path.isfile(path) and not os.path.islink(path)]
+        return max(times) if times else float("inf")
 
     def _md5sums(self, name):
         # type: (str) -> Dict[str, str]
-        """Rebuilt packages carry the original md5sums. It lists configuration files if dpkg generated it, but not in Debian's packages."""
-        path = self._info(name, "md5sums")
-        text = to_native(read_bytes(path)) if os.path.exists(path) else ""
-        return {"/" + file: digest for digest, file in re.findall(r"(?m)^([0-9a-f]{32}) +(?:\./)?(.+)$", text)}
+        """Return the digests in a package's md5sums, by path. Rebuilt packages carry the original one.
 
-    def _info(self, name, kind):
+        It lists configuration files if dpkg generated it, but not in Debian's packages.
+        """
+        md5sums = self._info_file(name, "md5sums")
+        if not os.path.exists(md5sums):
+            return {}
+        return {"/" + path: digest for digest, path in MD5SUM.findall(to_native(read_bytes(md5sums)))}
+
+    def _info_file(self, name, suffix):
         # type: (str, str) -> str
+        """Return the path of one of the files that dpkg keeps for a package."""
         base = "{0}/var/lib/dpkg/info/{1}".format(self.root, name)
         if not os.path.exists(base + ".list"):  # Multi-Arch: same
             base += ":" + self._query("-W", "-f", "${Architecture}", name)
-        return base + "." + kind
+        return base + "." + suffix
 
     def _entries(self, name):
-        # type: (str) -> List[Tuple[str, str, str]]
-        return ENTRY.findall(self._query("-W", "-f", "${Conffiles}\\n", name))
+        # type: (str) -> List[Entry]
+        text = self._query("-W", "-f", "${Conffiles}\\n", name)
+        return [Entry(path, digest, is_obsolete=bool(flags)) for path, digest, flags in ENTRY.findall(text)]
 
     def _locations(self, name):
         # type: (str) -> Dict[str, str]
-        return {path: self.root + location for path, location in listed_files(self._query("-L", name))}
+        """Return where each of a package's paths is on disk."""
+        return {file.path: self.root + file.location for file in listed_files(self._query("-L", name))}
 
     def _query(self, *arguments):
         # type: (*str) -> str
@@ -111,13 +128,13 @@ class DebConffiles(Conffiles):
 
 
 def listed_files(text):
-    # type: (str) -> List[Tuple[str, str]]
-    """Read what dpkg-query -L prints: path in the package, path on disk. A diverted file lies under another name."""
-    pairs = []  # type: List[Tuple[str, str]]
+    # type: (str) -> List[ListedFile]
+    """Parse the output of dpkg-query -L, in which a diversion follows the line of its file."""
+    files = []  # type: List[ListedFile]
     for line in text.splitlines():
-        match = re.match(r"(?:locally diverted|diverted by \S+) to: (/.*)", line)
-        if match and pairs:
-            pairs[-1] = (pairs[-1][0], match.group(1))
+        diversion = DIVERTED_TO.match(line)
+        if diversion and files:
+            files[-1] = ListedFile(files[-1].path, diversion.group(1))
         elif line.startswith("/") and line != "/.":
-            pairs.append((line, line))
-    return pairs
+            files.append(ListedFile(line, line))
+    return files

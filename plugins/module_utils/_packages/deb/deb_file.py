@@ -21,18 +21,48 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+CHUNK = 1 << 20
+
 
 def members(path):
     # type: (str) -> Dict[str, str]
     """Return the SHA-256 of each regular file and hard link, by path."""
-    found = {}  # type: Dict[str, str]
-    _each_member(path, lambda archive, member: _digest_member(archive, member, found))
-    return found
+    digests = {}  # type: Dict[str, str]
+
+    def visit(archive, member):
+        # type: (tarfile.TarFile, tarfile.TarInfo) -> None
+        name = _absolute(member.name)
+        if member.islnk():
+            digests[name] = digests[_absolute(member.linkname)]
+        elif member.isfile():
+            digests[name] = _digest_of(archive.extractfile(member))
+
+    _each_member(path, visit)
+    return digests
+
+
+def contents(path, wanted):
+    # type: (str, List[str]) -> Tuple[List[str], Dict[str, str]]
+    """Return the absolute paths of a package's files, and the text of the wanted regular files."""
+    paths = []  # type: List[str]
+    texts = {}  # type: Dict[str, str]
+
+    def visit(archive, member):
+        # type: (tarfile.TarFile, tarfile.TarInfo) -> None
+        name = _absolute(member.name)
+        if not member.isdir():
+            paths.append(name)
+        if member.isfile() and name in wanted:
+            stream = archive.extractfile(member)  # type: Any
+            texts[name] = stream.read().decode("utf-8", "replace")
+
+    _each_member(path, visit)
+    return paths, texts
 
 
 def _each_member(path, visit):
     # type: (str, Callable[[tarfile.TarFile, tarfile.TarInfo], None]) -> None
-    """Call a function for each member, and read the package to its end."""
+    """Call a function for each member, and read the package to its end. Raises FleetError if it is damaged."""
     # ansible-test prefers AnsibleModule.run_command, but this code also runs without a module.
     process = subprocess.Popen(  # pylint: disable=ansible-bad-function
         ["dpkg-deb", "--fsys-tarfile", path],
@@ -40,50 +70,30 @@ def _each_member(path, visit):
         stderr=subprocess.PIPE,
         env={"PATH": PATH, "LC_ALL": "C"},
     )
-    broken = ""
+    read_error = ""
     try:
         with tarfile.open(fileobj=process.stdout, mode="r|") as archive:
             for member in archive:
                 visit(archive, member)
-    except (tarfile.TarError, EOFError, KeyError) as error:
-        broken = str(error)
-    message = process.communicate()[1].decode("utf-8", "replace")
-    if process.returncode != 0 or broken:
-        raise FleetError("{0} cannot be read completely: {1}".format(path, message.strip() or broken))
+    except (tarfile.TarError, EOFError, KeyError) as error:  # the last for a hard link to an unknown file
+        read_error = str(error)
+    _output, error_output = process.communicate()
+    if process.returncode != 0 or read_error:
+        reason = error_output.decode("utf-8", "replace").strip() or read_error
+        raise FleetError("{0} cannot be read completely: {1}".format(path, reason))
 
 
-def _digest_member(archive, member, found):
-    # type: (tarfile.TarFile, tarfile.TarInfo, Dict[str, str]) -> None
-    name = _absolute(member.name)
-    if member.islnk():
-        found[name] = found[_absolute(member.linkname)]
-    elif member.isfile():
-        digest = hashlib.sha256()
-        content = archive.extractfile(member)  # type: Any
-        for block in iter(lambda: content.read(1 << 20), b""):
-            digest.update(block)
-        found[name] = digest.hexdigest()
+def _digest_of(stream):
+    # type: (Any) -> str
+    digest = hashlib.sha256()
+    chunk = stream.read(CHUNK)
+    while chunk:
+        digest.update(chunk)
+        chunk = stream.read(CHUNK)
+    return digest.hexdigest()
 
 
 def _absolute(name):
     # type: (str) -> str
+    """Return the path at which a member is installed."""
     return "/" + re.sub(r"^\.?/", "", name)
-
-
-def contents(path, wanted):
-    # type: (str, List[str]) -> Tuple[List[str], Dict[str, str]]
-    """Return the absolute paths of a package's files, and the text of the wanted regular files."""
-    paths = []  # type: List[str]
-    found = {}  # type: Dict[str, str]
-
-    def visit(archive, member):
-        # type: (tarfile.TarFile, tarfile.TarInfo) -> None
-        name = _absolute(member.name)
-        if not member.isdir():
-            paths.append(name)
-        content = archive.extractfile(member) if member.isfile() and name in wanted else None  # type: Any
-        if content:
-            found[name] = content.read().decode("utf-8", "replace")
-
-    _each_member(path, visit)
-    return paths, found

@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks a package's dependencies and file conflicts with dpkg, without changing anything."""
+"""Checks a package's dependencies and file conflicts with dpkg, without changing anything.
+
+dpkg itself judges the relations, in a dry run of an empty package that has them. A failure that cannot be parsed is
+reported as unmet too. Another package that owns files of the new one is displaced, unless Replaces names it, in
+whichever version. A swap removes a displaced package, so a conflict with it does not count; a dependency on it does.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -24,7 +29,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-# dpkg checks Depends only after unpacking, so the test package declares it as Pre-Depends.
+# Each field, and the field in which the test package declares it. dpkg checks Depends only after unpacking.
 TESTED_RELATIONS = (
     ("Pre-Depends", "Pre-Depends"),
     ("Depends", "Pre-Depends"),
@@ -32,107 +37,144 @@ TESTED_RELATIONS = (
     ("Breaks", "Breaks"),
 )
 # The force options make dpkg report all problems instead of the first. A dry run still changes nothing.
-DRY_RUN = ["dpkg", "--force-depends", "--force-conflicts", "--force-breaks", "--force-downgrade"]
+FORCED_DPKG = ["dpkg", "--force-depends", "--force-conflicts", "--force-breaks", "--force-downgrade"]
 # dpkg would log a dry run as an installation.
-NO_LOG_DRY_RUN = ["--dry-run", "--log=/dev/null"]
+DRY_RUN = ["--dry-run", "--log=/dev/null"]
 
 DIVERSION = re.compile("(?:local diversion|diversion by [^ ]+) (from|to): (.*)")
+RELATED_NAME = re.compile(r"(?:^|,)\s*([^\s,(]+)")
+"""A package's name in a relationship field, without its version."""
 
 
 def obstacles(package, run):
     # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Dict[str, Any]
     """Return the part of node_install_info's result that is specific to dpkg."""
-    searched = run(["dpkg-query", "-S"] + package["files"]).out.splitlines() if package["files"] else []
-    displaced = owners(package, searched, run)
+    search_lines = []  # type: List[str]
+    if package["files"]:
+        search_lines = run(["dpkg-query", "-S"] + package["files"]).out.splitlines()
+    displaced = owners(package, search_lines, run)
+    displaced_names = [owner["name"] for owner in displaced]
     return {
         "status": run(["dpkg-query", "-W", "-f", "${Status}", package["name"]]).out,
-        "unmet": unmet(package, [one["name"] for one in displaced], run),
+        "unmet": unmet(package, displaced_names, run),
         "unreadable": [members for members in package.get("deb_members", []) if not is_readable(members, run)],
         "displaced": displaced,
-        "diverted": diverted(package["files"], searched),
+        "diverted": diverted(package["files"], search_lines),
         "pins": pins(package, run),
         "refused": {},
     }
 
 
-def unmet(package, without, run):
+def unmet(package, displaced_names, run):
     # type: (Dict[str, Any], List[str], Callable[[List[str]], Any]) -> List[Dict[str, str]]
-    """Return the unmet relations, by testing an empty package that has them. Conflicts with the packages in without are ignored."""
-    directory = tempfile.mkdtemp(prefix="dbfleet-")
-    try:
-        os.mkdir(os.path.join(directory, "DEBIAN"))
-        with io.open(os.path.join(directory, "DEBIAN", "control"), "w", encoding="utf-8") as control:
-            control.write(u"" + control_of(package))
-        for path in (directory, directory + "/DEBIAN"):  # dpkg-deb refuses what a strict umask leaves
-            os.chmod(path, 0o755)
-        built = run(["dpkg-deb", "-b", directory, directory + ".deb"])
-        result = run(DRY_RUN + NO_LOG_DRY_RUN + ["--install", directory + ".deb"]) if built.rc == 0 else built
-    finally:
-        shutil.rmtree(directory)
-        if os.path.exists(directory + ".deb"):
-            os.remove(directory + ".deb")
+    """Return the unmet relations, except for conflicts with the displaced packages."""
+    result = _dry_run_empty_package(package, run)
     problems = problems_in(result.out + result.err, package["name"])
     if result.rc != 0 and not problems:
         problems = [{"relation": "", "found": failure_text(result)}]
-    return [
-        one
-        for one in problems
-        if not (one["found"].split(" ")[0] in without and not one["relation"].startswith("depends"))
-    ]
+
+    remaining = []
+    for problem in problems:
+        other_package = problem["found"].split(" ")[0]
+        if problem["relation"].startswith("depends") or other_package not in displaced_names:
+            remaining.append(problem)
+    return remaining
+
+
+def _dry_run_empty_package(package, run):
+    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Any
+    """Build an empty package with the same relations, and return the result of its dry run or of the failed build."""
+    directory = tempfile.mkdtemp(prefix="dbfleet-")
+    control_directory = os.path.join(directory, "DEBIAN")
+    empty_package = directory + ".deb"
+    try:
+        os.mkdir(control_directory)
+        with io.open(os.path.join(control_directory, "control"), "w", encoding="utf-8") as control:
+            control.write(u"" + control_of(package))
+        for path in (directory, control_directory):  # dpkg-deb refuses what a strict umask leaves
+            os.chmod(path, 0o755)
+        build = run(["dpkg-deb", "-b", directory, empty_package])
+        if build.rc != 0:
+            return build
+        return run(FORCED_DPKG + DRY_RUN + ["--install", empty_package])
+    finally:
+        shutil.rmtree(directory)
+        if os.path.exists(empty_package):
+            os.remove(empty_package)
 
 
 def control_of(package):
     # type: (Dict[str, Any]) -> str
     """Return the control file of an empty package with the same relations."""
-    fields = collections.OrderedDict()  # type: Dict[str, List[str]]
-    for field, shown in TESTED_RELATIONS:
+    relations = collections.OrderedDict()  # type: Dict[str, List[str]]
+    for field, tested_field in TESTED_RELATIONS:
         if package["relations"].get(field):
-            fields.setdefault(shown, []).append(package["relations"][field])
+            relations.setdefault(tested_field, []).append(package["relations"][field])
     lines = ["Package: " + package["name"], "Version: " + package["version"], "Architecture: " + package["arch"]]
-    lines += ["{0}: {1}".format(field, ", ".join(values)) for field, values in fields.items()]
-    return "\n".join(lines + ["Maintainer: dbfleet", "Description: dependency check", ""])
+    lines += ["{0}: {1}".format(field, ", ".join(values)) for field, values in relations.items()]
+    lines += ["Maintainer: dbfleet", "Description: dependency check"]
+    return "\n".join(lines) + "\n"
 
 
 def problems_in(text, name):
     # type: (str, str) -> List[Dict[str, str]]
-    """Parse dpkg's unmet relations, such as " influxdb pre-depends on curl" followed by " curl is not installed."."""
-    found = []  # type: List[Dict[str, str]]
+    """Parse dpkg's unmet relations, such as " influxdb pre-depends on curl" followed by "  curl is not installed."."""
+    relation_line = re.compile(r" {0} (?:pre-)?(depends on|conflicts with|breaks) (.*)".format(re.escape(name)))
+    problems = []  # type: List[Dict[str, str]]
     for line in text.splitlines():
-        relation = re.match(r" {0} (?:pre-)?(depends on|conflicts with|breaks) (.*)".format(re.escape(name)), line)
+        relation = relation_line.match(line)
         if relation:
-            found.append({"relation": " ".join(relation.groups()), "found": ""})
-        elif found and line.startswith("  "):
-            found[-1]["found"] = "; ".join(part for part in (found[-1]["found"], line.strip().rstrip(".")) if part)
-    return found
+            problems.append({"relation": " ".join(relation.groups()), "found": ""})
+        elif problems and line.startswith("  "):
+            problem = problems[-1]
+            explanation = line.strip().rstrip(".")
+            if problem["found"] and explanation:
+                problem["found"] += "; "
+            problem["found"] += explanation
+    return problems
 
 
-def owners(package, searched, run):
+def owners(package, search_lines, run):
     # type: (Dict[str, Any], List[str], Callable[[List[str]], Any]) -> List[Dict[str, Any]]
-    """Return the other packages that own files of this one. searched: the output of dpkg-query -S.
+    """Return the other packages that own files of this one. search_lines: the output of dpkg-query -S.
 
     dpkg does not overwrite such files unless the package declares Replaces.
     """
-    held = collections.OrderedDict()  # type: Dict[str, List[str]]
-    allowed = re.findall(r"(?:^|,)\s*([^\s,(]+)", package["relations"].get("Replaces") or "")
-    for line in searched:
-        names, _colon, path = line.partition(": ")
-        for name in [] if DIVERSION.match(line) else names.split(", "):
-            if name.partition(":")[0] not in [package["name"]] + allowed and not os.path.isdir(path):
-                held.setdefault(name, []).append(path)
-    return [_owner(name, files, run) for name, files in held.items()]
+    replaceable = [package["name"]] + RELATED_NAME.findall(package["relations"].get("Replaces") or "")
+    files_by_owner = collections.OrderedDict()  # type: Dict[str, List[str]]
+    for line in search_lines:
+        if DIVERSION.match(line):
+            continue
+        owner_names, _colon, path = line.partition(": ")
+        for owner in owner_names.split(", "):
+            name, _colon, _architecture = owner.partition(":")
+            if name not in replaceable and not os.path.isdir(path):
+                files_by_owner.setdefault(owner, []).append(path)
+    return [_describe_owner(owner, files, run) for owner, files in files_by_owner.items()]
 
 
-def diverted(files, searched):
+def diverted(files, search_lines):
     # type: (List[str], List[str]) -> List[Dict[str, str]]
-    """Return the diverted files. dpkg-query prints source and destination on consecutive lines."""
-    ends = [match.groups() for match in map(DIVERSION.match, searched) if match]
-    pairs = {source[1]: target[1] for source, target in zip(ends, ends[1:]) if (source[0], target[0]) == ("from", "to")}
-    return [{"path": path, "to": pairs[path]} for path in sorted(pairs) if path in files]
+    """Return those of the files that are diverted, each with its destination."""
+    # dpkg-query prints a diversion's source and destination on consecutive lines.
+    destinations = {}
+    source = None
+    for line in search_lines:
+        diversion = DIVERSION.match(line)
+        if not diversion:
+            continue
+        direction, path = diversion.groups()
+        if direction == "from":
+            source = path
+        elif source is not None:
+            destinations[source] = path
+            source = None
+    return [{"path": path, "to": destinations[path]} for path in sorted(destinations) if path in files]
 
 
-def _owner(name, files, run):
+def _describe_owner(name, files, run):
     # type: (str, List[str], Callable[[List[str]], Any]) -> Dict[str, Any]
     """Describe a conflicting package. needed: why dpkg would refuse to remove it, or ""."""
     version = run(["dpkg-query", "-W", "-f", "${Version}", name]).out
-    removal = run(["dpkg"] + NO_LOG_DRY_RUN + ["--remove", name])
+    removal = run(["dpkg"] + DRY_RUN + ["--remove", name])
     return {"name": name, "version": version, "files": files, "needed": failure_text(removal) if removal.rc else ""}

@@ -21,7 +21,7 @@ from ..package_manager import DISPENSABLE, Fields, Installed, PackageManager
 from .conffiles import DebConffiles, listed_files
 
 try:
-    from typing import Any, Callable, List, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
 
     from ..._host.command import Result  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
@@ -31,15 +31,21 @@ except ImportError:  # Python 2.7 on the node has no typing
 # --force-downgrade: on by default, but dpkg.cfg can turn it off, and a rollback needs it.
 INSTALL = ["dpkg", "--force-confold", "--force-downgrade", "--install"]
 
+MD5_DIGITS = 32
+
 
 def parse_status(result):
     # type: (Result) -> Installed
-    """Read the response of dpkg-query; dpkg keeps removed packages as "deinstall ok config-files"."""
+    """Parse the status and version that dpkg-query prints, separated by a tab."""
     status, _tab, version = result.out.strip().partition("\t")
     words = status.split()
-    if result.rc != 0 or len(words) != 3 or words[2] in ("not-installed", "config-files"):
-        return Installed("", True)
-    return Installed(version, words[1:] == ["ok", "installed"])
+    if result.rc != 0 or len(words) != 3:
+        return Installed("", intact=True)
+    _selection, error_flag, state = words
+    # dpkg keeps removed packages as "deinstall ok config-files".
+    if state in ("not-installed", "config-files"):
+        return Installed("", intact=True)
+    return Installed(version, intact=error_flag == "ok" and state == "installed")
 
 
 class Dpkg(PackageManager):
@@ -55,7 +61,7 @@ class Dpkg(PackageManager):
     @staticmethod
     def locked(text):
         # type: (str) -> bool
-        """Match the messages of old and current dpkg."""
+        """Return whether the output has the lock message of an old or a current dpkg."""
         return "locked by another process" in text or "Unable to acquire the dpkg" in text
 
     def installed(self, name):
@@ -69,6 +75,7 @@ class Dpkg(PackageManager):
 
     def fields(self, path):
         # type: (str) -> Fields
+        """Return the name and version in a package file."""
         result = self._run(["dpkg-deb", "-W", "--showformat=${Package}\t${Version}", path])
         name, tab, version = result.out.strip().partition("\t")
         if result.rc != 0 or not tab:
@@ -80,106 +87,141 @@ class Dpkg(PackageManager):
     def changed_at(self, name):
         # type: (str) -> float
         """Return the Unix time at which the package was last unpacked, or 0.0 if unknown."""
-        for candidate in (name + ".list", name + ":amd64.list"):
+        for path in self._info_files(name, ".list"):
             try:
-                return os.stat(os.path.join(self._info, candidate)).st_mtime
+                return os.stat(path).st_mtime
             except OSError:
                 continue
         return 0.0
 
+    def _info_files(self, name, suffix):
+        # type: (str, str) -> List[str]
+        """Return the two paths that one of dpkg's files for a package may have: without and with an architecture."""
+        return [os.path.join(self._info, name + suffix), os.path.join(self._info, name + ":amd64" + suffix)]
+
     def brought(self, name, path):
         # type: (str, str) -> bool
-        """Return whether a file's content is that of a packaged file. In FIPS mode, without MD5, every file counts as edited."""
+        """Return whether a file has the content of any file of an installed package."""
         try:
             with open(path, "rb") as source:
                 return hashlib.md5(source.read()).hexdigest() in self._digests(name)
-        except ValueError:
+        except ValueError:  # in FIPS mode, without MD5, every file counts as edited
             return False
 
     def _digests(self, name):
         # type: (str) -> Set[str]
-        for candidate in (name + ".md5sums", name + ":amd64.md5sums"):
+        """Return the digests in a package's md5sums."""
+        for path in self._info_files(name, ".md5sums"):
             try:
-                with open(os.path.join(self._info, candidate)) as source:
-                    return {line.split()[0] for line in source if line.strip()}
+                with open(path) as md5sums:
+                    return {line.split()[0] for line in md5sums if line.strip()}
             except (IOError, OSError):
                 continue
         return set()
 
     def changed_paths(self, name):
         # type: (str) -> List[Change]
-        """dpkg records neither types nor link targets, so they are inferred.
+        """Return the operator's links at a package's paths, and the operator's files in place of something else.
 
-        A link is the operator's if it is newer than the installation, or leads to a directory outside the package.
+        dpkg records neither types nor link targets, so they are inferred. Diverted and dispensable paths are left out.
         """
-        listed = dict(listed_files(to_native(self._run(["dpkg-query", "-L", name]).out)))
-        sums = "".join(read_text(os.path.join(self._info, name + suffix)) for suffix in (".md5sums", ":amd64.md5sums"))
-        packaged = {os.path.normpath("/" + line[32:].lstrip()): FILE for line in sums.splitlines()}
-        packaged.update((os.path.dirname(path), DIRECTORY) for path in listed)
-        conffiles = to_native(self._run(["dpkg-query", "-W", "-f", "${Conffiles}", name]).out) if listed else ""
-        installed_at, changes = self.changed_at(name), []
-        for path in sorted(one for one in listed if listed[one] == one and not one.startswith(DISPENSABLE)):
+        locations = dict(listed_files(to_native(self._run(["dpkg-query", "-L", name]).out)))
+        if not locations:
+            return []
+        md5sums = "".join(read_text(path) for path in self._info_files(name, ".md5sums"))
+        packaged_kinds = _files_and_directories(locations, md5sums)
+        conffiles = to_native(self._run(["dpkg-query", "-W", "-f", "${Conffiles}", name]).out)
+        installed_at = self.changed_at(name)
+
+        changes = []
+        for path in sorted(locations):
+            if locations[path] != path or path.startswith(DISPENSABLE) or " {0} ".format(path) in conffiles:
+                continue
             location = self.root + path
-            change = Change(path, packaged.get(path, LINK), kind_of(location))
-            if (
-                change.found not in (LINK, FILE)
-                or change.packaged == change.found == FILE
-                or " {0} ".format(path) in conffiles
-            ):
-                continue
-            is_newer = 0 < installed_at < os.lstat(location).st_mtime
-            if change.found == FILE:
-                changes += [change] if is_newer and sums else []
-                continue
-            target = os.path.normpath(os.path.join(os.path.dirname(path), os.readlink(location)))
-            is_system = os.path.dirname(path) == "/"  # such as /lib on a merged /usr
-            if not is_system and (
-                is_newer or change.packaged != LINK or (os.path.isdir(location) and target not in listed)
-            ):
+            change = Change(path, packaged=packaged_kinds.get(path, LINK), found=kind_of(location))
+            if change.found == FILE and change.packaged != FILE:
+                # Without md5sums, every packaged file passes for a link.
+                if md5sums and _is_newer(location, installed_at):
+                    changes.append(change)
+            elif change.found == LINK and self._is_operators_link(change, locations, installed_at):
                 changes.append(change)
         return changes
 
+    def _is_operators_link(self, change, packaged_paths, installed_at):
+        # type: (Change, Dict[str, str], float) -> bool
+        """Return whether a link at a packaged path is not the package's own, nor the system's."""
+        location = self.root + change.path
+        directory = os.path.dirname(change.path)
+        if directory == "/":  # such as /lib on a merged /usr
+            return False
+        if change.packaged != LINK or _is_newer(location, installed_at):
+            return True
+        target = os.path.normpath(os.path.join(directory, os.readlink(location)))
+        return os.path.isdir(location) and target not in packaged_paths
+
     def divert(self, path):
         # type: (str) -> None
-        """The link then survives even a crash of the host."""
-        self._divert("--add", path)
+        """Make dpkg install a path under another name. The link there then survives even a crash of the host."""
+        self._run_dpkg_divert("--add", path)
 
     def undivert(self, path):
         # type: (str) -> bool
-        is_ours = to_native(self._run(["dpkg-divert", "--truename", path]).out).strip() == path + ASIDE
-        if is_ours:
-            self._divert("--remove", path)
-        return bool(is_ours)
+        diverted_to = to_native(self._run(["dpkg-divert", "--truename", path]).out).strip()
+        if diverted_to != path + ASIDE:
+            return False
+        self._run_dpkg_divert("--remove", path)
+        return True
 
-    def _divert(self, action, path):
+    def _run_dpkg_divert(self, action, path):
         # type: (str, str) -> None
         arguments = ["--local", "--divert", path + ASIDE, action, path]
-        if (
-            "--no-rename" in self._run(["dpkg-divert", "--no-rename"] + arguments).err
-        ):  # unknown, and the default, before 1.19.1
+        result = self._run(["dpkg-divert", "--no-rename"] + arguments)
+        if "--no-rename" in result.err:  # before 1.19.1, the option is unknown, and it is the default
             self._run(["dpkg-divert"] + arguments)
 
     def install(self, *paths):
         # type: (*str) -> None
         """Install the files in order, and restore package holds, which dpkg clears."""
-        self._keeping_holds([self.fields(path).name for path in paths], INSTALL + list(paths), "install", paths)
+        names = [self.fields(path).name for path in paths]
+        self._change_keeping_holds(names, INSTALL + list(paths), "install", paths)
 
     def remove(self, names):
         # type: (List[str]) -> None
         """Remove the packages if they are installed, keeping their configuration, and their holds for a rollback."""
-        present = [name for name in names if self.installed(name).version]
-        if present:
-            self._keeping_holds(present, ["dpkg", "--remove"] + present, "remove", present)
+        installed_names = [name for name in names if self.installed(name).version]
+        if installed_names:
+            argv = ["dpkg", "--remove"] + installed_names
+            self._change_keeping_holds(installed_names, argv, "remove", installed_names)
 
-    def _keeping_holds(self, names, argv, verb, subjects):
-        # type: (List[str], List[str], str, Any) -> None
-        held = [
-            line for line in self._run(["dpkg", "--get-selections"] + names).out.splitlines() if line.endswith("hold")
-        ]
-        prefix = ["env", "DPKG_FRONTEND_LOCKED=1"] if self.lock.has_frontend() else []
+    def _change_keeping_holds(self, names, argv, verb, objects):
+        # type: (List[str], List[str], str, Iterable[str]) -> None
+        """Run a command that changes these packages, and set their holds again even if it fails."""
+        selections = self._run(["dpkg", "--get-selections"] + names).out.splitlines()
+        holds = [line for line in selections if line.endswith("hold")]
+        prefix = []  # type: List[str]
+        if self.lock.has_frontend():  # dpkg would otherwise try to take that lock itself
+            prefix = ["env", "DPKG_FRONTEND_LOCKED=1"]
         with self._changing(names):
             try:
-                self._change(prefix + argv, verb, subjects)
+                self._change(prefix + argv, verb, objects)
             finally:
-                if held:
-                    self._run(prefix + ["dpkg", "--set-selections"], data="\n".join(held) + "\n")
+                if holds:
+                    self._run(prefix + ["dpkg", "--set-selections"], data="\n".join(holds) + "\n")
+
+
+def _files_and_directories(paths, md5sums):
+    # type: (Iterable[str], str) -> Dict[str, str]
+    """Return the type of each packaged path that has a digest (FILE), or other paths below it (DIRECTORY)."""
+    kinds = {}
+    for line in md5sums.splitlines():
+        relative_path = line[MD5_DIGITS:].lstrip()
+        kinds[os.path.normpath("/" + relative_path)] = FILE
+    for path in paths:
+        kinds[os.path.dirname(path)] = DIRECTORY
+    return kinds
+
+
+def _is_newer(location, installed_at):
+    # type: (str, float) -> bool
+    """Return whether a file or link was modified after the installation, whose time is 0.0 if it is unknown."""
+    return 0 < installed_at < os.lstat(location).st_mtime

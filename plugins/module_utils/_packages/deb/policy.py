@@ -22,26 +22,30 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 STATUS = "Package: {name}\nStatus: install ok installed\nVersion: {version}\nArchitecture: {arch}\nDescription: x\n"
+WITHOUT_CACHES = ["-o", "Dir::Cache::pkgcache=", "-o", "Dir::Cache::srcpkgcache="]
+CANDIDATE = re.compile(r"(?m)^ +Candidate: (\d\S*)")
+INSTALLED_WITH_NEGATIVE_PRIORITY = re.compile(r"(?m)^ \*\*\* \S+ -\d+")
 
 
 def pins(package, run):
     # type: (Dict[str, Any], Callable[[List[str]], Any]) -> List[str]
-    """Return how apt's preferences oppose a version. apt itself decides, on a status file in which that version is installed."""
-    if not glob.glob("/etc/apt/preferences") + glob.glob("/etc/apt/preferences.d/*"):
+    """Return how apt's preferences oppose a version: at most one message."""
+    if not glob.glob("/etc/apt/preferences") and not glob.glob("/etc/apt/preferences.d/*"):
         return []
+    policy = _policy_if_installed(package, run)
+    candidate = CANDIDATE.search(policy)
+    if candidate and is_newer(package["version"], candidate.group(1), "dpkg"):
+        return ["an apt pin selects {0}, so the next apt-get upgrade would downgrade it".format(candidate.group(1))]
+    if INSTALLED_WITH_NEGATIVE_PRIORITY.search(policy):
+        return ["an apt pin gives it a negative priority"]
+    return []
+
+
+def _policy_if_installed(package, run):
+    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> str
+    """Return the output of apt-cache policy for a status file in which this version is installed."""
     with tempfile.NamedTemporaryFile(prefix="dbfleet-") as status:
         status.write(to_bytes(STATUS.format(**package)))
         status.flush()
-        options = [
-            "-o",
-            "Dir::State::status=" + status.name,
-            "-o",
-            "Dir::Cache::pkgcache=",
-            "-o",
-            "Dir::Cache::srcpkgcache=",
-        ]
-        text = run(["apt-cache"] + options + ["policy", package["name"]]).out
-    candidate = re.search(r"(?m)^ +Candidate: (\d\S*)", text)
-    if candidate and is_newer(package["version"], candidate.group(1), "dpkg"):
-        return ["an apt pin selects {0}, so the next apt-get upgrade would downgrade it".format(candidate.group(1))]
-    return ["an apt pin gives it a negative priority"] if re.search(r"(?m)^ \*\*\* \S+ -\d+", text) else []
+        argv = ["apt-cache", "-o", "Dir::State::status=" + status.name] + WITHOUT_CACHES + ["policy", package["name"]]
+        return run(argv).out

@@ -30,6 +30,8 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 KIB = 1024
+NAMED_FILES = 5
+"""How many missing files an error names."""
 CACHE = "/var/cache/apt/archives"
 RELATIONS = ["Pre-Depends", "Depends", "Conflicts", "Breaks", "Replaces"]
 """The relationship fields that can prevent an installation."""
@@ -43,7 +45,7 @@ class Debs(object):
     """The deb format for staging. root prefixes installed paths in tests."""
 
     ending = ".deb"
-    fresh = "refresh the node's package lists (apt-get update)"
+    refresh_advice = "refresh the node's package lists (apt-get update)"
 
     def __init__(self, run=run_command, root="", cache=CACHE):
         # type: (Callable[[List[str]], Any], str, str) -> None
@@ -60,9 +62,12 @@ class Debs(object):
         result = self.run(["dpkg-deb", "-f", path, "Package", "Version", "Architecture"])
         if result.rc != 0:
             raise FleetError("{0} is not a readable package: {1}".format(path, result.err.strip()))
-        fields = dict(line.split(": ", 1) for line in result.out.splitlines() if ": " in line)
-        names = {"name": "Package", "version": "Version", "arch": "Architecture"}
-        return {key: fields.get(name, "") for key, name in names.items()}
+        fields = _parse_fields(result.out)
+        return {
+            "name": fields.get("Package", ""),
+            "version": fields.get("Version", ""),
+            "arch": fields.get("Architecture", ""),
+        }
 
     def file_name(self, record):
         # type: (Dict[str, Any]) -> str
@@ -77,29 +82,31 @@ class Debs(object):
     def unpack(self, path, directory):
         # type: (str, str) -> None
         """Unpack a package's files below a directory."""
-        done = self.run(["dpkg-deb", "--extract", path, directory])
-        if done.rc != 0:
+        result = self.run(["dpkg-deb", "--extract", path, directory])
+        if result.rc != 0:
             raise FleetError(
-                "{0} cannot be unpacked: {1}".format(path, done.err.strip()),
+                "{0} cannot be unpacked: {1}".format(path, result.err.strip()),
                 "a complete package, and disk space beside it",
                 "fix that and run again",
             )
 
     def require_permitted(self, path):
         # type: (str) -> None
-        """apt verifies a repository, and has no rule for files. dpkg applies debsig-verify itself."""
+        """Accept any file: apt verifies only repositories, and dpkg applies debsig-verify itself."""
 
     def describe(self, path):
         # type: (str) -> Dict[str, Any]
         """Return installed_size in bytes, relations, files and conffiles."""
-        listed = self.run(["dpkg-deb", "-I", path, "conffiles"])
-        conffiles = [line.strip() for line in listed.out.splitlines() if line.startswith("/")] if listed.rc == 0 else []
+        conffile_list = self.run(["dpkg-deb", "-I", path, "conffiles"])
+        conffiles = []
+        if conffile_list.rc == 0:
+            conffiles = [line.strip() for line in conffile_list.out.splitlines() if line.startswith("/")]
         files, texts = deb_file.contents(path, conffiles)
         size = self.run(["dpkg-deb", "-f", path, "Installed-Size"]).out.strip()
         relations = self.run(["dpkg-deb", "-f", path] + RELATIONS).out
         return {
             "installed_size": int(size) * KIB if size.isdigit() else 0,
-            "relations": dict(line.split(": ", 1) for line in relations.splitlines() if ": " in line),
+            "relations": _parse_fields(relations),
             "files": files,
             "conffiles": texts,
         }
@@ -114,100 +121,136 @@ class Debs(object):
     def available(self, name):
         # type: (str) -> List[str]
         """Return the versions available in the node's repositories, newest first."""
-        rows = [line.split("|") for line in self.run(["apt-cache", "madison", name]).out.splitlines()]
-        return newest_first(
-            [row[1].strip() for row in rows if len(row) > 2 and row[2].strip().endswith("Packages")], "dpkg"
-        )
+        versions = []
+        for line in self.run(["apt-cache", "madison", name]).out.splitlines():
+            cells = [cell.strip() for cell in line.split("|")]
+            if len(cells) < 3:
+                continue
+            _name, version, origin = cells[:3]
+            if origin.endswith("Packages"):  # not a source package
+                versions.append(version)
+        return newest_first(versions, "dpkg")
 
     def download(self, name, version, directory):
         # type: (str, str, str) -> str
         """Download a version and return its path."""
         package = "{0}={1}".format(name, version)
         result = self.run(["sh", "-c", 'cd "$0" && exec apt-get "$@"', directory] + APT + ["download", package])
-        found = glob.glob(os.path.join(directory, "*.deb"))
-        if result.rc != 0 or len(found) != 1:
+        downloaded = glob.glob(os.path.join(directory, "*.deb"))
+        if result.rc != 0 or len(downloaded) != 1:
             raise FleetError("apt-get download {0} failed: {1}".format(package, result.err.strip()))
-        return found[0]
+        return downloaded[0]
 
     # Rebuilding
 
     def installed(self, name):
         # type: (str) -> Dict[str, Any]
         """Return name, version and arch of a fully installed package."""
-        found = installed.dpkg_package(name, self.run, self.root)
+        package = installed.dpkg_package(name, self.run, self.root)
+        status = package["status"] if package else "unknown"
         # The first word is the selection state, such as hold.
-        if not found or not (found["status"] or "").endswith(" ok installed"):
-            raise FleetError("its dpkg status is {0}".format(found["status"] if found else "unknown"))
-        return found
+        if not package or not status or not status.endswith(" ok installed"):
+            raise FleetError("its dpkg status is {0}".format(status))
+        return package
 
     def files(self, name):
         # type: (str) -> List[Tuple[str, str]]
-        """Return the package path and the disk path of each installed file that exists."""
+        """Return the package path and the disk path of each installed file that exists.
+
+        Raises FleetError if a file is missing that is neither a configuration file nor dispensable.
+        """
         conffiles = self._conffiles(name)
         listed = listed_files(self.run(["dpkg-query", "-L", name]).out)
         obsolete = self.conffiles.obsolete(name)  # packed as ordinary files, they would be deleted by the next update
-        pairs = [(path, self.root + source) for path, source in listed if path not in obsolete]
-        missing = [path for path, source in pairs if not os.path.lexists(source)]
-        held = self._held(name)
-        lost = [
-            path
-            for path in missing
-            if path not in conffiles and not path.startswith(DISPENSABLE) and (not held or path in held)
-        ]
+        present = []
+        missing = []
+        for path, location in listed:
+            if path in obsolete:
+                continue
+            if os.path.lexists(self.root + location):
+                present.append((path, self.root + location))
+            else:
+                missing.append(path)
+
+        lost = [path for path in missing if path not in conffiles and not path.startswith(DISPENSABLE)]
+        regular_files = self._paths_with_digest(name)
+        if regular_files:  # the others are directories or links, which may be missing
+            lost = [path for path in lost if path in regular_files]
         if lost:
-            raise FleetError("installed files are missing: {0}".format(", ".join(lost[:5])))
-        return [pair for pair in pairs if pair[0] not in missing]
+            raise FleetError("installed files are missing: {0}".format(", ".join(lost[:NAMED_FILES])))
+        return present
 
     def build(self, name, files, directory):
         # type: (str, List[Tuple[str, str]], str) -> str
         """Rebuild an installed package with its scripts, and return its path in directory."""
-        tree, package = os.path.join(directory, "tree"), os.path.join(directory, "package.deb")
+        tree = os.path.join(directory, "tree")
         os.mkdir(tree)
         copy_tree(files, tree)
+        # The scripts expect their data and log directories, even if the operator has moved them.
         for path, _location in listed_files(self.run(["dpkg-query", "-L", name]).out):
-            is_moved = os.path.dirname(path) in ("/var/lib", "/var/log") and not os.path.lexists(tree + path)
-            if is_moved:  # the scripts expect their directory
+            if os.path.dirname(path) in ("/var/lib", "/var/log") and not os.path.lexists(tree + path):
                 links.make_dirs(tree + path, 0o755)
         os.chmod(tree, 0o755)
-        self._control(name, tree, [path for path, _source in files])
+        self._write_control_directory(name, tree, [path for path, _location in files])
+
+        package = os.path.join(directory, "package.deb")
         # Every dpkg reads gzip. The fastest level limits the load on a serving node.
         result = self.run(["dpkg-deb", "-Zgzip", "-z1", "-b", tree, package])
         if result.rc != 0:
             raise FleetError("dpkg-deb could not build the package: {0}".format(result.err.strip()))
         return package
 
-    def _held(self, name):
+    def _paths_with_digest(self, name):
         # type: (str) -> List[str]
-        """Return the paths in the package's digest list, if it has one. The others are directories or links, which may be missing."""
-        digests = [path for path in self._control_files(name) if path.endswith(".md5sums")]
-        lines = [line for path in digests for line in _lines(self.root + path)]
-        return ["/" + line.split(None, 1)[1].strip() for line in lines if len(line.split(None, 1)) == 2]
+        """Return the paths in the package's md5sums, if it has one."""
+        paths = []
+        for control_file in self._control_files(name):
+            if not control_file.endswith(".md5sums"):
+                continue
+            for line in _read_lines(self.root + control_file):
+                columns = line.split(None, 1)
+                if len(columns) == 2:
+                    _digest, path = columns
+                    paths.append("/" + path.strip())
+        return paths
 
     def _control_files(self, name):
         # type: (str) -> List[str]
+        """Return the scripts and lists that dpkg keeps for a package, each named PACKAGE.KIND."""
         return self.run(["dpkg-query", "--control-path", name]).out.splitlines()
 
     def _conffiles(self, name):
         # type: (str) -> List[str]
         return [conffile.path for conffile in self.conffiles.listed(name)]
 
-    def _control(self, name, tree, present):
+    def _write_control_directory(self, name, tree, packed_paths):
         # type: (str, str, List[str]) -> None
         """Write DEBIAN/ with the control fields and the package's scripts and lists."""
         directory = os.path.join(tree, "DEBIAN")
         os.mkdir(directory)
         os.chmod(directory, 0o755)
         for path in self._control_files(name):
-            shutil.copy2(self.root + path, os.path.join(directory, path.rpartition(".")[2]))
-        _write(
-            os.path.join(directory, "control"), control_fields(self.run(["dpkg-query", "-s", name]).out) + REBUILT_FIELD
-        )
-        kept = [path for path in self._conffiles(name) if path in present]
-        if kept:
-            _write(os.path.join(directory, "conffiles"), "".join(path + "\n" for path in kept))
+            _package, _dot, kind = path.rpartition(".")
+            shutil.copy2(self.root + path, os.path.join(directory, kind))
+        status = self.run(["dpkg-query", "-s", name]).out
+        _write(os.path.join(directory, "control"), control_fields(status) + REBUILT_FIELD)
+        conffiles = [path for path in self._conffiles(name) if path in packed_paths]
+        if conffiles:
+            _write(os.path.join(directory, "conffiles"), "".join(path + "\n" for path in conffiles))
 
 
-def _lines(path):
+def _parse_fields(text):
+    # type: (str) -> Dict[str, str]
+    """Parse the control fields that dpkg-deb -f prints."""
+    fields = {}
+    for line in text.splitlines():
+        name, separator, value = line.partition(": ")
+        if separator:
+            fields[name] = value
+    return fields
+
+
+def _read_lines(path):
     # type: (str) -> List[str]
     with io.open(path, encoding="utf-8", errors="replace") as stream:
         return stream.read().splitlines()
@@ -216,45 +259,48 @@ def _lines(path):
 def control_fields(text):
     # type: (str) -> str
     """Convert the output of dpkg-query -s to a control file, without the installation's status fields."""
-    fields = re.split(r"\n(?=\S)", text.strip())
-    return "".join(field + "\n" for field in fields if field.split(":", 1)[0] not in LEFT_OUT_OF_CONTROL)
+    control = ""
+    for field in re.split(r"\n(?=\S)", text.strip()):  # an indented line continues its field
+        name, _colon, _value = field.partition(":")
+        if name not in LEFT_OUT_OF_CONTROL:
+            control += field + "\n"
+    return control
 
 
 def copy_tree(files, tree):
     # type: (List[Tuple[str, str]], str) -> None
-    """Copy files (path in the package, path on disk) below tree with owners, modes, times, symbolic and hard links.
-
-    A directory that is a symbolic link on this machine (/lib on a merged /usr) but has files below it is a directory in the package.
-    """
-    directories = {os.path.dirname(path) for path, _source in files}
-    linked = {}  # type: Dict[Tuple[int, int], str]
-    for path, source in files:
+    """Copy files (path in the package, path on disk) below tree with owners, modes, times, symbolic and hard links."""
+    directories = {os.path.dirname(path) for path, _location in files}
+    copy_by_inode = {}  # type: Dict[Tuple[int, int], str]
+    for path, location in files:
         copy = tree + path
         links.make_dirs(os.path.dirname(copy), 0o755)  # it may have been deleted together with a configuration file
-        found = os.stat(source) if path in directories else os.lstat(source)
-        inode = (found.st_dev, found.st_ino)
-        if inode in linked:
-            os.link(linked[inode], copy)
+        # A path with files below it is a directory in the package, even if it is a link here (/lib on a merged /usr).
+        status = os.stat(location) if path in directories else os.lstat(location)
+        inode = (status.st_dev, status.st_ino)
+        if inode in copy_by_inode:
+            os.link(copy_by_inode[inode], copy)
             continue
-        _copy_one(source, copy, found)
-        if stat.S_ISREG(found.st_mode) and found.st_nlink > 1:
-            linked[inode] = copy
+        _copy_entry(location, copy, status)
+        if stat.S_ISREG(status.st_mode) and status.st_nlink > 1:
+            copy_by_inode[inode] = copy
 
 
-def _copy_one(source, copy, found):
+def _copy_entry(location, copy, status):
     # type: (str, str, os.stat_result) -> None
-    if stat.S_ISLNK(found.st_mode):
-        os.symlink(os.readlink(source), copy)
-    elif stat.S_ISDIR(found.st_mode):
+    """Copy a link, a file, or a directory without its content, as the type in status says."""
+    if stat.S_ISLNK(status.st_mode):
+        os.symlink(os.readlink(location), copy)
+    elif stat.S_ISDIR(status.st_mode):
         os.mkdir(copy)
-    elif stat.S_ISREG(found.st_mode):
-        shutil.copyfile(source, copy)
+    elif stat.S_ISREG(status.st_mode):
+        shutil.copyfile(location, copy)
     else:
-        raise FleetError("{0} is neither a file nor a directory nor a link".format(source))
-    os.lchown(copy, found.st_uid, found.st_gid)
-    if not stat.S_ISLNK(found.st_mode):
-        os.chmod(copy, stat.S_IMODE(found.st_mode))
-        os.utime(copy, (found.st_atime, found.st_mtime))
+        raise FleetError("{0} is neither a file nor a directory nor a link".format(location))
+    os.lchown(copy, status.st_uid, status.st_gid)
+    if not stat.S_ISLNK(status.st_mode):
+        os.chmod(copy, stat.S_IMODE(status.st_mode))
+        os.utime(copy, (status.st_atime, status.st_mtime))
 
 
 def _write(path, text):

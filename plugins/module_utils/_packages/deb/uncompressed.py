@@ -20,8 +20,16 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-MAGIC, HEADER = b"!<arch>\n", 60
+# A package is an ar archive of debian-binary, control.tar.* and data.tar.*. Each member has a header of text fields.
+MAGIC = b"!<arch>\n"
+HEADER_BYTES = 60
+NAME_BYTES = 16
+SIZE_BYTES = 10
+TIME_OWNER_AND_MODE = slice(16, 48)
+SIZE = slice(48, 58)
+
 MIN_BYTES = 4 << 20
+"""A smaller package is not copied."""
 FREE_FACTOR = 20
 """Free space as a multiple of the package's size: the copy must not take what the installation needs."""
 
@@ -29,10 +37,13 @@ FREE_FACTOR = 20
 @contextlib.contextmanager
 def uncompressed(path, directory):
     # type: (str, str) -> Iterator[str]
-    """Yield the path of the copy in a temporary directory, or that of the package if there is no use or no space for one."""
+    """Yield the path of a copy in directory, which is removed afterwards.
+
+    Yield the package's own path if a copy is of no use, has no space, or fails.
+    """
     copy = os.path.join(directory, os.path.basename(path))
     try:
-        is_written = os.path.getsize(path) >= MIN_BYTES and _write(path, copy)
+        is_written = os.path.getsize(path) >= MIN_BYTES and _write_copy(path, copy)
     except (EnvironmentError, ValueError):
         is_written = False
     if not is_written:
@@ -43,40 +54,51 @@ def uncompressed(path, directory):
         shutil.rmtree(directory, ignore_errors=True)
 
 
-def _write(path, copy):
+def _write_copy(path, copy):
     # type: (str, str) -> bool
+    """Write the copy, and return whether that was possible."""
     with open(path, "rb") as source:
         if source.read(len(MAGIC)) != MAGIC:
             return False
-        start = MAGIC + _member(source) + _member(source)
-        header = source.read(HEADER)
-    size = os.path.getsize(path)
-    if (
-        not header.startswith(b"data.tar.") or len(start) + HEADER + _padded(header) < size
-    ):  # a signature covers the compressed form
+        debian_binary = _read_member(source)
+        control = _read_member(source)
+        data_header = source.read(HEADER_BYTES)
+    if not data_header.startswith(b"data.tar."):
         return False
+    before_data = MAGIC + debian_binary + control
+    data_offset = len(before_data) + HEADER_BYTES
+    package_size = os.path.getsize(path)
+    if data_offset + _padded_size(data_header) < package_size:  # a signature follows, which covers the compressed form
+        return False
+
     make_dir(os.path.dirname(copy))
     disk = os.statvfs(os.path.dirname(copy))
-    if disk.f_bavail * disk.f_frsize < FREE_FACTOR * size:
+    if disk.f_bavail * disk.f_frsize < FREE_FACTOR * package_size:
         return False
+
     with open(copy, "wb") as target:
-        target.write(start + header)
+        target.write(before_data + data_header)
         target.flush()
         if run_command(["sh", "-c", 'dpkg-deb --fsys-tarfile "$0" >> "$1"', path, copy]).rc != 0:
             return False
-        length = os.path.getsize(copy) - len(start) - HEADER
-        target.seek(len(start))
-        target.write(b"data.tar".ljust(16) + header[16:48] + str(length).ljust(10).encode("ascii"))
+        # The header gets the name and size of the uncompressed member.
+        data_size = os.path.getsize(copy) - data_offset
+        name_field = b"data.tar".ljust(NAME_BYTES)
+        size_field = str(data_size).ljust(SIZE_BYTES).encode("ascii")
+        target.seek(len(before_data))
+        target.write(name_field + data_header[TIME_OWNER_AND_MODE] + size_field)
     return True
 
 
-def _member(source):
+def _read_member(source):
     # type: (IO[bytes]) -> bytes
-    header = source.read(HEADER)
-    return header + source.read(_padded(header))
+    """Return the next member with its header."""
+    header = source.read(HEADER_BYTES)
+    return header + source.read(_padded_size(header))
 
 
-def _padded(header):
+def _padded_size(header):
     # type: (bytes) -> int
-    size = int(header[48:58])
+    """Return the bytes that follow a member's header, which ar pads to an even number."""
+    size = int(header[SIZE])
     return size + size % 2

@@ -25,32 +25,44 @@ class RpmConffiles(Conffiles):
 
     def listed(self, name):
         # type: (str) -> List[Conffile]
+        conffiles = []
         table = self._query(name, "[%{FILENAMES}\t%{FILEFLAGS}\t%{FILEDIGESTS}\t%{FILELINKTOS}\n]")
-        rows = [line.split("\t") for line in table.splitlines()]
-        return [
-            Conffile(path, self.root + path, LINK + link if link else digest)
-            for path, flags, digest, link in (row for row in rows if len(row) == 4)
-            if int(flags) & (rpm_file.CONFIG | rpm_file.GHOST) == rpm_file.CONFIG and (digest or link)
-        ]
+        for line in table.splitlines():
+            cells = line.split("\t")
+            if len(cells) != 4:
+                continue
+            path, flags, digest, link_target = cells
+            recorded = _digest_or_link(digest, link_target)
+            if rpm_file.is_packed_conffile(int(flags)) and recorded:
+                conffiles.append(Conffile(path, self.root + path, recorded))
+        return conffiles
 
     def is_tainted(self, name):
         # type: (str) -> bool
-        """rpmbuild always names the build host. Tainting packages name none, and have these constants of rpm_file."""
+        """Return whether the header is that of a tainting package."""
+        # rpmbuild always names the build host. Tainting packages name none, and have these constants of rpm_file.
         return self._query(name, "%{BUILDHOST} %{RPMVERSION} %{PAYLOADFLAGS}") == "(none) 4.8.0 1"
 
     def vendor_digests(self, name, packages):
         # type: (str, List[str]) -> List[Dict[str, str]]
-        found = []
-        for path in packages:
+        sources = []
+        for package in packages:
             try:
-                about = rpm_file.read_metadata(path)
+                metadata = rpm_file.read_metadata(package)
             except FleetError:  # a damaged package is no evidence
                 continue
-            rows = zip(about.paths, about.header.get("FILEDIGESTS", []), about.header.get("FILELINKTOS", []))
-            found.append({file: LINK + link if link else digest for file, digest, link in rows})
-        return found
+            header = metadata.header
+            rows = zip(metadata.paths, header.get("FILEDIGESTS", []), header.get("FILELINKTOS", []))
+            sources.append({path: _digest_or_link(digest, link_target) for path, digest, link_target in rows})
+        return sources
 
     def _query(self, name, query):
         # type: (str, str) -> str
         result = self.run(["rpm", "-q", "--qf", query, name])
         return to_native(result.out) if result.rc == 0 else ""
+
+
+def _digest_or_link(digest, link_target):
+    # type: (str, str) -> str
+    """Return the digest of a Conffile, or "" if rpm records neither."""
+    return LINK + link_target if link_target else digest

@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks a package's dependencies and file conflicts with rpm, without changing anything."""
+"""Checks a package's dependencies and file conflicts with rpm, without changing anything.
+
+rpm itself judges the relations, in a test installation of an empty package that has them. A failure that cannot be
+parsed is reported as unmet too. A dependency is met if it names one of the package's own files, which the empty one
+lacks, or if the node has it under SUSE's name. Another package that owns files of the new one is a conflict.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -27,15 +32,18 @@ NEEDED = re.compile(r"^\s+(\S+)(?: (.+))? is needed by (\(installed\) )?(\S+)$")
 CONFLICT = re.compile(r"^\s+(\S+)(?: .+?)? conflicts with (\(installed\) )?(\S+)$")
 OTHER_NAMES = {"shadow-utils": "shadow"}
 """SUSE's names for the dependencies that vendors declare with Red Hat's names."""
+NAMED_FILES = 3
+"""How many files a conflict names."""
 
 
 def obstacles(package, run):
     # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Dict[str, Any]
     """Return the part of node_install_info's result that is specific to rpm."""
-    present, policy = run(["rpm", "-q", package["name"]]), Policy(run)
+    installed = run(["rpm", "-q", package["name"]])
+    policy = Policy(run)
     return {
-        "status": ", ".join(present.out.split()) if present.rc == 0 else "",
-        "unmet": unmet(package, run) + shared(package, run),
+        "status": ", ".join(installed.out.split()) if installed.rc == 0 else "",
+        "unmet": unmet(package, run) + file_conflicts(package, run),
         "displaced": [],
         "diverted": [],
         "pins": policy.locks(package["name"], package["version"], package["arch"]),
@@ -48,57 +56,78 @@ def unmet(package, run):
     """Return the unmet relations, by testing an empty package that has them."""
     directory = tempfile.mkdtemp(prefix="dbfleet-")
     try:
-        path = os.path.join(directory, "question.rpm")
-        epoch, _colon, version = package["version"].rpartition(":")
-        version, _dash, release = version.rpartition("-")
-        header = dict(rpm_file.relation_tags(package["relations"]), NAME=package["name"], ARCH=package["arch"])
-        header.update(VERSION=version, RELEASE=release)
-        rpm_file.write(path, dict(header, EPOCH=[int(epoch)]) if epoch else header, [])
-        result = run(TEST + [path])
+        empty_package = os.path.join(directory, "question.rpm")
+        rpm_file.write(empty_package, _header_of(package), [])
+        result = run(TEST + [empty_package])
     finally:
         shutil.rmtree(directory)
-    text = result.out + result.err
-    found = [one for one in map(problem, text.splitlines()) if one]
-    if result.rc != 0 and not found:
-        found = [{"relation": "", "found": failure_text(result)}]
-    return [one for one in found if not _is_met(one["relation"].rpartition(" ")[2], package, run)]
+
+    problems = []
+    for line in (result.out + result.err).splitlines():
+        parsed = problem(line)
+        if parsed:
+            problems.append(parsed)
+    if result.rc != 0 and not problems:
+        problems = [{"relation": "", "found": failure_text(result)}]
+    return [parsed for parsed in problems if not _is_met(parsed["relation"], package, run)]
+
+
+def _header_of(package):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    """Return the tags of a package's name, version, architecture and relations."""
+    epoch, _colon, version_and_release = package["version"].rpartition(":")
+    version, _dash, release = version_and_release.rpartition("-")
+    header = rpm_file.relation_tags(package["relations"])
+    header.update(NAME=package["name"], ARCH=package["arch"], VERSION=version, RELEASE=release)
+    if epoch:
+        header["EPOCH"] = [int(epoch)]
+    return header
 
 
 def problem(line):
     # type: (str) -> Dict[str, str]
     """Parse a line about an unmet relation. Return {} for any other line."""
-    needed, conflict = NEEDED.match(line), CONFLICT.match(line)
+    needed = NEEDED.match(line)
     if needed:
-        wanted = " ".join(part for part in needed.groups()[:2] if part)
-        if needed.group(3):
-            return {
-                "relation": "",
-                "found": "{0} needs {1}, which the new version does not provide".format(needed.group(4), wanted),
-            }
-        return {"relation": "depends on " + needed.group(1), "found": "no installed package provides " + wanted}
+        name, constraint, is_needed_by_installed, needing_package = needed.groups()
+        requirement = name + " " + constraint if constraint else name
+        if is_needed_by_installed:
+            found = "{0} needs {1}, which the new version does not provide".format(needing_package, requirement)
+            return {"relation": "", "found": found}
+        return {"relation": "depends on " + name, "found": "no installed package provides " + requirement}
+
+    conflict = CONFLICT.match(line)
     if conflict:
-        other = conflict.group(3 if conflict.group(2) else 1)
+        name, is_declared_by_installed, declaring_package = conflict.groups()
+        other = declaring_package if is_declared_by_installed else name
         return {"relation": "conflicts with " + other, "found": "{0} is installed".format(other)}
     return {}
 
 
-def _is_met(name, package, run):
+def _is_met(relation, package, run):
     # type: (str, Dict[str, Any], Callable[[List[str]], Any]) -> bool
-    """Return whether the package's own files, or a package of another name, meet the dependency."""
-    return name in package["files"] or (
-        name in OTHER_NAMES and run(["rpm", "-q", "--whatprovides", OTHER_NAMES[name]]).rc == 0
-    )
+    """Return whether the package's own files, or a package of another name, meet a relation."""
+    _verb, _space, name = relation.rpartition(" ")
+    if name in package["files"]:
+        return True
+    return name in OTHER_NAMES and run(["rpm", "-q", "--whatprovides", OTHER_NAMES[name]]).rc == 0
 
 
-def shared(package, run):
+def file_conflicts(package, run):
     # type: (Dict[str, Any], Callable[[List[str]], Any]) -> List[Dict[str, str]]
-    """Return the other packages that own files of this one, which rpm does not overwrite."""
-    present = [path for path in package["files"] if os.path.isfile(path)]
-    names = set(run(["rpm", "-qf", "--qf", "%{NAME}\n"] + present).out.splitlines()) if present else set()
-    others = sorted(name for name in names if name != package["name"] and " " not in name)
-    held = [(name, sorted(set(run(["rpm", "-ql", name]).out.splitlines()) & set(present))) for name in others]
-    return [
-        {"relation": "conflicts with " + name, "found": "{0} has {1}".format(name, ", ".join(files[:3]))}
-        for name, files in held
-        if files
-    ]
+    """Return a conflict with each other package that owns files of this one, which rpm does not overwrite."""
+    existing = [path for path in package["files"] if os.path.isfile(path)]
+    if not existing:
+        return []
+    conflicts = []
+    owners = run(["rpm", "-qf", "--qf", "%{NAME}\n"] + existing).out.splitlines()
+    for owner in sorted(set(owners)):
+        # For a file without an owner, rpm prints a sentence.
+        if owner == package["name"] or " " in owner:
+            continue
+        owned = run(["rpm", "-ql", owner]).out.splitlines()
+        shared = sorted(set(owned) & set(existing))
+        if shared:
+            found = "{0} has {1}".format(owner, ", ".join(shared[:NAMED_FILES]))
+            conflicts.append({"relation": "conflicts with " + owner, "found": found})
+    return conflicts

@@ -11,6 +11,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import hashlib
 import io
 import os
@@ -22,6 +23,7 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._host.store import read_json
 from ..installed import RPM_VERSION
 from ..layout import DIRECTORY, FILE, LINK, Change, kind_of
+from ..order import without_epoch
 from ..package_manager import Fields, Installed, PackageManager
 from . import rpm_file
 from .conffiles import RpmConffiles
@@ -39,6 +41,8 @@ UNSIGNED = ["--nodigest", "--nosignature"]
 FAILED_SCRIPT = re.compile(r"^.*scriptlet failed.*$", re.MULTILINE)
 """rpm reports a failed post-installation script with this line and exit code 0."""
 
+_VersionRecord = collections.namedtuple("_VersionRecord", ["installed_at", "version"])
+
 
 class Rpm(PackageManager):
     """The package manager of Red Hat and SUSE systems."""
@@ -48,14 +52,17 @@ class Rpm(PackageManager):
     @staticmethod
     def locked(text):
         # type: (str) -> bool
-        """Recent versions wait by themselves."""
+        """Return whether the output has rpm's lock message. Recent versions wait by themselves."""
         return "transaction lock" in text
 
     def installed(self, name):
         # type: (str) -> Installed
-        """A failed script of the old package leaves both versions in the database. The files belong to the new one."""
-        present = self._versions(name)
-        return Installed(present[-1] if present else "", len(present) < 2)
+        """Return the version that was installed last. It is intact if no other one is on record."""
+        versions = self._versions(name)
+        if not versions:
+            return Installed("", intact=True)
+        # A failed script of the old package leaves both versions in the database. The files belong to the new one.
+        return Installed(versions[-1], intact=len(versions) == 1)
 
     def conffiles(self, root=""):
         # type: (str) -> RpmConffiles
@@ -64,88 +71,107 @@ class Rpm(PackageManager):
 
     def fields(self, path):
         # type: (str) -> Fields
-        about = rpm_file.read_metadata(path)
-        return Fields(about.name, about.version)
+        """Return the name and version in a package file."""
+        metadata = rpm_file.read_metadata(path)
+        return Fields(metadata.name, metadata.version)
 
     def changed_at(self, name):
         # type: (str) -> float
         """Return the Unix time of the installation, or 0.0 if the package is not installed."""
-        reported = self._query("%{INSTALLTIME}\n", name)
-        return max([float(line) for line in reported if line.isdigit()] or [0.0])
+        times = [float(line) for line in self._query("%{INSTALLTIME}\n", name) if line.isdigit()]
+        return max(times) if times else 0.0
 
     def brought(self, name, path):
         # type: (str, str) -> bool
-        """Return whether a file's content is that of a packaged file. In FIPS mode, files with MD5 digests count as edited."""
+        """Return whether a file has the content of any file of an installed package."""
         with io.open(path, "rb") as source:
             content = source.read()
-        known = self._query("[%{FILEDIGESTS}\n]", name)
+        digests = self._query("[%{FILEDIGESTS}\n]", name)
         try:
-            return hashlib.sha256(content).hexdigest() in known or hashlib.md5(content).hexdigest() in known
-        except ValueError:
+            return hashlib.sha256(content).hexdigest() in digests or hashlib.md5(content).hexdigest() in digests
+        except ValueError:  # in FIPS mode, files with MD5 digests count as edited
             return False
 
     def changed_paths(self, name):
         # type: (str) -> List[Change]
-        rows = [
-            to_native(line).split("\t")
-            for line in self._query("[%{FILENAMES}\t%{FILEMODES}\t%{FILEFLAGS}\t%{FILELINKTOS}\n]", name)
-        ]
         changes = []
-        for path, mode, flags, target in (row for row in rows if len(row) == 4):
-            change = Change(
-                path,
-                LINK if target else DIRECTORY if stat.S_ISDIR(int(mode) & 0xFFFF) else FILE,
-                kind_of(self.root + path),
-            )
-            if (
-                not change.found
-                or int(flags) & rpm_file.GHOST
-                or (int(flags) & rpm_file.CONFIG and change.packaged == FILE)
-            ):
+        for line in self._query("[%{FILENAMES}\t%{FILEMODES}\t%{FILEFLAGS}\t%{FILELINKTOS}\n]", name):
+            cells = to_native(line).split("\t")
+            if len(cells) != 4:
                 continue
-            if change.found != change.packaged or (target and os.readlink(self.root + path) != target):
+            path, mode, flags, link_target = cells
+            location = self.root + path
+            change = Change(path, packaged=_packaged_kind(mode, link_target), found=kind_of(location))
+            if not change.found or int(flags) & rpm_file.GHOST:
+                continue
+            if int(flags) & rpm_file.CONFIG and change.packaged == FILE:
+                continue
+            has_other_type = change.found != change.packaged
+            if has_other_type or (link_target and os.readlink(location) != link_target):
                 changes.append(change)
         return changes
 
     def install(self, *paths):
         # type: (*str) -> None
-        """Install the files."""
+        """Install the files. Raises FleetError also if only a script of theirs fails."""
         names = [self.fields(path).name for path in paths]
-        is_rebuilt = all(read_json(path + ".json").get("source") == "rebuilt" for path in paths)
-        # rpm fails on a directory in place of a link.
-        excluded = [
-            "--excludepath=" + one.path for name in names for one in self.changed_paths(name) if one.found == DIRECTORY
-        ]
+        argv = list(INSTALL)
+        if all(read_json(path + ".json").get("source") == "rebuilt" for path in paths):
+            argv += UNSIGNED
+        for name in names:
+            for change in self.changed_paths(name):
+                if change.found == DIRECTORY:  # rpm fails on a directory in place of a link
+                    argv.append("--excludepath=" + change.path)
+        argv += list(paths)
+
         with self._changing(names):
             for name in names:
                 self._remove_stale_versions(name)
-            text = self._change(INSTALL + (UNSIGNED if is_rebuilt else []) + excluded + list(paths), "install", paths)
-        failed = FAILED_SCRIPT.search(text)
-        if failed:
-            raise self._failure("installed {0}, but {1}".format(" and ".join(paths), failed.group(0).strip()), text)
+            output = self._change(argv, "install", paths)
+        failed_script = FAILED_SCRIPT.search(output)
+        if failed_script:
+            problem = "installed {0}, but {1}".format(" and ".join(paths), failed_script.group(0).strip())
+            raise self._failure(problem, output)
 
     def remove(self, names):
         # type: (List[str]) -> None
         """Remove the packages if they are installed."""
-        present = [name for name in names if self._versions(name)]
-        if present:
-            with self._changing(present):
-                self._change(["rpm", "-e"] + present, "remove", present)
+        installed_names = [name for name in names if self._versions(name)]
+        if installed_names:
+            with self._changing(installed_names):
+                self._change(["rpm", "-e"] + installed_names, "remove", installed_names)
 
     def _remove_stale_versions(self, name):
         # type: (str) -> None
         """Remove stale versions from the database; the files on disk belong to the last one."""
-        others = ["{0}-{1}".format(name, version.rpartition(":")[2]) for version in self._versions(name)[:-1]]
-        if others:
-            self._change(["rpm", "-e", "--justdb", "--noscripts", "--nodeps"] + others, "forget", others)
+        stale = ["{0}-{1}".format(name, without_epoch(version)) for version in self._versions(name)[:-1]]
+        if stale:
+            self._change(["rpm", "-e", "--justdb", "--noscripts", "--nodeps"] + stale, "forget", stale)
 
     def _versions(self, name):
         # type: (str) -> List[str]
         """Return the versions on record, in the order of their installation."""
-        rows = [line.split("\t") for line in self._query("%{INSTALLTIME}\t" + RPM_VERSION + "\n", name)]
-        return [row[1] for row in sorted(rows, key=lambda row: int(row[0]))]
+        records = []
+        for line in self._query("%{INSTALLTIME}\t" + RPM_VERSION + "\n", name):
+            time, version = line.split("\t")
+            records.append(_VersionRecord(int(time), version))
+        records.sort(key=lambda record: record.installed_at)
+        return [record.version for record in records]
 
     def _query(self, query, name):
         # type: (str, str) -> List[str]
+        """Return the lines that rpm prints for a query format, or none if the package is not installed."""
         result = self._run(["rpm", "-q", "--qf", query, name])
-        return result.out.splitlines() if result.rc == 0 else []
+        if result.rc != 0:
+            return []
+        return result.out.splitlines()
+
+
+def _packaged_kind(mode, link_target):
+    # type: (str, str) -> str
+    """Return the type of a path, given its FILEMODES and FILELINKTOS as rpm prints them."""
+    if link_target:
+        return LINK
+    if stat.S_ISDIR(int(mode) & rpm_file.MODE_BITS):
+        return DIRECTORY
+    return FILE

@@ -4,7 +4,11 @@
 
 """Reads the rules of a node's rpm, dnf, yum and zypper that concern an installation.
 
-rpm is called directly and knows only its own, so those of the others are applied here.
+rpm is called directly and knows only its own rules, so those of the others are read from their files and applied here:
+required signatures, and the versionlock plugin. A package is refused if it lacks a required signature, if it is a file
+with MD5 digests on a node in FIPS mode, or if rpm's own test installation fails. A lock only yields a message.
+
+A setting that no file has counts as off. Other plugins, excludes and zypper's locks are not read.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -38,40 +42,39 @@ GOOD_SIGNATURE = re.compile(r"(?mi)^.*\bsignature\b.*: OK\b")
 REMEDY = (
     "use a signed package and import its key (rpm --import KEY), or sign it with a key that the node trusts (rpmsign)"
 )
+SECTION = re.compile(r"\s*\[([^\]]+)\]")
+SETTING = re.compile(r"\s*(\w+)\s*[=:]\s*(.*?)\s*(?:\s[#;].*)?$")
+EXCLUDE = "!"
+"""Begins a versionlock entry that forbids versions. Any other entry allows only its versions."""
 
 
 class Policy(object):
-    """root prefixes the paths of configuration files in tests."""
+    """A node's rules for packages. root prefixes the paths of configuration files in tests."""
 
     def __init__(self, run, root=""):
         # type: (Callable[[List[str]], Any], str) -> None
         self._run = run
         self._root = root
-        self._main_file = next((path for path in MAIN_FILES if os.path.exists(root + path)), MAIN_FILES[0])
+        existing = [path for path in MAIN_FILES if os.path.exists(root + path)]
+        self._main_file = existing[0] if existing else MAIN_FILES[0]
 
     def refused(self):
         # type: () -> Dict[str, str]
-        """Return the rule against each of the traits of a package file (rpm_file.traits) that the node refuses."""
+        """Return the rule against each of the traits of a package file (rpm_file.traits) that the node refuses.
+
+        Of several rules against one trait, the last below is named.
+        """
+        rules = {}
         level = self._run(["rpm", "--eval", "%{?_pkgverify_level}"]).out.strip()
-        rules = [
-            (rpm_file.UNSIGNED, "%_pkgverify_level is " + level, level in ("all", "signature")),
-            (
-                rpm_file.UNSIGNED,
-                "localpkg_gpgcheck is on in " + self._main_file,
-                _is_on(self._main().get("localpkg_gpgcheck")),
-            ),
-            (
-                rpm_file.UNSIGNED,
-                "pkg_gpgcheck is on in zypp.conf",
-                _is_on(self._main("/etc/zypp/zypp.conf").get("pkg_gpgcheck")),
-            ),
-            (
-                rpm_file.MD5,
-                "the node is in FIPS mode",
-                read_text(self._root + "/proc/sys/crypto/fips_enabled").strip() == "1",
-            ),
-        ]
-        return {trait: rule for trait, rule, applies in rules if applies}
+        if level in ("all", "signature"):
+            rules[rpm_file.UNSIGNED] = "%_pkgverify_level is " + level
+        if _is_on(self._main_section(self._main_file).get("localpkg_gpgcheck")):
+            rules[rpm_file.UNSIGNED] = "localpkg_gpgcheck is on in " + self._main_file
+        if _is_on(self._main_section("/etc/zypp/zypp.conf").get("pkg_gpgcheck")):
+            rules[rpm_file.UNSIGNED] = "pkg_gpgcheck is on in zypp.conf"
+        if read_text(self._root + "/proc/sys/crypto/fips_enabled").strip() == "1":
+            rules[rpm_file.MD5] = "the node is in FIPS mode"
+        return rules
 
     def require_file(self, path):
         # type: (str) -> None
@@ -81,53 +84,52 @@ class Policy(object):
             raise FleetError(
                 "its files have MD5 digests, and " + refused[rpm_file.MD5], remedy="use a package with SHA-256 digests"
             )
-        self._require_signature(path, refused.get(rpm_file.UNSIGNED))
+        if rpm_file.UNSIGNED in refused:
+            self._require_signature(path, refused[rpm_file.UNSIGNED])
         self._require_accepted(path)
 
     def require_download(self, path, repositories):
         # type: (str, List[str]) -> None
-        """The same for a package from these repositories. Download commands skip gpgcheck; zypper has applied its own."""
+        """Raise FleetError if the node refuses a package that was downloaded from one of these repositories."""
+        # Download commands skip gpgcheck; zypper has applied its own.
         sections = self._repositories()
-        found = [(name, sections.get(name, {})) for name in repositories or ["main"]]
-        default = self._main().get("pkg_gpgcheck", self._main().get("gpgcheck"))
-        checked = [name for name, one in found if _is_on(one.get("pkg_gpgcheck", one.get("gpgcheck", default)))]
-        self._require_signature(path, "gpgcheck is on for {0}".format(checked[0]) if checked else None)
+        default = _gpgcheck_of(self._main_section(self._main_file), default=None)
+        for name in repositories or ["main"]:
+            if _is_on(_gpgcheck_of(sections.get(name, {}), default)):
+                self._require_signature(path, "gpgcheck is on for {0}".format(name))
+                break
         self._require_accepted(path)
 
     def locks(self, name, version, arch):
         # type: (str, str, str) -> List[str]
-        """Return how the versionlock plugin opposes a version."""
-        epoch, _colon, bare = version.rpartition(":")
-        forms = ["{0}-{1}:{2}.{3}", "{1}:{0}-{2}.{3}", "{0}-{2}.{3}", "{0}-{2}"]
-        spellings = [form.format(name, epoch or 0, bare, arch) for form in forms]
-        own = re.compile(r"!?(?:\d+:)?{0}-[\d*]".format(re.escape(name)))
+        """Return how the versionlock plugin opposes a version: at most one message."""
+        spellings = _lock_spellings(name, version, arch)
         for path in self._lock_lists():
-            entries = [line.strip() for line in read_text(self._root + path).splitlines() if own.match(line.strip())]
-            entries = [one for one in entries if MARK + one not in read_text(self._root + path)]
-            matching = [one for one in entries if fnmatch.filter(spellings, one.lstrip("!"))]
-            against = [one for one in matching if one[0] == "!"] or (
-                [] if matching else [one for one in entries if one[0] != "!"]
-            )
-            if against:
-                return ["{0} has the entry {1}, so the next distro-sync would replace it".format(path, against[0])]
+            entries = _operators_lock_entries(read_text(self._root + path), name)
+            opposing = _opposing_entries(entries, spellings)
+            if opposing:
+                return ["{0} has the entry {1}, so the next distro-sync would replace it".format(path, opposing[0])]
         return []
 
     def _lock_lists(self):
         # type: () -> List[str]
-        plugins = [(directory, self._main(directory + "/versionlock.conf")) for directory in LOCK_PLUGINS]
-        return [
-            one.get("locklist", directory + "/versionlock.list")
-            for directory, one in plugins
-            if _is_on(one.get("enabled"))
-        ]
+        """Return the path of the list of each enabled versionlock plugin."""
+        paths = []
+        for directory in LOCK_PLUGINS:
+            settings = self._main_section(directory + "/versionlock.conf")
+            if _is_on(settings.get("enabled")):
+                paths.append(settings.get("locklist", directory + "/versionlock.list"))
+        return paths
 
     def _require_signature(self, path, rule):
-        # type: (str, Optional[str]) -> None
-        result = self._run(["rpm", "-Kv", path]) if rule else None
-        if result and (result.rc != 0 or not GOOD_SIGNATURE.search(result.out)):
-            problem = "is signed with a key that rpm lacks" if "NOKEY" in result.out else "has no valid signature"
-            remedy = rpm_remedy(result.out, self._run) or REMEDY
-            raise FleetError("it {0}, and {1}".format(problem, rule), remedy=remedy, reason="package-refused")
+        # type: (str, str) -> None
+        """Raise FleetError, which names the rule, unless a package has a valid signature by a key that rpm has."""
+        result = self._run(["rpm", "-Kv", path])
+        if result.rc == 0 and GOOD_SIGNATURE.search(result.out):
+            return
+        problem = "is signed with a key that rpm lacks" if "NOKEY" in result.out else "has no valid signature"
+        remedy = rpm_remedy(result.out, self._run) or REMEDY
+        raise FleetError("it {0}, and {1}".format(problem, rule), remedy=remedy, reason="package-refused")
 
     def _require_accepted(self, path):
         # type: (str) -> None
@@ -136,17 +138,21 @@ class Policy(object):
         if result.rc != 0:
             raise FleetError("rpm refuses it: " + failure_text(result), remedy=REMEDY, reason="package-refused")
 
-    def _main(self, path=None):
-        # type: (Optional[str]) -> Dict[str, str]
-        return _sections(self._root + (path or self._main_file)).get("main", {})
+    def _main_section(self, path):
+        # type: (str) -> Dict[str, str]
+        """Return the settings in [main] of a configuration file."""
+        return _read_sections(self._root + path).get("main", {})
 
     def _repositories(self):
         # type: () -> Dict[str, Dict[str, str]]
-        found = _sections(self._root + self._main_file)
-        for directory in re.split(r"[,\s]+", self._main().get("reposdir", REPOSITORIES)):
+        """Return the sections of the main file and of all repository files. The first of each name counts."""
+        sections = _read_sections(self._root + self._main_file)
+        directories = self._main_section(self._main_file).get("reposdir", REPOSITORIES)
+        for directory in re.split(r"[,\s]+", directories):
             for path in sorted(glob.glob(self._root + directory + "/*.repo")):
-                found = dict(_sections(path), **found)
-        return found
+                for name, settings in _read_sections(path).items():
+                    sections.setdefault(name, settings)
+        return sections
 
 
 def _is_on(value):
@@ -154,16 +160,55 @@ def _is_on(value):
     return (value or "").lower() in ("1", "true", "yes", "on")
 
 
-def _sections(path):
+def _gpgcheck_of(settings, default):
+    # type: (Dict[str, str], Optional[str]) -> Optional[str]
+    """Return a section's setting for the signatures of packages, under either of its names."""
+    if "pkg_gpgcheck" in settings:
+        return settings["pkg_gpgcheck"]
+    return settings.get("gpgcheck", default)
+
+
+def _lock_spellings(name, version, arch):
+    # type: (str, str, str) -> List[str]
+    """Return the forms in which a versionlock entry can name a package."""
+    epoch, _colon, bare_version = version.rpartition(":")
+    forms = [
+        "{name}-{epoch}:{version}.{arch}",
+        "{epoch}:{name}-{version}.{arch}",
+        "{name}-{version}.{arch}",
+        "{name}-{version}",
+    ]
+    return [form.format(name=name, epoch=epoch or 0, version=bare_version, arch=arch) for form in forms]
+
+
+def _operators_lock_entries(text, name):
+    # type: (str, str) -> List[str]
+    """Return a versionlock list's entries for a package, except those that this collection wrote."""
+    names_package = re.compile(r"!?(?:\d+:)?{0}-[\d*]".format(re.escape(name)))
+    lines = [line.strip() for line in text.splitlines()]
+    return [line for line in lines if names_package.match(line) and MARK + line not in text]
+
+
+def _opposing_entries(entries, spellings):
+    # type: (List[str], List[str]) -> List[str]
+    """Return the entries that exclude a version or, if none names it, those that lock the package to others."""
+    matching = [entry for entry in entries if fnmatch.filter(spellings, entry.lstrip(EXCLUDE))]
+    if matching:
+        return [entry for entry in matching if entry.startswith(EXCLUDE)]
+    return [entry for entry in entries if not entry.startswith(EXCLUDE)]
+
+
+def _read_sections(path):
     # type: (str) -> Dict[str, Dict[str, str]]
     """Read an INI file. ConfigParser raises errors where dnf does not, and an error would hide a rule."""
-    found, current = {}, {}  # type: Dict[str, Dict[str, str]], Dict[str, str]
+    sections = {}  # type: Dict[str, Dict[str, str]]
+    current = {}  # type: Dict[str, str]
     for line in read_text(path).splitlines():
-        header, setting = re.match(r"\s*\[([^\]]+)\]", line), re.match(
-            r"\s*(\w+)\s*[=:]\s*(.*?)\s*(?:\s[#;].*)?$", line
-        )
-        if header:
-            current = found.setdefault(header.group(1), {})
+        section = SECTION.match(line)
+        setting = SETTING.match(line)
+        if section:
+            current = sections.setdefault(section.group(1), {})
         elif setting:
-            current[setting.group(1).lower()] = setting.group(2)
-    return found
+            name, value = setting.groups()
+            current[name.lower()] = value
+    return sections

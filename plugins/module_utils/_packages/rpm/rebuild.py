@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import fnmatch
 import glob
 import hashlib
@@ -22,7 +23,7 @@ from ..._host import links
 from ..._host.command import PATH, run_command
 from .. import installed
 from ..layout import DIRECTORY, LINK, kind_of
-from ..order import newest_first
+from ..order import newest_first, without_epoch
 from ..package_manager import DISPENSABLE
 from . import rpm_file
 from .conffiles import RpmConffiles
@@ -35,8 +36,17 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 CACHES = ("/var/cache/dnf", "/var/cache/yum", "/var/cache/zypp/packages")
 NONE = "(none)"
+"""What rpm prints for a missing tag."""
+NAMED_FILES = 5
+"""How many missing files an error names."""
 COPIED = ("NAME", "VERSION", "RELEASE", "ARCH", "SUMMARY", "DESCRIPTION", "VENDOR", "LICENSE", "GROUP", "URL")
 """The header tags that a rebuilt package inherits."""
+LISTINGS = (
+    ["dnf", "-q", "repoquery", "--qf", "%{name}.%{arch} %{version}-%{release} %{repoid}\n"],
+    ["repoquery", "-q", "--show-duplicates", "--qf", "%{name}.%{arch} %{version}-%{release} %{repoid}"],
+    ["yum", "-q", "list", "available", "--showduplicates"],
+    ["zypper", "-q", "-n", "search", "--details", "--match-exact", "--type=package"],
+)
 DOWNLOADS = (
     # dnf and yum need their download plugins.
     ["dnf", "-q", "download", "--destdir={directory}", "{package}"],
@@ -46,12 +56,18 @@ DOWNLOADS = (
     ["zypper", "-q", "-n", "--pkg-cache-dir={directory}", "download", "{name}={version}"],
 )
 
+Available = collections.namedtuple("Available", ["version", "repository"])
+"""A version in a repository, without its epoch. repository: its id, or "" if that is not known."""
+
+Recorded = collections.namedtuple("Recorded", ["mode", "link_target"])
+"""A link or a directory in rpm's database. link_target: "" for a directory."""
+
 
 class Rpms(object):
     """The rpm format for staging. root prefixes installed paths in tests."""
 
     ending = ".rpm"
-    fresh = "refresh the node's package lists (yum makecache, or zypper refresh)"
+    refresh_advice = "refresh the node's package lists (yum makecache, or zypper refresh)"
 
     def __init__(self, run=run_command, root="", caches=CACHES):
         # type: (Callable[[List[str]], Any], str, Tuple[str, ...]) -> None
@@ -67,37 +83,39 @@ class Rpms(object):
     def fields(self, path):
         # type: (str) -> Dict[str, str]
         """Return name, version and arch of a package."""
-        about = rpm_file.read_metadata(path)
-        return {"name": about.name, "version": about.version, "arch": about.arch}
+        metadata = rpm_file.read_metadata(path)
+        return {"name": metadata.name, "version": metadata.version, "arch": metadata.arch}
 
     def file_name(self, record):
         # type: (Dict[str, Any]) -> str
         """Return the conventional file name, which omits the epoch."""
-        return "{0}-{1}.{2}.rpm".format(record["name"], record["version"].rpartition(":")[2], record["arch"])
+        return "{0}-{1}.{2}.rpm".format(record["name"], without_epoch(record["version"]), record["arch"])
 
     def members(self, path):
         # type: (str) -> Dict[str, str]
-        """Return the SHA-256 of each regular file, by path. The last of several hard links carries the content."""
-        found = {}  # type: Dict[str, str]
-        linked = {}  # type: Dict[int, List[str]]
+        """Return the SHA-256 of each regular file, by path."""
+        digests = {}  # type: Dict[str, str]
+        hard_links = {}  # type: Dict[int, List[str]]
         for entry in self._entries(path):
             if not stat.S_ISREG(entry.mode):
                 continue
-            names = linked.setdefault(entry.inode, []) if entry.links > 1 else []
-            names.append(entry.path)
-            digest = hashlib.sha256()
-            for data in iter(lambda: entry.content.read(rpm_file.CHUNK), b""):  # noqa: B023 (read at once)
-                digest.update(data)
-            found.update(dict.fromkeys(names, digest.hexdigest()))
-        return found
+            digest = _digest_of(entry.content)
+            digests[entry.path] = digest
+            if entry.links > 1:  # the last of several hard links carries the content
+                hard_links.setdefault(entry.inode, []).append(entry.path)
+                for linked_path in hard_links[entry.inode]:
+                    digests[linked_path] = digest
+        return digests
 
     def unpack(self, path, directory):
         # type: (str, str) -> None
         """Unpack a package's files below a directory, with root as their owner."""
         for entry in self._entries(path):
             target = directory + entry.path
-            above = target if stat.S_ISDIR(entry.mode) else os.path.dirname(target)
-            links.make_dirs(above, 0o755)
+            if stat.S_ISDIR(entry.mode):
+                links.make_dirs(target, 0o755)
+                continue
+            links.make_dirs(os.path.dirname(target), 0o755)
             if stat.S_ISLNK(entry.mode):
                 os.symlink(entry.content.read(), target)
             elif stat.S_ISREG(entry.mode):
@@ -113,13 +131,15 @@ class Rpms(object):
     def describe(self, path):
         # type: (str) -> Dict[str, Any]
         """Return installed_size in bytes, relations, files and conffiles."""
-        about = rpm_file.read_metadata(path)
-        wanted = (entry for entry in self._entries(path) if entry.path in about.conffiles)
-        texts = {entry.path: entry.content.read().decode("utf-8", "replace") for entry in wanted}
+        metadata = rpm_file.read_metadata(path)
+        texts = {}
+        for entry in self._entries(path):
+            if entry.path in metadata.conffiles:
+                texts[entry.path] = entry.content.read().decode("utf-8", "replace")
         return {
-            "installed_size": about.installed_size,
-            "relations": about.relations,
-            "files": about.files,
+            "installed_size": metadata.installed_size,
+            "relations": metadata.relations,
+            "files": metadata.files,
             "conffiles": texts,
         }
 
@@ -130,209 +150,259 @@ class Rpms(object):
         process = subprocess.Popen(  # pylint: disable=ansible-bad-function
             ["rpm2cpio", path], stdout=subprocess.PIPE, stderr=subprocess.PIPE, env={"PATH": PATH, "LC_ALL": "C"}
         )
-        broken = ""
-        found = rpm_file.entries(process.stdout)
+        read_error = ""
+        entries = rpm_file.entries(process.stdout)
         try:
-            entry = next(found, None)
+            entry = next(entries, None)
             while entry:
                 yield entry
-                entry = next(found, None)
+                entry = next(entries, None)
         except ValueError as error:
-            broken = str(error)
-        message = process.communicate()[1].decode("utf-8", "replace")
-        if process.returncode != 0 or broken:
-            raise FleetError("{0} cannot be read completely: {1}".format(path, message.strip() or broken))
+            read_error = str(error)
+        _output, error_output = process.communicate()
+        if process.returncode != 0 or read_error:
+            reason = error_output.decode("utf-8", "replace").strip() or read_error
+            raise FleetError("{0} cannot be read completely: {1}".format(path, reason))
 
     # Cache and repositories
 
     def cached(self, name):
         # type: (str) -> List[str]
         """Return the package's files in the yum, dnf or zypper cache, which is usually empty."""
-        found = [
-            os.path.join(directory, one)
-            for top in self._caches
-            for directory, _directories, files in os.walk(top)
-            for one in files
-        ]
-        return sorted(
-            (path for path in found if fnmatch.fnmatch(os.path.basename(path), name + "-[0-9]*.rpm")), reverse=True
-        )
+        paths = []
+        for cache in self._caches:
+            for directory, _subdirectories, file_names in os.walk(cache):
+                for file_name in fnmatch.filter(file_names, name + "-[0-9]*.rpm"):
+                    paths.append(os.path.join(directory, file_name))
+        return sorted(paths, reverse=True)
 
     def available(self, name):
         # type: (str) -> List[str]
         """Return the versions in the node's repositories, newest first."""
-        return newest_first([version for version, _repository in self._listed(name)], "rpm")
+        return newest_first([available.version for available in self._list_available(name)], "rpm")
 
-    def _listed(self, name):
-        # type: (str) -> List[Tuple[str, str]]
-        """Return each version with its repository, using the first available tool."""
-        for argv in (
-            ["dnf", "-q", "repoquery", "--qf", "%{name}.%{arch} %{version}-%{release} %{repoid}\n", name],
-            ["repoquery", "-q", "--show-duplicates", "--qf", "%{name}.%{arch} %{version}-%{release} %{repoid}", name],
-            ["yum", "-q", "list", "available", "--showduplicates", name],
-            ["zypper", "-q", "-n", "search", "--details", "--match-exact", "--type=package", name],
-        ):
-            result = self.run(argv)
-            if result.rc != 127:
+    def _list_available(self, name):
+        # type: (str) -> List[Available]
+        """Return each version with its repository, using the first tool that the node has."""
+        for command in LISTINGS:
+            result = self.run(command + [name])
+            if result.rc != installed.COMMAND_NOT_FOUND:
                 return versions(result.out, name)
         return []
 
     def download(self, name, version, directory):
         # type: (str, str, str) -> str
-        """Download a version and return its path."""
-        why = "dnf, yum and zypper are all missing"
-        names = {"directory": directory, "name": name, "version": version, "package": "{0}-{1}".format(name, version)}
-        for argv in DOWNLOADS:
-            result = self.run([word.format(**names) for word in argv])
-            found = [
-                path
-                for top in (directory, directory + "/*", directory + "/*/*")
-                for path in glob.glob(os.path.join(top, name + "-*.rpm"))
-            ]
-            if result.rc == 0 and len(found) == 1:
-                self.policy.require_download(
-                    found[0], [source for one, source in self._listed(name) if one == version and source]
-                )
-                return found[0]
-            if result.rc != 127:
-                why = "{0}: {1}".format(argv[0], (result.err or result.out).strip())
-        raise FleetError("{0} {1} could not be downloaded: {2}".format(name, version, why))
+        """Download a version with the first tool that succeeds, apply the node's rules, and return its path."""
+        last_error = "dnf, yum and zypper are all missing"
+        values = {"directory": directory, "name": name, "version": version, "package": "{0}-{1}".format(name, version)}
+        for command in DOWNLOADS:
+            result = self.run([word.format(**values) for word in command])
+            downloaded = _packages_below(directory, name)
+            if result.rc == 0 and len(downloaded) == 1:
+                self.policy.require_download(downloaded[0], self._repositories_of(name, version))
+                return downloaded[0]
+            if result.rc != installed.COMMAND_NOT_FOUND:
+                last_error = "{0}: {1}".format(command[0], (result.err or result.out).strip())
+        raise FleetError("{0} {1} could not be downloaded: {2}".format(name, version, last_error))
+
+    def _repositories_of(self, name, version):
+        # type: (str, str) -> List[str]
+        """Return the repositories that are known to have a version."""
+        repositories = []
+        for available in self._list_available(name):
+            if available.version == version and available.repository:
+                repositories.append(available.repository)
+        return repositories
 
     # Rebuilding
 
     def installed(self, name):
         # type: (str) -> Dict[str, Any]
         """Return name, version and arch of a fully installed package."""
-        found = installed.rpm_package(name, self.run)
-        if not found or not found["installed"]:
+        package = installed.rpm_package(name, self.run)
+        if not package or not package["installed"]:
             raise FleetError("rpm reports it as not installed")
-        return found
+        return package
 
     def files(self, name):
         # type: (str) -> List[Tuple[str, str]]
-        """Return the package path and the disk path of each installed file that exists."""
-        others = self._links_and_directories(name)
-        listed = [(one.path, one.flags) for one in self._rows(name) if one.path not in others]
-        missing = [(path, flags) for path, flags in listed if not os.path.lexists(self.root + path)]
-        lost = [
-            path
-            for path, flags in missing
-            if not flags & (rpm_file.CONFIG | rpm_file.GHOST) and not path.startswith(DISPENSABLE)
-        ]
+        """Return the package path and the disk path of each installed file that exists, except ghosts.
+
+        Raises FleetError if a regular file is missing that is neither a configuration file nor dispensable.
+        """
+        links_and_directories = self._links_and_directories(name)
+        present = []
+        lost = []
+        for file in self._file_records(name):
+            if file.path in links_and_directories or file.flags & rpm_file.GHOST:
+                continue
+            location = self.root + file.path
+            is_conffile = file.flags & rpm_file.CONFIG
+            if not os.path.lexists(location):
+                if not is_conffile and not file.path.startswith(DISPENSABLE):
+                    lost.append(file.path)
+                continue
+            if not is_conffile and os.path.islink(location) and os.path.isfile(location):
+                location = os.path.realpath(location)  # a link in place of a file is packed as that file
+            present.append((file.path, location))
         if lost:
-            raise FleetError("installed files are missing: {0}".format(", ".join(lost[:5])))
-        present = [path for path, flags in listed if (path, flags) not in missing and not flags & rpm_file.GHOST]
-        present += [path for path in others if kind_of(self.root + path) in (LINK, DIRECTORY)]
-        linked = {
-            path for path, flags in listed if not flags & rpm_file.CONFIG and os.path.islink(self.root + path)
-        }  # packed as files
-        sources = {path: os.path.realpath(self.root + path) for path in linked if os.path.isfile(self.root + path)}
-        return [(path, sources.get(path, self.root + path)) for path in sorted(present)]
+            raise FleetError("installed files are missing: {0}".format(", ".join(lost[:NAMED_FILES])))
+
+        for path in links_and_directories:
+            if kind_of(self.root + path) in (LINK, DIRECTORY):
+                present.append((path, self.root + path))
+        return sorted(present)
 
     def _links_and_directories(self, name):
-        # type: (str) -> Dict[str, Tuple[int, str]]
-        """Return their recorded modes and link targets, except for ghosts and for links that are configuration files."""
-        table = self._table(name, "FILENAMES", "FILEMODES", "FILEFLAGS", "FILELINKTOS")
-        rows = [
-            (path, int(mode) & 0xFFFF, int(flags), target)
-            for path, mode, flags, target in table
-            if not int(flags) & rpm_file.GHOST
-        ]
-        return {
-            path: (mode, link)
-            for path, mode, flags, link in rows
-            if stat.S_ISDIR(mode) or (link and not flags & rpm_file.CONFIG)
-        }
-
-    def _as_recorded(self, name, directory):
-        # type: (str, str) -> Dict[str, str]
-        """Create the links and the replaced directories as the vendor packed them, so that the operator's stay recognizable."""
-        made = {}
-        for number, (path, (mode, target)) in enumerate(self._links_and_directories(name).items()):
-            if target or kind_of(self.root + path) != DIRECTORY:
-                made[path] = os.path.join(directory, "recorded-{0}".format(number))
-                if target:
-                    os.symlink(target, made[path])
-                else:
-                    links.make_dirs(made[path], stat.S_IMODE(mode))
-        return made
+        # type: (str) -> Dict[str, Recorded]
+        """Return a package's links and directories by path, except ghosts and links that are configuration files."""
+        recorded = {}
+        rows = self._table(name, "FILENAMES", "FILEMODES", "FILEFLAGS", "FILELINKTOS")
+        for path, printed_mode, printed_flags, link_target in rows:
+            flags = int(printed_flags)
+            if flags & rpm_file.GHOST:
+                continue
+            mode = int(printed_mode) & rpm_file.MODE_BITS
+            if stat.S_ISDIR(mode) or (link_target and not flags & rpm_file.CONFIG):
+                recorded[path] = Recorded(mode, link_target)
+        return recorded
 
     def build(self, name, files, directory):
         # type: (str, List[Tuple[str, str]], str) -> str
         """Rebuild an installed package with its scripts, and return its path in directory."""
-        sources, package = dict(files), os.path.join(directory, "package.rpm")
-        reported = {tag: self._query(name, "%|{0}?{{%{{{0}}}}}|".format(tag)) for tag in COPIED + rpm_file.SCRIPTS}
-        header = {tag: value for tag, value in reported.items() if value}  # type: Dict[str, Any]
-        epoch = self._query(name, "%|EPOCH?{%{EPOCH}}|")
-        if epoch:
-            header["EPOCH"] = [int(epoch)]
-        for tag in [script + "PROG" for script in rpm_file.SCRIPTS]:
-            programs = [row[0] for row in self._table(name, tag)]
-            if programs:
-                header[tag] = programs if len(programs) > 1 else programs[0]
-        for _field, tag in rpm_file.RELATIONS:
-            rows = [
-                row
-                for row in self._table(name, tag + "NAME", tag + "FLAGS", tag + "VERSION")
-                if not row[0].startswith("rpmlib(")
-            ]
-            if rows:
-                names, flags, values = zip(*rows)
-                header.update(
-                    {
-                        tag + "NAME": list(names),
-                        tag + "FLAGS": [int(one) for one in flags],
-                        tag + "VERSION": list(values),
-                    }
-                )
+        package = os.path.join(directory, "package.rpm")
+        header = self._header(name)
         try:
-            rpm_file.write(package, header, list(self._to_pack(name, sources, self._as_recorded(name, directory))))
+            recreated = self._recreate_as_recorded(name, directory)
+            rpm_file.write(package, header, self._files_to_pack(name, dict(files), recreated))
         except ValueError as error:
             raise FleetError("the package could not be rebuilt: {0}".format(error))
         return package
 
-    def _to_pack(self, name, sources, recorded):
-        # type: (str, Dict[str, str], Dict[str, str]) -> Iterator[rpm_file.File]
-        """Yield the files to pack. A substitute must not overwrite the user's file, and rpm erases a ghost file that is left out."""
-        for one in self._rows(name):
-            location = self.root + one.path
-            exists = os.path.lexists(location)
-            if one.path in recorded:
-                yield one._replace(source=recorded[one.path])
-            elif sources.get(one.path, location) != location:
-                yield one._replace(
-                    source=sources[one.path], flags=one.flags | (rpm_file.NOREPLACE if exists else rpm_file.MISSINGOK)
-                )
-            elif one.path in sources or (exists and one.flags & rpm_file.GHOST):
-                yield one._replace(source=location)
+    def _header(self, name):
+        # type: (str) -> Dict[str, Any]
+        """Return the tags that a rebuilt package inherits: its description, version, scripts and relations."""
+        header = {}  # type: Dict[str, Any]
+        for tag in COPIED + rpm_file.SCRIPTS:
+            value = self._optional_tag(name, tag)
+            if value:
+                header[tag] = value
+        epoch = self._optional_tag(name, "EPOCH")
+        if epoch:
+            header["EPOCH"] = [int(epoch)]
 
-    def _rows(self, name):
+        for script in rpm_file.SCRIPTS:
+            interpreter = [row[0] for row in self._table(name, script + "PROG")]
+            if len(interpreter) == 1:  # without arguments, it is a string
+                header[script + "PROG"] = interpreter[0]
+            elif interpreter:
+                header[script + "PROG"] = interpreter
+
+        for _field, prefix in rpm_file.RELATIONS:
+            for row in self._table(name, prefix + "NAME", prefix + "FLAGS", prefix + "VERSION"):
+                related, flags, version = row
+                if not related.startswith("rpmlib("):  # rpm_file adds the features that its own format needs
+                    rpm_file.add_relation(header, prefix, related, int(flags), version)
+        return header
+
+    def _recreate_as_recorded(self, name, directory):
+        # type: (str, str) -> Dict[str, str]
+        """Create the links and the replaced directories as the vendor packed them, and return them by package path.
+
+        The operator's own then stay recognizable after the rebuilt package is installed.
+        """
+        recreated = {}
+        for number, (path, recorded) in enumerate(self._links_and_directories(name).items()):
+            copy = os.path.join(directory, "recorded-{0}".format(number))
+            if recorded.link_target:
+                os.symlink(recorded.link_target, copy)
+                recreated[path] = copy
+            elif kind_of(self.root + path) != DIRECTORY:
+                links.make_dirs(copy, stat.S_IMODE(recorded.mode))
+                recreated[path] = copy
+        return recreated
+
+    def _files_to_pack(self, name, sources, recreated):
+        # type: (str, Dict[str, str], Dict[str, str]) -> List[rpm_file.File]
+        """Return rpm's file records with the disk paths to pack. sources and recreated have those by package path."""
+        files = []
+        for file in self._file_records(name):
+            location = self.root + file.path
+            exists = os.path.lexists(location)
+            is_substituted = file.path in sources and sources[file.path] != location
+            if file.path in recreated:
+                files.append(file._replace(source=recreated[file.path]))
+            elif is_substituted:
+                # A substitute must neither overwrite the user's file nor bring back a deleted one.
+                protection = rpm_file.NOREPLACE if exists else rpm_file.MISSINGOK
+                files.append(file._replace(source=sources[file.path], flags=file.flags | protection))
+            elif file.path in sources:
+                files.append(file._replace(source=location))
+            elif exists and file.flags & rpm_file.GHOST:  # rpm erases a ghost file that is left out
+                files.append(file._replace(source=location))
+        return files
+
+    def _file_records(self, name):
         # type: (str) -> List[rpm_file.File]
-        """Return rpm's file records for an installed package."""
+        """Return rpm's file records for an installed package, each without a source."""
         tags = ("FILENAMES", "FILEFLAGS", "FILEVERIFYFLAGS", "FILEUSERNAME", "FILEGROUPNAME", "FILELANGS")
-        rows = self._table(name, *tags)
-        return [rpm_file.File(row[0], "", int(row[1]), int(row[2]), row[3], row[4], row[5]) for row in rows]
+        records = []
+        for path, flags, verify_flags, user, group, language in self._table(name, *tags):
+            records.append(rpm_file.File(path, "", int(flags), int(verify_flags), user, group, language))
+        return records
 
     def _table(self, name, *tags):
         # type: (str, *str) -> List[List[str]]
-        """Return parallel header arrays as rows."""
-        query = "[{0}\n]".format("\t".join("%{" + tag + "}" for tag in tags))
-        rows = [line.split("\t") for line in self._query(name, query).splitlines()]
-        return [["" if cell == NONE else cell for cell in row] for row in rows if row[0] not in ("", NONE)]
+        """Return parallel header arrays as rows, with "" for a missing value. A row needs its first value."""
+        columns = "\t".join("%{" + tag + "}" for tag in tags)
+        rows = []
+        for line in self._query(name, "[{0}\n]".format(columns)).splitlines():
+            row = ["" if cell == NONE else cell for cell in line.split("\t")]
+            if row[0]:
+                rows.append(row)
+        return rows
+
+    def _optional_tag(self, name, tag):
+        # type: (str, str) -> str
+        """Return the value of a tag, or "" if the package lacks it."""
+        return self._query(name, "%|" + tag + "?{%{" + tag + "}}|")
 
     def _query(self, name, query):
         # type: (str, str) -> str
         return self.run(["rpm", "-q", "--qf", query, name]).out
 
 
+def _digest_of(stream):
+    # type: (Any) -> str
+    digest = hashlib.sha256()
+    chunk = stream.read(rpm_file.CHUNK)
+    while chunk:
+        digest.update(chunk)
+        chunk = stream.read(rpm_file.CHUNK)
+    return digest.hexdigest()
+
+
+def _packages_below(directory, name):
+    # type: (str, str) -> List[str]
+    """Return a package's files in a directory, and in two levels of subdirectories."""
+    paths = []  # type: List[str]
+    for parents in (directory, directory + "/*", directory + "/*/*"):
+        paths += glob.glob(os.path.join(parents, name + "-*.rpm"))
+    return paths
+
+
 def versions(text, name):
-    # type: (str, str) -> List[Tuple[str, str]]
-    """Parse the versions and repositories that dnf and yum (after name.arch) or zypper (in a table) list."""
-    found = []  # type: List[Tuple[str, str]]
+    # type: (str, str) -> List[Available]
+    """Parse the versions and repositories that one of the LISTINGS prints."""
+    listed = []
     for line in text.splitlines():
-        cells = [cell.strip() for cell in line.split("|")] if "|" in line else line.split()
-        if len(cells) > 3 and cells[1] == name:
-            found.append((cells[3], ""))
-        elif len(cells) > 1 and cells[0].rpartition(".")[0] == name:
-            found.append((cells[1], "".join(cells[2:3])))
-    return [(version.rpartition(":")[2], repository) for version, repository in found]
+        if "|" in line:
+            cells = [cell.strip() for cell in line.split("|")]
+        else:
+            cells = line.split()
+        if len(cells) > 3 and cells[1] == name:  # zypper: STATUS | NAME | TYPE | VERSION | ...
+            listed.append(Available(without_epoch(cells[3]), repository=""))
+        elif len(cells) > 1 and cells[0].rpartition(".")[0] == name:  # dnf and yum: NAME.ARCH VERSION REPOSITORY
+            repository = cells[2] if len(cells) > 2 else ""
+            listed.append(Available(without_epoch(cells[1]), repository))
+    return listed

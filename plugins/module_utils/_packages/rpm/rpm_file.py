@@ -4,7 +4,11 @@
 
 """Reads and writes .rpm files: a lead, a signature header, a package header and a compressed cpio archive.
 
-See "RPM V4 Package format" in rpm's manual, and rpm/rpmtag.h for the tag numbers. The output is readable by rpm 4.8 and later.
+A header is an index of tags, followed by a store that holds their values. See "RPM V4 Package format" in rpm's manual,
+and rpm/rpmtag.h for the tag numbers. The output is readable by rpm 4.8 and later.
+
+Reading checks the structure, and never allocates a size that a damaged file only claims. It verifies neither digests
+nor signatures, and does not support files of 4 GiB or more.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -27,102 +31,146 @@ from ... import _limits
 from ..._errors import FleetError
 
 try:
-    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-LEAD, HEADER = b"\xed\xab\xee\xdb", b"\x8e\xad\xe8\x01"
+LEAD = b"\xed\xab\xee\xdb"
 LEAD_SIZE = 96
-BINARY, LINUX, SIGNED_BY_HEADER = 0, 1, 5
-"""The lead's constant fields, for any architecture."""
+LEAD_NAME_BYTES = 65
+# The lead's constant fields, for any architecture.
+BINARY = 0
+LINUX = 1
+SIGNED_BY_HEADER = 5
 
-INT16, INT32, INT64, STRING, BINARY_DATA, STRINGS, TEXT = 3, 4, 5, 6, 7, 8, 9
+HEADER = b"\x8e\xad\xe8\x01"
+HEADER_START_SIZE = 16
+"""The magic, four reserved bytes, the number of index entries and the size of the store."""
+INDEX_ENTRY_SIZE = 16
+"""A tag, its type, the offset of its value in the store, and the number of elements."""
+SIGNATURE_ALIGNMENT = 8
+
+# The types of tags.
+INT16 = 3
+INT32 = 4
+INT64 = 5
+STRING = 6
+BINARY_DATA = 7
+STRINGS = 8
+TEXT = 9
 NUMBERS = {INT16: "H", INT32: "I", INT64: "Q"}
-SIGNATURE_REGION, PACKAGE_REGION = 62, 63
+"""The struct format of each numeric type. The value of such a tag is always a list."""
+
+# The tags of the region that encloses a header's entries.
+SIGNATURE_REGION = 62
+PACKAGE_REGION = 63
+
+Tag = collections.namedtuple("Tag", ["number", "kind"])
 
 TAGS = {
-    "NAME": (1000, STRING),
-    "VERSION": (1001, STRING),
-    "RELEASE": (1002, STRING),
-    "EPOCH": (1003, INT32),
-    "SUMMARY": (1004, TEXT),
-    "DESCRIPTION": (1005, TEXT),
-    "BUILDTIME": (1006, INT32),
-    "BUILDHOST": (1007, STRING),
-    "SIZE": (1009, INT32),
-    "VENDOR": (1011, STRING),
-    "LICENSE": (1014, STRING),
-    "GROUP": (1016, TEXT),
-    "URL": (1020, STRING),
-    "OS": (1021, STRING),
-    "ARCH": (1022, STRING),
-    "PREIN": (1023, STRING),
-    "POSTIN": (1024, STRING),
-    "PREUN": (1025, STRING),
-    "POSTUN": (1026, STRING),
-    "FILESIZES": (1028, INT32),
-    "FILEMODES": (1030, INT16),
-    "FILERDEVS": (1033, INT16),
-    "FILEMTIMES": (1034, INT32),
-    "FILEDIGESTS": (1035, STRINGS),
-    "FILELINKTOS": (1036, STRINGS),
-    "FILEFLAGS": (1037, INT32),
-    "FILEUSERNAME": (1039, STRINGS),
-    "FILEGROUPNAME": (1040, STRINGS),
-    "SOURCERPM": (1044, STRING),
-    "FILEVERIFYFLAGS": (1045, INT32),
-    "PROVIDENAME": (1047, STRINGS),
-    "REQUIREFLAGS": (1048, INT32),
-    "REQUIRENAME": (1049, STRINGS),
-    "REQUIREVERSION": (1050, STRINGS),
-    "CONFLICTFLAGS": (1053, INT32),
-    "CONFLICTNAME": (1054, STRINGS),
-    "CONFLICTVERSION": (1055, STRINGS),
-    "RPMVERSION": (1064, STRING),
-    "PREINPROG": (1085, STRINGS),
-    "POSTINPROG": (1086, STRINGS),
-    "PREUNPROG": (1087, STRINGS),
-    "POSTUNPROG": (1088, STRINGS),
-    "OBSOLETENAME": (1090, STRINGS),
-    "FILEDEVICES": (1095, INT32),
-    "FILEINODES": (1096, INT32),
-    "FILELANGS": (1097, STRINGS),
-    "PROVIDEFLAGS": (1112, INT32),
-    "PROVIDEVERSION": (1113, STRINGS),
-    "OBSOLETEFLAGS": (1114, INT32),
-    "OBSOLETEVERSION": (1115, STRINGS),
-    "DIRINDEXES": (1116, INT32),
-    "BASENAMES": (1117, STRINGS),
-    "DIRNAMES": (1118, STRINGS),
-    "PAYLOADFORMAT": (1124, STRING),
-    "PAYLOADCOMPRESSOR": (1125, STRING),
-    "PAYLOADFLAGS": (1126, STRING),
-    "PRETRANS": (1151, STRING),
-    "POSTTRANS": (1152, STRING),
-    "PRETRANSPROG": (1153, STRINGS),
-    "POSTTRANSPROG": (1154, STRINGS),
-    "LONGSIZE": (5009, INT64),
-    "FILEDIGESTALGO": (5011, INT32),
-    "PAYLOADDIGEST": (5092, STRINGS),
+    "NAME": Tag(1000, STRING),
+    "VERSION": Tag(1001, STRING),
+    "RELEASE": Tag(1002, STRING),
+    "EPOCH": Tag(1003, INT32),
+    "SUMMARY": Tag(1004, TEXT),
+    "DESCRIPTION": Tag(1005, TEXT),
+    "BUILDTIME": Tag(1006, INT32),
+    "BUILDHOST": Tag(1007, STRING),
+    "SIZE": Tag(1009, INT32),
+    "VENDOR": Tag(1011, STRING),
+    "LICENSE": Tag(1014, STRING),
+    "GROUP": Tag(1016, TEXT),
+    "URL": Tag(1020, STRING),
+    "OS": Tag(1021, STRING),
+    "ARCH": Tag(1022, STRING),
+    "PREIN": Tag(1023, STRING),
+    "POSTIN": Tag(1024, STRING),
+    "PREUN": Tag(1025, STRING),
+    "POSTUN": Tag(1026, STRING),
+    "FILESIZES": Tag(1028, INT32),
+    "FILEMODES": Tag(1030, INT16),
+    "FILERDEVS": Tag(1033, INT16),
+    "FILEMTIMES": Tag(1034, INT32),
+    "FILEDIGESTS": Tag(1035, STRINGS),
+    "FILELINKTOS": Tag(1036, STRINGS),
+    "FILEFLAGS": Tag(1037, INT32),
+    "FILEUSERNAME": Tag(1039, STRINGS),
+    "FILEGROUPNAME": Tag(1040, STRINGS),
+    "SOURCERPM": Tag(1044, STRING),
+    "FILEVERIFYFLAGS": Tag(1045, INT32),
+    "PROVIDENAME": Tag(1047, STRINGS),
+    "REQUIREFLAGS": Tag(1048, INT32),
+    "REQUIRENAME": Tag(1049, STRINGS),
+    "REQUIREVERSION": Tag(1050, STRINGS),
+    "CONFLICTFLAGS": Tag(1053, INT32),
+    "CONFLICTNAME": Tag(1054, STRINGS),
+    "CONFLICTVERSION": Tag(1055, STRINGS),
+    "RPMVERSION": Tag(1064, STRING),
+    "PREINPROG": Tag(1085, STRINGS),
+    "POSTINPROG": Tag(1086, STRINGS),
+    "PREUNPROG": Tag(1087, STRINGS),
+    "POSTUNPROG": Tag(1088, STRINGS),
+    "OBSOLETENAME": Tag(1090, STRINGS),
+    "FILEDEVICES": Tag(1095, INT32),
+    "FILEINODES": Tag(1096, INT32),
+    "FILELANGS": Tag(1097, STRINGS),
+    "PROVIDEFLAGS": Tag(1112, INT32),
+    "PROVIDEVERSION": Tag(1113, STRINGS),
+    "OBSOLETEFLAGS": Tag(1114, INT32),
+    "OBSOLETEVERSION": Tag(1115, STRINGS),
+    "DIRINDEXES": Tag(1116, INT32),
+    "BASENAMES": Tag(1117, STRINGS),
+    "DIRNAMES": Tag(1118, STRINGS),
+    "PAYLOADFORMAT": Tag(1124, STRING),
+    "PAYLOADCOMPRESSOR": Tag(1125, STRING),
+    "PAYLOADFLAGS": Tag(1126, STRING),
+    "PRETRANS": Tag(1151, STRING),
+    "POSTTRANS": Tag(1152, STRING),
+    "PRETRANSPROG": Tag(1153, STRINGS),
+    "POSTTRANSPROG": Tag(1154, STRINGS),
+    "LONGSIZE": Tag(5009, INT64),
+    "FILEDIGESTALGO": Tag(5011, INT32),
+    "PAYLOADDIGEST": Tag(5092, STRINGS),
 }
-NAMES = {number: name for name, (number, _kind) in TAGS.items()}
+NAMES = {tag.number: name for name, tag in TAGS.items()}
 SCRIPTS = ("PRETRANS", "PREIN", "POSTIN", "PREUN", "POSTUN", "POSTTRANS")
-SIGNATURE = {"SHA1": (269, STRING), "SIZE": (1000, INT32), "MD5": (1004, BINARY_DATA), "PAYLOADSIZE": (1007, INT32)}
+SIGNATURE = {
+    "SHA1": Tag(269, STRING),
+    "SIZE": Tag(1000, INT32),
+    "MD5": Tag(1004, BINARY_DATA),
+    "PAYLOADSIZE": Tag(1007, INT32),
+}
 
 OPENPGP = (267, 268, 278, 1002, 1005)
 """The tags of the signature header that hold a signature."""
-UNSIGNED, MD5 = "unsigned", "md5"
 
-CONFIG, GHOST = 1, 64
-"""FILEFLAGS: a configuration file; a file that is listed and not in the archive."""
-MISSINGOK, NOREPLACE = 8, 16
-"""FILEFLAGS of a configuration file: stays deleted; stays in place when edited."""
-SHA256 = 8
+# The traits of a package that a node may refuse.
+UNSIGNED = "unsigned"
+MD5 = "md5"
+
+# The bits of FILEFLAGS.
+CONFIG = 1
+MISSINGOK = 8  # a configuration file that stays deleted
+NOREPLACE = 16  # a configuration file that stays in place when edited
+GHOST = 64  # a file that is listed, and not in the archive
+
+# The values of FILEDIGESTALGO.
+MD5_ALGORITHM = 1
+SHA256_ALGORITHM = 8
+
+MODE_BITS = 0xFFFF
+"""FILEMODES has 16 bits."""
+DIRECTORY_SIZE = 4096
+
 BUILD_HOST = "dbfleet.invalid"
 """Identifies the packages that are written here."""
 
 RELATIONS = (("Requires", "REQUIRE"), ("Provides", "PROVIDE"), ("Conflicts", "CONFLICT"), ("Obsoletes", "OBSOLETE"))
-LESS, GREATER, EQUAL = 2, 4, 8
+"""Each field, and the prefix of its three parallel tags: NAME, FLAGS and VERSION."""
+LESS = 2
+GREATER = 4
+EQUAL = 8
+COMPARISONS = collections.OrderedDict([("<", LESS), (">", GREATER), ("=", EQUAL)])
 RPMLIB = 1 << 24
 """Marks an rpmlib() dependency, which names a feature of rpm itself."""
 REQUIRED_FEATURES = (
@@ -132,147 +180,202 @@ REQUIRED_FEATURES = (
 )
 """The rpm features that packages written here need."""
 
-CPIO, LARGE_CPIO = b"07070", b"07070X"
+CPIO = b"07070"
+"""How the magic of every supported cpio header begins."""
+PLAIN_CPIO = b"070701"
+LARGE_CPIO = b"07070X"
+CPIO_HEADER_SIZE = 110
+CPIO_FIELD_DIGITS = 8
+CPIO_ALIGNMENT = 4
 LAST = "TRAILER!!!"
+"""The name of the entry that ends an archive."""
 CHUNK = 1 << 20
+
+CpioHeader = collections.namedtuple(
+    "CpioHeader", "inode mode uid gid links mtime size dev_major dev_minor rdev_major rdev_minor name_size checksum"
+)
+"""The hexadecimal fields that follow the magic, in their order."""
+
+
+def is_packed_conffile(flags):
+    # type: (int) -> bool
+    """Return whether FILEFLAGS are those of a configuration file that is in the archive."""
+    return bool(flags & CONFIG) and not flags & GHOST
+
+
+def _padding(size, alignment):
+    # type: (int, int) -> int
+    """Return the bytes from a size to the next multiple of alignment."""
+    return -size % alignment
 
 
 # Reading
 
+Headers = collections.namedtuple("Headers", ["signature", "package", "raw_package"])
+"""The signature's tags by number, the package's tags by name, and the bytes of the package header."""
+
 
 def read_headers(stream):
-    # type: (Any) -> Tuple[Dict[int, Any], Dict[str, Any], bytes]
-    """Return the signature tags by number, the package tags by name, and the raw package header.
-
-    Leaves the stream at the archive. Raises ValueError for a malformed file.
-    """
+    # type: (Any) -> Headers
+    """Return both headers, and leave the stream at the archive. Raises ValueError for a malformed file."""
     if len(stream.read(LEAD_SIZE)) < LEAD_SIZE:
         raise ValueError("it ends within its first bytes")
-    signature, _content, length = _header(stream)
-    stream.read(-length % 8)
-    package, content, _length = _header(stream)
-    return signature, _named(package), content
+    signature, raw_signature = _read_header(stream)
+    stream.read(_padding(len(raw_signature), SIGNATURE_ALIGNMENT))
+    package, raw_package = _read_header(stream)
+    return Headers(signature, _by_name(package), raw_package)
 
 
-def _named(tags):
+def _by_name(tags):
     # type: (Dict[int, Any]) -> Dict[str, Any]
+    """Return the known, non-empty tags by name. Raises ValueError if their types or directories are wrong."""
     named = {NAMES[number]: value for number, value in tags.items() if number in NAMES and value != []}
     for name, value in named.items():
         if not _is_well_typed(name, value):
             raise ValueError("its tag {0} has the wrong type".format(name))
-    if any(index >= len(named.get("DIRNAMES", [])) for index in named.get("DIRINDEXES", [])):
+    directory_count = len(named.get("DIRNAMES", []))
+    if any(index >= directory_count for index in named.get("DIRINDEXES", [])):
         raise ValueError("a file refers to a directory that is not listed")
     return named
 
 
 def _is_well_typed(name, value):
     # type: (str, Any) -> bool
-    """A script's interpreter may be a string or a list."""
-    kind = TAGS[name][1]
-    if isinstance(value, list):
-        return kind == STRINGS if isinstance(value[0], str) else kind in NUMBERS
-    return isinstance(value, str) and (kind in (STRING, TEXT) or name.endswith("PROG"))
+    """Return whether a value has the type that its tag should have."""
+    kind = TAGS[name].kind
+    if isinstance(value, str):
+        # A script's interpreter may be a string or a list.
+        return kind in (STRING, TEXT) or name.endswith("PROG")
+    if not isinstance(value, list):
+        return False
+    if isinstance(value[0], str):
+        return kind == STRINGS
+    return kind in NUMBERS
 
 
 def _read(stream, size):
     # type: (Any, int) -> bytes
     """Read up to size bytes. A plain read would allocate a damaged size at once."""
     chunks = []  # type: List[bytes]
-    while size > 0 and chunks[-1:] != [b""]:
-        chunks.append(stream.read(min(size, CHUNK)))
-        size -= len(chunks[-1])
+    while size > 0:
+        chunk = stream.read(min(size, CHUNK))
+        if not chunk:
+            break
+        chunks.append(chunk)
+        size -= len(chunk)
     return b"".join(chunks)
 
 
-def _header(stream):
-    # type: (Any) -> Tuple[Dict[int, Any], bytes, int]
-    start = stream.read(16)
-    if len(start) < 16 or start[:4] != HEADER:
+def _read_header(stream):
+    # type: (Any) -> Tuple[Dict[int, Any], bytes]
+    """Return the next header's values by tag number, and its bytes."""
+    start = stream.read(HEADER_START_SIZE)
+    if len(start) < HEADER_START_SIZE or not start.startswith(HEADER):
         raise ValueError("there is no header where one should be")
-    count, size = struct.unpack(">II", start[8:])
-    if 16 * count + size > _limits.METADATA.maximum:
+    entry_count, store_size = struct.unpack(">8xII", start)
+    index_size = INDEX_ENTRY_SIZE * entry_count
+    if index_size + store_size > _limits.METADATA.maximum:
         raise ValueError("a header exceeds the limit of " + _limits.METADATA.text)
-    content = _read(stream, 16 * count + size)
-    if len(content) < 16 * count + size:
+    content = _read(stream, index_size + store_size)
+    if len(content) < index_size + store_size:
         raise ValueError("it ends within a header")
-    store = content[16 * count :]
-    index = [struct.unpack_from(">IIII", content, 16 * number) for number in range(count)]
-    try:
-        found = {tag: _value(store, kind, offset, number) for tag, kind, offset, number in index}
-    except (struct.error, IndexError):
-        raise ValueError("a header entry exceeds the header")
-    return found, start + content, size
+
+    store = content[index_size:]
+    values = {}
+    for position in range(0, index_size, INDEX_ENTRY_SIZE):
+        number, kind, offset, count = struct.unpack_from(">IIII", content, position)
+        try:
+            values[number] = _unpack_value(store, kind, offset, count)
+        except (struct.error, IndexError):
+            raise ValueError("a header entry exceeds the header")
+    return values, start + content
 
 
-def _value(store, kind, offset, number):
+def _unpack_value(store, kind, offset, count):
     # type: (bytes, int, int, int) -> Any
-    if offset + number > len(store):  # Python 2.7 allocates a format before it compares sizes
-        raise IndexError(offset + number)
+    """Return a tag's value: a list of numbers or strings, one string, or bytes for any other type."""
+    if offset + count > len(store):  # Python 2.7 allocates a format before it compares sizes
+        raise IndexError(offset + count)
     if kind in NUMBERS:
-        return list(struct.unpack_from(">{0}{1}".format(number, NUMBERS[kind]), store, offset))
+        return list(struct.unpack_from(">{0}{1}".format(count, NUMBERS[kind]), store, offset))
     if kind in (STRING, STRINGS, TEXT):
-        texts = [to_native(text) for text in store[offset:].split(b"\0", number)[:number]]
+        texts = [to_native(text) for text in store[offset:].split(b"\0", count)[:count]]
         return texts if kind == STRINGS else texts[0]
-    return store[offset : offset + number]
+    return store[offset : offset + count]
 
 
 class Metadata(object):
-    """A package's metadata, read from its header."""
+    """A package's metadata, read from its header.
+
+    paths: everything that it lists; files: those that are no directories; conffiles: its regular configuration files.
+    """
 
     def __init__(self, header):
         # type: (Dict[str, Any]) -> None
         self.header = header
-        self.name, self.arch = header["NAME"], header["ARCH"]
-        epoch = "{0}:".format(header["EPOCH"][0]) if "EPOCH" in header else ""
-        self.version = "{0}{1}-{2}".format(epoch, header["VERSION"], header["RELEASE"])
-        self.installed_size = header.get("LONGSIZE", header.get("SIZE", [0]))[0]
-        self.relations = {
-            field: text for field, text in ((name, _relations(header, tag)) for name, tag in RELATIONS) if text
-        }
-        directories = header.get("DIRNAMES", [])
-        self.paths = [
-            directories[index] + name for index, name in zip(header.get("DIRINDEXES", []), header.get("BASENAMES", []))
-        ]
-        known = list(zip(self.paths, header.get("FILEMODES", []), header.get("FILEFLAGS", [])))
-        self.files = [path for path, mode, _flags in known if not stat.S_ISDIR(mode)]
-        self.conffiles = [
-            path for path, mode, flags in known if stat.S_ISREG(mode) and flags & CONFIG and not flags & GHOST
-        ]
+        self.name = header["NAME"]
+        self.arch = header["ARCH"]
+        self.version = "{0}-{1}".format(header["VERSION"], header["RELEASE"])
+        if "EPOCH" in header:
+            self.version = "{0}:{1}".format(header["EPOCH"][0], self.version)
+        size = header["LONGSIZE"] if "LONGSIZE" in header else header.get("SIZE", [0])
+        self.installed_size = size[0]
+
+        self.relations = {}  # type: Dict[str, str]
+        for field, prefix in RELATIONS:
+            text = _format_relations(header, prefix)
+            if text:
+                self.relations[field] = text
+
+        self.paths = []  # type: List[str]
+        for directory_index, base_name in zip(header.get("DIRINDEXES", []), header.get("BASENAMES", [])):
+            self.paths.append(header["DIRNAMES"][directory_index] + base_name)
+        rows = list(zip(self.paths, header.get("FILEMODES", []), header.get("FILEFLAGS", [])))
+        self.files = [path for path, mode, _flags in rows if not stat.S_ISDIR(mode)]
+        self.conffiles = [path for path, mode, flags in rows if stat.S_ISREG(mode) and is_packed_conffile(flags)]
 
 
-def _relations(header, tag):
+def _format_relations(header, prefix):
     # type: (Dict[str, Any], str) -> str
-    """Format relations as in a spec file, without rpmlib() and config()."""
-    columns = [header.get(tag + part, []) for part in ("NAME", "FLAGS", "VERSION")]
-    rows = [row for row in zip(*columns) if not row[1] & RPMLIB and not row[0].startswith(("rpmlib(", "config("))]
-    return ", ".join(" ".join([name] + ([_sign(flags), version] if version else [])) for name, flags, version in rows)
-
-
-def _sign(flags):
-    # type: (int) -> str
-    return "".join(sign for bit, sign in ((LESS, "<"), (GREATER, ">"), (EQUAL, "=")) if flags & bit)
+    """Format the relations of one field as in a spec file, without rpmlib() and config()."""
+    rows = zip(header.get(prefix + "NAME", []), header.get(prefix + "FLAGS", []), header.get(prefix + "VERSION", []))
+    relations = []
+    for name, flags, version in rows:
+        if flags & RPMLIB or name.startswith(("rpmlib(", "config(")):
+            continue
+        if version:
+            operator = "".join(sign for sign, bit in COMPARISONS.items() if flags & bit)
+            relations.append(" ".join([name, operator, version]))
+        else:
+            relations.append(name)
+    return ", ".join(relations)
 
 
 def traits(signature, header):
     # type: (Dict[int, Any], Dict[str, Any]) -> List[str]
     """Return the properties of a package that a node may refuse."""
-    is_md5 = "FILEDIGESTS" in header and header.get("FILEDIGESTALGO", [1]) == [1]
-    return [UNSIGNED] * (not set(signature) & set(OPENPGP)) + [MD5] * is_md5
+    refusable = []
+    if not any(number in signature for number in OPENPGP):
+        refusable.append(UNSIGNED)
+    if "FILEDIGESTS" in header and header.get("FILEDIGESTALGO", [MD5_ALGORITHM]) == [MD5_ALGORITHM]:
+        refusable.append(MD5)
+    return refusable
 
 
 def read_traits(path):
     # type: (str) -> List[str]
     """Return the traits of a package file that was read before."""
     with open(path, "rb") as stream:
-        return traits(*read_headers(stream)[:2])
+        headers = read_headers(stream)
+    return traits(headers.signature, headers.package)
 
 
 def read_metadata(path):
     # type: (str) -> Metadata
-    """Return the metadata of a package file."""
+    """Return the metadata of a package file. Raises FleetError if it is malformed."""
     try:
         with io.open(path, "rb") as stream:
-            return Metadata(read_headers(stream)[1])
+            return Metadata(read_headers(stream).package)
     except (ValueError, KeyError) as error:
         raise FleetError("{0} is not a readable rpm package: {1}".format(path, error), remedy="get the package again")
 
@@ -282,44 +385,55 @@ Entry = collections.namedtuple("Entry", ["path", "mode", "inode", "links", "cont
 
 
 class _Content(object):
-    """A part of a stream, as a stream."""
+    """The next size bytes of a stream, as a stream."""
 
     def __init__(self, stream, size):
         # type: (Any, int) -> None
         self._stream = stream
-        self.left = size
+        self.unread = size
 
     def read(self, size=-1):
         # type: (int) -> bytes
-        data = _read(self._stream, self.left if size < 0 else min(size, self.left))
-        if not data and self.left:
+        if size < 0 or size > self.unread:
+            size = self.unread
+        data = _read(self._stream, size)
+        if not data and self.unread:
             raise ValueError("its archive ends within a file")
-        self.left -= len(data)
+        self.unread -= len(data)
         return data
 
 
 def entries(stream):
     # type: (Any) -> Iterator[Entry]
-    """Yield the entries of an uncompressed cpio archive and read it to its end. Raises ValueError if it is malformed."""
+    """Yield the entries of an uncompressed cpio archive, and read it to its end. Raises ValueError if malformed."""
     while True:
-        head = stream.read(110)
-        if head[:6] == LARGE_CPIO:
-            raise ValueError("it holds a file of 4 GiB or more")
-        if len(head) < 110 or head[:5] != CPIO:
-            raise ValueError("its archive has no end")
-        fields = [int(head[start : start + 8], 16) for start in range(6, 110, 8)]
-        if min(fields) < 0 or fields[11] > CHUNK:
-            raise ValueError("its archive has a malformed entry")
-        name = to_native(stream.read(fields[11] + (-(110 + fields[11]) % 4)).rstrip(b"\0"))
+        header = _read_cpio_header(stream)
+        padded_name_size = header.name_size + _padding(CPIO_HEADER_SIZE + header.name_size, CPIO_ALIGNMENT)
+        name = to_native(stream.read(padded_name_size).rstrip(b"\0"))
         if name == LAST:
             while stream.read(CHUNK):  # makes the decompressor verify its checksum
                 pass
             return
-        content = _Content(stream, fields[6])
-        yield Entry("/" + re.sub(r"^\.?/", "", name), fields[1], fields[0], fields[4], content)
-        while content.left:
+        content = _Content(stream, header.size)
+        yield Entry("/" + re.sub(r"^\.?/", "", name), header.mode, header.inode, header.links, content)
+        while content.unread:
             content.read(CHUNK)
-        stream.read(-fields[6] % 4)
+        stream.read(_padding(header.size, CPIO_ALIGNMENT))
+
+
+def _read_cpio_header(stream):
+    # type: (Any) -> CpioHeader
+    raw = stream.read(CPIO_HEADER_SIZE)
+    if raw.startswith(LARGE_CPIO):
+        raise ValueError("it holds a file of 4 GiB or more")
+    if len(raw) < CPIO_HEADER_SIZE or not raw.startswith(CPIO):
+        raise ValueError("its archive has no end")
+    offsets = range(len(PLAIN_CPIO), CPIO_HEADER_SIZE, CPIO_FIELD_DIGITS)
+    fields = [int(raw[offset : offset + CPIO_FIELD_DIGITS], 16) for offset in offsets]
+    header = CpioHeader(*fields)
+    if min(fields) < 0 or header.name_size > CHUNK:
+        raise ValueError("its archive has a malformed entry")
+    return header
 
 
 # Writing
@@ -336,9 +450,11 @@ def write(target, header, files):
     """Write a package. header: its metadata, by the names in TAGS. Hard links become copies."""
     archive = target + ".archive"
     try:
-        packed, unpacked = _write_archive(archive, files)
-        about = pack_header(dict(_common(header), **_file_tags(packed)))
-        _write_file(target, "{NAME}-{VERSION}-{RELEASE}".format(**header), about, archive, unpacked)
+        packed_files, uncompressed_size = _write_archive(archive, files)
+        tags = _with_mandatory_tags(header)
+        tags.update(_file_tags(packed_files))
+        raw_header = pack_header(tags)
+        _assemble(target, "{NAME}-{VERSION}-{RELEASE}".format(**header), raw_header, archive, uncompressed_size)
     finally:
         if os.path.exists(archive):
             os.unlink(archive)
@@ -353,65 +469,76 @@ def pack_header(header):
 def relation_tags(relations):
     # type: (Dict[str, str]) -> Dict[str, Any]
     """Convert the relations of Metadata to header tags."""
-    flags = {"<": LESS, ">": GREATER, "=": EQUAL}
-    found = {}  # type: Dict[str, Any]
-    for field, tag in RELATIONS:
-        parts = [(part.split(" ") + ["", ""])[:3] for part in relations.get(field, "").split(", ") if part]
-        if parts:
-            signs = [sum(flags[sign] for sign in part[1]) for part in parts]
-            found.update(
-                {
-                    tag + "NAME": [part[0] for part in parts],
-                    tag + "FLAGS": signs,
-                    tag + "VERSION": [part[2] for part in parts],
-                }
-            )
-    return found
+    tags = {}  # type: Dict[str, Any]
+    for field, prefix in RELATIONS:
+        for relation in relations.get(field, "").split(", "):
+            if not relation:
+                continue
+            name, _space, constraint = relation.partition(" ")
+            operator, _space, rest = constraint.partition(" ")
+            version, _space, _ignored = rest.partition(" ")
+            add_relation(tags, prefix, name, sum(COMPARISONS[sign] for sign in operator), version)
+    return tags
 
 
-def _common(header):
+def add_relation(tags, prefix, name, flags, version):
+    # type: (Dict[str, Any], str, str, int, str) -> None
+    """Append a relation to the three tags of a prefix in RELATIONS."""
+    tags.setdefault(prefix + "NAME", []).append(name)
+    tags.setdefault(prefix + "FLAGS", []).append(flags)
+    tags.setdefault(prefix + "VERSION", []).append(version)
+
+
+def _with_mandatory_tags(header):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    """Add the mandatory tags."""
-    names = header.get("REQUIRENAME", []) + ["rpmlib({0})".format(name) for name, _version in REQUIRED_FEATURES]
-    flags = header.get("REQUIREFLAGS", []) + [RPMLIB | LESS | EQUAL] * len(REQUIRED_FEATURES)
-    versions = header.get("REQUIREVERSION", []) + [version for _name, version in REQUIRED_FEATURES]
-    common = {
+    """Return a header with defaults for the mandatory tags, and with the tags that describe our format."""
+    tags = {
         "SUMMARY": header["NAME"],
         "DESCRIPTION": "",
         "LICENSE": "",
         "GROUP": "",
         "OS": "linux",
         "RPMVERSION": "4.8.0",
+        "BUILDHOST": BUILD_HOST,
+        "BUILDTIME": [int(time.time())],
+        "SOURCERPM": "{NAME}-{VERSION}-{RELEASE}.src.rpm".format(**header),
     }
-    common.update(
-        BUILDHOST=BUILD_HOST,
-        BUILDTIME=[int(time.time())],
-        SOURCERPM="{NAME}-{VERSION}-{RELEASE}.src.rpm".format(**header),
-    )
-    common.update(header, REQUIRENAME=names, REQUIREFLAGS=flags, REQUIREVERSION=versions)
-    return dict(common, PAYLOADFORMAT="cpio", PAYLOADCOMPRESSOR="gzip", PAYLOADFLAGS="1")
+    tags.update(header)
+    tags.update(PAYLOADFORMAT="cpio", PAYLOADCOMPRESSOR="gzip", PAYLOADFLAGS="1")
+    for name in ("REQUIRENAME", "REQUIREFLAGS", "REQUIREVERSION"):
+        tags[name] = list(header.get(name, []))  # the caller's lists stay as they are
+    for feature, version in REQUIRED_FEATURES:
+        add_relation(tags, "REQUIRE", "rpmlib({0})".format(feature), RPMLIB | LESS | EQUAL, version)
+    return tags
 
 
 def _write_archive(path, files):
     # type: (str, List[File]) -> Tuple[List[Packed], int]
     """Write the archive, and return the packed files and the uncompressed size."""
-    done = []
-    with open(path, "wb") as raw, gzip.GzipFile(
-        "", "wb", 1, raw, 0
-    ) as packed:  # the fastest level, because the node is serving
-        counted = _CountingStream(packed)
-        for number, one in enumerate(sorted(files), 1):
-            found = os.lstat(one.source)
-            link = os.readlink(one.source) if stat.S_ISLNK(found.st_mode) else ""
-            size = found.st_size if stat.S_ISREG(found.st_mode) else len(to_bytes(link))
-            digest = ""
-            if not one.flags & GHOST:
-                counted.write(_cpio_head("." + one.path, number, found.st_mode, int(found.st_mtime), size))
-                digest = _write_content(counted, one.source, size) if stat.S_ISREG(found.st_mode) else ""
-                counted.write(to_bytes(link) + b"\0" * (-size % 4))
-            done.append(Packed(one, found, link, size, digest, number))
-        counted.write(_cpio_head(LAST, 0, 0, 0, 0))
-    return done, counted.size
+    packed_files = []
+    # The fastest level, because the node is serving.
+    with open(path, "wb") as raw, gzip.GzipFile("", "wb", compresslevel=1, fileobj=raw, mtime=0) as compressed:
+        archive = _CountingStream(compressed)
+        for inode, file in enumerate(sorted(files), 1):
+            packed_files.append(_write_entry(archive, file, inode))
+        archive.write(_cpio_header(LAST, inode=0, mode=0, mtime=0, size=0))
+    return packed_files, archive.size
+
+
+def _write_entry(archive, file, inode):
+    # type: (_CountingStream, File, int) -> Packed
+    """Write one file to the archive, unless it is a ghost, and describe it for the header."""
+    status = os.lstat(file.source)
+    is_regular = stat.S_ISREG(status.st_mode)
+    link = os.readlink(file.source) if stat.S_ISLNK(status.st_mode) else ""
+    size = status.st_size if is_regular else len(to_bytes(link))
+    digest = ""
+    if not file.flags & GHOST:
+        archive.write(_cpio_header("." + file.path, inode, status.st_mode, int(status.st_mtime), size))
+        if is_regular:
+            digest = _write_content(archive, file.source, size)
+        archive.write(to_bytes(link) + b"\0" * _padding(size, CPIO_ALIGNMENT))
+    return Packed(file, status, link, size, digest, inode)
 
 
 class _CountingStream(object):
@@ -428,109 +555,132 @@ class _CountingStream(object):
         self.size += len(data)
 
 
-def _write_content(target, path, size):
+def _write_content(archive, path, size):
     # type: (_CountingStream, str, int) -> str
     """Write exactly size bytes of a file, and return their SHA-256."""
-    digest, left = hashlib.sha256(), size
+    digest = hashlib.sha256()
+    unwritten = size
     with open(path, "rb") as source:
-        while left:
-            data = source.read(min(CHUNK, left))
+        while unwritten:
+            data = source.read(min(CHUNK, unwritten))
             if not data:
                 raise ValueError("{0} became shorter while it was read".format(path))
             digest.update(data)
-            target.write(data)
-            left -= len(data)
+            archive.write(data)
+            unwritten -= len(data)
     return digest.hexdigest()
 
 
-def _cpio_head(name, inode, mode, changed, size):
+def _cpio_header(name, inode, mode, mtime, size):
     # type: (str, int, int, int, int) -> bytes
-    text = to_bytes(name) + b"\0"
-    numbers = (inode, mode, 0, 0, 1, changed, size, 0, 0, 0, 0, len(text), 0)
-    head = b"070701" + to_bytes("".join("{0:08x}".format(number) for number in numbers)) + text
-    return head + b"\0" * (-len(head) % 4)
+    """Return an entry's header with its name, padded."""
+    raw_name = to_bytes(name) + b"\0"
+    zeros = CpioHeader(**dict.fromkeys(CpioHeader._fields, 0))
+    fields = zeros._replace(inode=inode, mode=mode, links=1, mtime=mtime, size=size, name_size=len(raw_name))
+    digits = "".join("{0:08x}".format(field) for field in fields)
+    header = PLAIN_CPIO + to_bytes(digits) + raw_name
+    return header + b"\0" * _padding(len(header), CPIO_ALIGNMENT)
 
 
-def _file_tags(packed):
+def _file_tags(packed_files):
     # type: (List[Packed]) -> Dict[str, Any]
-    if not packed:
+    """Return the tags that describe the files. Most are parallel lists."""
+    if not packed_files:
         return {"SIZE": [0]}
-    above = [os.path.dirname(one.file.path).rstrip("/") + "/" for one in packed]
-    directories = sorted(set(above))
+    parents = [os.path.dirname(packed.file.path).rstrip("/") + "/" for packed in packed_files]
+    directories = sorted(set(parents))
     return {
-        "SIZE": [sum(one.size for one in packed if stat.S_ISREG(one.status.st_mode))],
-        "FILESIZES": [4096 if stat.S_ISDIR(one.status.st_mode) else one.size for one in packed],
-        "FILEMODES": [one.status.st_mode for one in packed],
-        "FILERDEVS": [0] * len(packed),
-        "FILEMTIMES": [int(one.status.st_mtime) for one in packed],
-        "FILEDIGESTS": [one.digest for one in packed],
-        "FILELINKTOS": [one.link for one in packed],
-        "FILEFLAGS": [one.file.flags for one in packed],
-        "FILEUSERNAME": [one.file.user for one in packed],
-        "FILEGROUPNAME": [one.file.group for one in packed],
-        "FILEVERIFYFLAGS": [one.file.verified for one in packed],
-        "FILEDEVICES": [1] * len(packed),
-        "FILEINODES": [one.inode for one in packed],
-        "FILELANGS": [one.file.language for one in packed],
-        "DIRINDEXES": [directories.index(directory) for directory in above],
-        "BASENAMES": [os.path.basename(one.file.path) for one in packed],
+        "SIZE": [sum(packed.size for packed in packed_files if stat.S_ISREG(packed.status.st_mode))],
+        "FILESIZES": [
+            DIRECTORY_SIZE if stat.S_ISDIR(packed.status.st_mode) else packed.size for packed in packed_files
+        ],
+        "FILEMODES": [packed.status.st_mode for packed in packed_files],
+        "FILERDEVS": [0] * len(packed_files),
+        "FILEMTIMES": [int(packed.status.st_mtime) for packed in packed_files],
+        "FILEDIGESTS": [packed.digest for packed in packed_files],
+        "FILELINKTOS": [packed.link for packed in packed_files],
+        "FILEFLAGS": [packed.file.flags for packed in packed_files],
+        "FILEUSERNAME": [packed.file.user for packed in packed_files],
+        "FILEGROUPNAME": [packed.file.group for packed in packed_files],
+        "FILEVERIFYFLAGS": [packed.file.verified for packed in packed_files],
+        "FILEDEVICES": [1] * len(packed_files),
+        "FILEINODES": [packed.inode for packed in packed_files],
+        "FILELANGS": [packed.file.language for packed in packed_files],
+        "DIRINDEXES": [directories.index(parent) for parent in parents],
+        "BASENAMES": [os.path.basename(packed.file.path) for packed in packed_files],
         "DIRNAMES": directories,
-        "FILEDIGESTALGO": [SHA256],
+        "FILEDIGESTALGO": [SHA256_ALGORITHM],
     }
 
 
 def _pack(values, tags, region):
-    # type: (Dict[str, Any], Dict[str, Tuple[int, int]], int) -> bytes
+    # type: (Dict[str, Any], Dict[str, Tag], int) -> bytes
     """Serialize a header. rpm requires entries sorted by tag and enclosed in a region."""
-    index, store = [], b""
-    for number, kind, value in sorted(
-        (tags[name] + (value,) for name, value in values.items()), key=lambda entry: entry[0]
-    ):
-        kind = (
-            STRING if kind == STRINGS and not isinstance(value, list) else kind
-        )  # a script interpreter without arguments
-        data, count = _packed_value(kind, value)
+    index = []
+    store = b""
+    for name in sorted(values, key=lambda tag_name: tags[tag_name].number):
+        value = values[name]
+        number, kind = tags[name]
+        if kind == STRINGS and not isinstance(value, list):  # a script interpreter without arguments
+            kind = STRING
+        data, count = _pack_value(kind, value)
         if kind in NUMBERS:
-            store += b"\0" * (-len(store) % struct.calcsize(NUMBERS[kind]))
+            store += b"\0" * _padding(len(store), struct.calcsize(NUMBERS[kind]))
         index.append(struct.pack(">IIII", number, kind, len(store), count))
         store += data
-    total = len(index) + 1
-    index.insert(0, struct.pack(">IIII", region, BINARY_DATA, len(store), 16))
-    store += struct.pack(">IIiI", region, BINARY_DATA, -16 * total, 16)
-    return HEADER + b"\0" * 4 + struct.pack(">II", total, len(store)) + b"".join(index) + store
+
+    # The region is the first entry. Its value ends the store, and is an entry whose offset spans the index backwards.
+    entry_count = len(index) + 1
+    index.insert(0, struct.pack(">IIII", region, BINARY_DATA, len(store), INDEX_ENTRY_SIZE))
+    store += struct.pack(">IIiI", region, BINARY_DATA, -INDEX_ENTRY_SIZE * entry_count, INDEX_ENTRY_SIZE)
+    return HEADER + struct.pack(">4xII", entry_count, len(store)) + b"".join(index) + store
 
 
-def _packed_value(kind, value):
+def _pack_value(kind, value):
     # type: (int, Any) -> Tuple[bytes, int]
+    """Return a value's bytes, and its count for the index."""
     if kind in NUMBERS:
         return struct.pack(">{0}{1}".format(len(value), NUMBERS[kind]), *value), len(value)
     if kind == STRINGS:
         return b"".join(to_bytes(text) + b"\0" for text in value), len(value)
-    return (value, len(value)) if kind == BINARY_DATA else (to_bytes(value) + b"\0", 1)
+    if kind == BINARY_DATA:
+        return value, len(value)
+    return to_bytes(value) + b"\0", 1
 
 
-def _write_file(target, name, header, archive, unpacked):
+def _assemble(target, name, header, archive, uncompressed_size):
     # type: (str, str, bytes, str, int) -> None
-    """Assemble the file. Old rpm versions verify the MD5; in FIPS mode, neither Python nor rpm supports it."""
-    try:
-        digest = hashlib.md5(header)  # type: Any
-    except ValueError:
-        digest = None
-    for data in _chunks(archive) if digest else ():
-        digest.update(data)
+    """Write the package file: the lead, a signature header of sizes and digests, the header and the archive."""
     signature = {
         "SHA1": hashlib.sha1(header).hexdigest(),
         "SIZE": [len(header) + os.path.getsize(archive)],
-        "PAYLOADSIZE": [unpacked],
-    }
-    if digest:
-        signature["MD5"] = digest.digest()
-    signed = _pack(signature, SIGNATURE, SIGNATURE_REGION)
+        "PAYLOADSIZE": [uncompressed_size],
+    }  # type: Dict[str, Any]
+    md5 = _md5_of(header, archive)
+    if md5:  # old rpm versions verify it
+        signature["MD5"] = md5
+    raw_signature = _pack(signature, SIGNATURE, SIGNATURE_REGION)
+    raw_signature += b"\0" * _padding(len(raw_signature), SIGNATURE_ALIGNMENT)
+
+    lead_name = to_bytes(name)[:LEAD_NAME_BYTES]
+    # After the magic: the format's version 3.0, the package's type, its architecture, name, system and signature type.
+    lead = struct.pack(">4sBBhh66shh16x", LEAD, 3, 0, BINARY, LINUX, lead_name, LINUX, SIGNED_BY_HEADER)
     with open(target, "wb") as package:
-        lead = struct.pack(">4sBBhh66shh16x", LEAD, 3, 0, BINARY, LINUX, to_bytes(name)[:65], LINUX, SIGNED_BY_HEADER)
-        package.write(lead + signed + b"\0" * (-len(signed) % 8) + header)
+        package.write(lead + raw_signature + header)
         for data in _chunks(archive):
             package.write(data)
+
+
+def _md5_of(header, archive):
+    # type: (bytes, str) -> Optional[bytes]
+    """Return the MD5 of the header and the archive, or None in FIPS mode, where neither Python nor rpm supports it."""
+    try:
+        digest = hashlib.md5(header)
+    except ValueError:
+        return None
+    for data in _chunks(archive):
+        digest.update(data)
+    return digest.digest()
 
 
 def _chunks(path):
