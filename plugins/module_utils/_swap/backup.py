@@ -4,15 +4,16 @@
 
 """A swap's backup for a rollback, taken once and never overwritten.
 
-before.json, files/    the state before any change; before.json is written last and marks it complete
-keep/, keep.json       paths copied while the service was stopped; keep/ appears atomically, its digests follow later
-placed.json            the digest of each file that the upgrade puts in place, to tell later edits from it
-installing/            the files and service state around the installation that is under way (service_state.py)
-served                 the new version was ready at least once and may have acknowledged writes
-started                the new version may have run, and its additions to the data have not been moved aside
-aside-N/               the new version's data, if keep/ was restored and that data was not renamed in place
-putting-back           keep/ is being restored
-replaced/              other content that was overwritten: later edits and package manager leftovers
+before.json, files/  the state before any change; before.json is written last and marks it complete
+keep/ and others     the paths that are copied while the service is stopped (keep_copy.py)
+placed.json          the digest of each file that the upgrade puts in place, to tell later edits from it
+installing/          the files and service state around the installation that is under way (service_state.py)
+served               the new version was ready at least once and may have acknowledged writes
+started              the new version may have run, and its additions to the data have not been moved aside
+replaced/            other content that was overwritten: later edits and package manager leftovers
+
+A restore loses no file content: what the backup lacks goes to replaced/ first. Files are compared by content, owner
+and mode, not by time. A restore does not check the saved files for damage; verify() does.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -23,22 +24,24 @@ import os
 import shutil
 
 from .._errors import FleetError
-from .._host import files as tools
-from .._host import links
+from .._host import files
 from .._host.store import make_dir, read_json, write_json
 from .._packages.package_manager import LEFT_BESIDE
+from .keep_copy import KeepCopy, plan_entries
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+BEFORE = "before.json"
+FILES = "files"
+PLACED = "placed.json"
+SERVED = "served"
+STARTED = "started"
 
-SETTLED = 2.0
-"""Seconds that a file must be unmodified before its mtime reliably shows later changes."""
-
-ASIDE = ".dbfleet-aside-{0}"
-"""Suffix of the data that a rollback with put_back=always renames."""
+DIGEST_IN_NAME = 16
+"""Digits of its digest that the name of a file in replaced/ has."""
 
 
 class Backup(object):
@@ -47,26 +50,124 @@ class Backup(object):
     def __init__(self, directory, parent=None):
         # type: (str, Optional[str]) -> None
         self.directory = directory
+        self.keep_copy = KeepCopy(directory, self.before)
         self._replaced = os.path.join(parent or directory, "replaced")
-        self._settled = None  # type: Optional[float]
         self._before = {}  # type: Dict[str, Any]
 
-    def _path(self, *names):
-        # type: (*str) -> str
-        return os.path.join(self.directory, *names)
+    def _path(self, name):
+        # type: (str) -> str
+        return os.path.join(self.directory, name)
+
+    # The record
 
     def before(self):
         # type: () -> Dict[str, Any]
-        """Return the state recorded before any change, or {}. It is cached, because it is read often during downtime.
+        """Return the state recorded before any change, or {}.
 
-        Keys: taken (epoch), package, enabled, put_back, directories, files, beside (package manager leftovers), service (its files), keep.
+        taken (epoch), package, successor, displaced, put_back   facts of the upgrade
+        enabled, runtime, folders                                the service's state
+        files, beside, service                                   the replaced files, the package manager's leftovers
+                                                                 beside them, and the service's files; see _save_file()
+        keep                                                     the paths of the keep copy
         """
-        self._before = self._before or read_json(self._path("before.json"))
+        if not self._before:  # cached, because it is read often during downtime
+            self._before = read_json(self._path(BEFORE))
         return self._before
+
+    def exists(self):
+        # type: () -> bool
+        """Return whether take() has completed."""
+        return bool(self.before())
+
+    def successor(self):
+        # type: () -> str
+        """Return the name of the new package if it differs from that of the old one, else ""."""
+        return self.before().get("successor", "")
+
+    def replaced_files(self):
+        # type: () -> List[str]
+        """Return the destinations that take() was given."""
+        return [entry["dest"] for entry in self.before().get("files", [])]
+
+    def former(self, dest):
+        # type: (str) -> Dict[str, Any]
+        """Return the saved properties of a file, or {} if it was not saved or did not exist."""
+        for entry in self._all_entries():
+            if entry["dest"] == dest and entry["existed"]:
+                return entry
+        return {}
+
+    def summary(self):
+        # type: () -> Dict[str, Any]
+        """Return the directory and the backed-up paths, for the module's result."""
+        saved = [entry["dest"] for entry in self._all_entries() if entry["existed"]]
+        return {"dir": self.directory, "files": saved + self.keep_copy.paths()}
+
+    def _all_entries(self):
+        # type: () -> List[Dict[str, Any]]
+        before = self.before()
+        return before.get("files", []) + before.get("beside", []) + before.get("service", [])
+
+    def _entries_of(self, dests):
+        # type: (Optional[List[str]]) -> List[Dict[str, Any]]
+        """Return the entries of these paths, by default those of the replaced files."""
+        if dests is None:
+            return self.before().get("files", [])
+        return [entry for entry in self._all_entries() if entry["dest"] in dests]
+
+    # Taking and removing the backup
+
+    def take(self, dests, keep, facts):
+        # type: (List[str], List[str], Dict[str, Any]) -> None
+        """Copy the service's files and those to be replaced, and record the facts and the paths to copy later.
+
+        facts["service"] lists the service's files, each with its path and whether it stays across an installation.
+        """
+        files.remove_entry(self._path(FILES))
+        make_dir(self._path(FILES))
+        leftovers = []
+        for dest in dests:
+            for suffix in LEFT_BESIDE:
+                leftovers.append(os.path.realpath(dest) + suffix)
+
+        record = dict(facts, service=[], files=[], beside=[], tracks_edits=True)  # type: Dict[str, Any]
+        for number, service_file in enumerate(facts["service"]):
+            entry = self._save_file(service_file["path"], "service-{0}".format(number))
+            entry["stays"] = service_file["stays"]
+            record["service"].append(entry)
+        for number, dest in enumerate(dests):
+            record["files"].append(self._save_file(dest, str(number)))
+        for number, leftover in enumerate(leftovers, len(dests)):
+            record["beside"].append(self._save_file(leftover, str(number)))
+        record["keep"] = plan_entries(keep)
+
+        files.sync_tree(self.directory)
+        write_json(self._path(BEFORE), record, durable=True)
+
+    def _save_file(self, dest, name):
+        # type: (str, str) -> Dict[str, Any]
+        """Copy a file to files/NAME, and return its entry.
+
+        An entry has dest and existed. If the file existed, it also has copy, sha256, uid, gid, mode and mtime.
+        """
+        if not os.path.exists(dest):
+            return {"dest": dest, "existed": False}
+        copy = os.path.join(FILES, name)
+        shutil.copyfile(dest, self._path(copy))
+        os.chmod(self._path(copy), 0o600)
+        entry = dict(files.properties(dest), dest=dest, existed=True, copy=copy)
+        entry["mtime"] = os.stat(dest).st_mtime
+        entry["sha256"] = files.digest_of(self._path(copy))
+        return entry
+
+    def prepare(self, keep, now):
+        # type: (List[str], float) -> None
+        """Copy the settled files of the kept paths for a later swap, before which the caller turns clients away."""
+        self.keep_copy.prepare(keep, now)
 
     def retire(self):
         # type: () -> None
-        """Rename the backup of an earlier attempt."""
+        """Rename the backup of an earlier attempt to DIRECTORY.1, or the next free number."""
         number = 1
         while os.path.exists("{0}.{1}".format(self.directory, number)):
             number += 1
@@ -75,97 +176,33 @@ class Backup(object):
 
     def discard(self):
         # type: () -> None
-        tools.remove_file(self._path("before.json"))
-        tools.remove_entry(self.directory)
+        """Delete the backup, beginning with the file that marks it complete."""
+        files.remove_file(self._path(BEFORE))
+        files.remove_entry(self.directory)
         self._before = {}
 
-    def take(self, dests, keep, facts):
-        # type: (List[str], List[str], Dict[str, Any]) -> None
-        """Copy the service's files and those to be replaced, and record the facts and the paths to copy later."""
-        tools.remove_entry(self._path("files"))
-        make_dir(self._path("files"))
-        beside = [os.path.realpath(dest) + suffix for dest in dests for suffix in LEFT_BESIDE]
-        service = [
-            dict(
-                self._take_file(entry["path"], os.path.join("files", "service-{0}".format(number))),
-                stays=entry["stays"],
-            )
-            for number, entry in enumerate(facts["service"])
-        ]
-        taken = [
-            self._take_file(dest, os.path.join("files", str(number))) for number, dest in enumerate(dests + beside)
-        ]
-        entries = [_to_keep(links.resolve(path), os.path.join("keep", str(number))) for number, path in enumerate(keep)]
-        tools.sync_tree(self.directory)
-        noted = dict(
-            facts,
-            files=taken[: len(dests)],
-            beside=taken[len(dests) :],
-            service=service,
-            keep=entries,
-            tracks_edits=True,
-        )
-        write_json(self._path("before.json"), noted, durable=True)
-
-    def _take_file(self, dest, copy):
-        # type: (str, str) -> Dict[str, Any]
-        if not os.path.exists(dest):
-            return {"dest": dest, "existed": False}
-        shutil.copyfile(dest, self._path(copy))
-        os.chmod(self._path(copy), 0o600)
-        former = dict(tools.properties(dest), mtime=os.stat(dest).st_mtime)
-        return dict(former, dest=dest, existed=True, copy=copy, sha256=tools.digest_of(self._path(copy)))
-
-    def former(self, dest):
-        # type: (str) -> Dict[str, Any]
-        """Return the saved properties of a file, or {} if it was not saved or did not exist."""
-        for entry in self._taken():
-            if entry["dest"] == dest and entry["existed"]:
-                return entry
-        return {}
-
-    def _taken(self):
-        # type: () -> List[Dict[str, Any]]
-        return [entry for part in ("files", "beside", "service") for entry in self.before().get(part, [])]
-
-    def check(self):
+    def verify(self):
         # type: () -> None
-        """Raise FleetError if a saved file is missing or modified."""
-        for entry in self._taken():
-            if entry["existed"]:
-                self._check_file(entry)
-        sealed = read_json(self._path("keep.json")).get("copies", [])
-        for entry in sealed:
-            if tools.tree_listing(self._path(entry["copy"])) != entry["survey"]:
-                raise self._damaged(entry["copy"])
+        """Raise FleetError if a saved file or a sealed keep copy is missing or modified."""
+        for entry in self._all_entries():
+            if not entry["existed"]:
+                continue
+            copy = self._path(entry["copy"])
+            if not os.path.isfile(copy) or files.digest_of(copy) != entry["sha256"]:
+                raise self._damage_error(copy)
+        damaged = self.keep_copy.find_damaged()
+        if damaged:
+            raise self._damage_error(damaged)
 
-    def _check_file(self, entry):
-        # type: (Dict[str, Any]) -> None
-        copy = self._path(entry["copy"])
-        if not os.path.isfile(copy) or tools.digest_of(copy) != entry["sha256"]:
-            raise self._damaged(entry["copy"])
-
-    def _damaged(self, copy):
+    def _damage_error(self, copy):
         # type: (str) -> FleetError
+        remedy = "restore it from a backup of the node, or move {0} away if nothing has to be restored"
         return FleetError(
-            "the backup {0} is missing or was changed since it was made".format(self._path(copy)),
-            remedy="restore it from a backup of the node, or move {0} away if nothing has to be restored".format(
-                self.directory
-            ),
+            "the backup {0} is missing or was changed since it was made".format(copy),
+            remedy=remedy.format(self.directory),
         )
 
-    def files_as_before(self, dests=None):
-        # type: (Optional[List[str]]) -> bool
-        return all(self._as_before(entry) for entry in self._entries(dests))
-
-    def _entries(self, dests):
-        # type: (Optional[List[str]]) -> List[Dict[str, Any]]
-        """Return the entries of these paths, by default those of the replaced files."""
-        return (
-            self.before().get("files", [])
-            if dests is None
-            else [entry for entry in self._taken() if entry["dest"] in dests]
-        )
+    # Edits since the upgrade
 
     def tracks_edits(self):
         # type: () -> bool
@@ -174,268 +211,115 @@ class Backup(object):
 
     def mark_placed(self, digests):
         # type: (Dict[str, str]) -> None
+        """Record the digest of each file that the upgrade is about to place, by its destination."""
         if digests and digests != self.placed():
-            write_json(self._path("placed.json"), digests, durable=True)
+            write_json(self._path(PLACED), digests, durable=True)
 
     def placed(self):
         # type: () -> Dict[str, str]
-        return read_json(self._path("placed.json"))
+        """Return what mark_placed() has recorded."""
+        return read_json(self._path(PLACED))
 
     def was_edited(self, dest):
         # type: (str) -> bool
         """Return whether a replaced file has content that is neither the saved nor the placed one."""
-        if not os.path.isfile(dest) or tools.digest_of(dest) in (
-            self.former(dest).get("sha256"),
-            self.placed().get(dest),
-        ):
+        if not os.path.isfile(dest):
             return False
-        return self.tracks_edits() or (
-            self.served() and os.path.getmtime(dest) > os.path.getmtime(self._path("served"))
-        )
+        digest = files.digest_of(dest)
+        saved_digest = self.former(dest).get("sha256")
+        placed_digest = self.placed().get(dest)
+        if digest in (saved_digest, placed_digest):
+            return False
+        if self.tracks_edits():
+            return True
+        # Without placed.json, only a change after the new version's first response is known to be an edit.
+        return self.has_served() and os.path.getmtime(dest) > os.path.getmtime(self._path(SERVED))
 
-    def _as_before(self, entry):
-        # type: (Dict[str, Any]) -> bool
-        if not entry["existed"] or not os.path.exists(entry["dest"]):
-            return not entry["existed"] and not os.path.lexists(entry["dest"])
-        now = tools.properties(entry["dest"])
-        return all(now[name] == entry[name] for name in now)
+    # Restoring files
+
+    def are_files_as_before(self, dests=None):
+        # type: (Optional[List[str]]) -> bool
+        """Return whether these files, by default the replaced ones, are as they were saved."""
+        return all(_is_as_before(entry) for entry in self._entries_of(dests))
 
     def restore_files(self, dests=None):
         # type: (Optional[List[str]]) -> List[str]
         """Restore these files, by default the replaced ones; return those that changed."""
-        return self._restore(self._entries(dests))
+        return self._restore(self._entries_of(dests))
 
-    def tidy(self):
+    def restore_leftovers(self):
         # type: () -> bool
-        """Remove new package manager leftovers such as .dpkg-dist, and restore earlier ones."""
+        """Remove new package manager leftovers such as .dpkg-dist and restore earlier ones. Return whether any were."""
         return bool(self._restore(self.before().get("beside", [])))
 
     def restore_service_files(self, include_packaged):
         # type: (bool) -> List[str]
         """Restore the operator's service files, or all of them; return those that changed."""
-        return self._restore(
-            [entry for entry in self.before().get("service", []) if include_packaged or entry["stays"]]
-        )
+        entries = self.before().get("service", [])
+        if not include_packaged:
+            entries = [entry for entry in entries if entry["stays"]]
+        return self._restore(entries)
 
     def _restore(self, entries):
         # type: (List[Dict[str, Any]]) -> List[str]
+        """Restore the files that differ from their entries, and return them. One that did not exist is removed."""
         for entry in entries:
-            tools.discard_new(entry["dest"])
-        different = [entry for entry in entries if not self._as_before(entry)]
+            files.discard_new(entry["dest"])
+        different = [entry for entry in entries if not _is_as_before(entry)]
         for entry in different:
             self.save_unknown(entry["dest"])
             if entry["existed"]:
                 copy = self._path(entry["copy"])
-                tools.replace_file(copy, entry["dest"], entry["uid"], entry["gid"], entry["mode"], entry.get("mtime"))
+                files.replace_file(copy, entry["dest"], entry["uid"], entry["gid"], entry["mode"], entry.get("mtime"))
             else:
-                tools.remove_file(entry["dest"])
+                files.remove_file(entry["dest"])
         return [entry["dest"] for entry in different]
 
     def save_unknown(self, dest):
         # type: (str) -> None
-        """Save dest before it is replaced, unless the backup already has its content."""
+        """Save dest in replaced/ before it is overwritten, unless the backup already has its content."""
         if not os.path.isfile(dest):
             return
-        found = tools.digest_of(dest)
-        copy = os.path.join(self._replaced, "{0}-{1}".format(os.path.basename(dest), found[:16]))
-        if found != self.former(dest).get("sha256") and not os.path.exists(copy):
-            make_dir(self._replaced)
-            tools.replace_file(dest, copy, os.geteuid(), os.getegid(), 0o600)
-
-    def has_keep_copy(self):
-        # type: () -> bool
-        return os.path.isdir(self._path("keep"))
-
-    @property
-    def _ahead(self):
-        # type: () -> str
-        """Beside the backup, which the swap may still retire."""
-        return os.path.join(os.path.dirname(self.directory), "ahead")
-
-    def prepare(self, keep, now):
-        # type: (List[str], float) -> None
-        """Copy the settled files for a later swap, before which the caller turns clients away."""
-        paths, settled = [links.resolve(path) for path in keep], now - SETTLED
-        tools.remove_entry(self._ahead)
-        make_dir(self._ahead)
-        for number, path in enumerate(paths):
-            tools.copy_settled(path, os.path.join(self._ahead, str(number)), settled)
-        write_json(self._ahead + ".json", {"keep": paths, "settled": settled})
-
-    def copy_ahead(self, now):
-        # type: (float) -> None
-        """Copy the settled files while the service runs; finish_keep_copy copies the rest."""
-        prepared = read_json(self._ahead + ".json")
-        if os.path.isdir(self._ahead) and prepared.get("keep") == [entry["path"] for entry in self._noted()]:
-            tools.remove_entry(self._path("keep.partial"))
-            os.rename(self._ahead, self._path("keep.partial"))
-            self._settled = prepared["settled"]
+        digest = files.digest_of(dest)
+        copy = os.path.join(self._replaced, "{0}-{1}".format(os.path.basename(dest), digest[:DIGEST_IN_NAME]))
+        if digest == self.former(dest).get("sha256") or os.path.exists(copy):
             return
-        settled = now - SETTLED
-        for path, copy in self._to_copy():
-            tools.copy_settled(path, copy, settled)
-        self._settled = settled
+        make_dir(self._replaced)
+        files.replace_file(dest, copy, os.geteuid(), os.getegid(), 0o600)
 
-    def finish_keep_copy(self):
-        # type: () -> None
-        """Copy the remaining files of the stopped service. This counts as downtime."""
-        if self._settled is None:
-            for path, copy in self._to_copy():
-                tools.copy_entry(path, copy)
-        else:
-            for path, copy in self._places():
-                tools.mirror_entry(path, copy, self._settled)
-        os.rename(self._path("keep.partial"), self._path("keep"))
-
-    def _to_copy(self):
-        # type: () -> List[Tuple[str, str]]
-        """Return source and destination of each path to copy."""
-        tools.remove_entry(self._path("keep.partial"))
-        os.mkdir(self._path("keep.partial"), 0o700)
-        return self._places()
-
-    def _places(self):
-        # type: () -> List[Tuple[str, str]]
-        directory = self._path("keep.partial")
-        return [
-            (entry["path"], os.path.join(directory, os.path.basename(entry["copy"])))
-            for entry in self._noted()
-            if entry["existed"]
-        ]
-
-    def seal_keep_copy(self):
-        # type: () -> None
-        """Flush the copies and record their digests, which can wait until the service is up."""
-        if not self.has_keep_copy() or os.path.exists(self._path("keep.json")):
-            return
-        tools.sync_tree(self._path("keep"))
-        copies = [
-            {"copy": entry["copy"], "survey": tools.tree_listing(self._path(entry["copy"]))} for entry in self._copied()
-        ]
-        write_json(self._path("keep.json"), {"copies": copies}, durable=True)
-
-    def _noted(self):
-        # type: () -> List[Dict[str, Any]]
-        return self.before().get("keep", [])
-
-    def _copied(self):
-        # type: () -> List[Dict[str, Any]]
-        """Return the entries copied while the service was stopped; empty until the copy is complete."""
-        return self._noted() if self.has_keep_copy() else []
-
-    def keep_copy_differs(self):
-        # type: () -> bool
-        """Return whether a backed-up path differs from its copy."""
-        return any(
-            tools.tree_listing(entry["path"]) != tools.tree_listing(self._path(entry["copy"]))
-            for entry in self._copied()
-        )
-
-    def keep_needs_restore(self):
-        # type: () -> bool
-        """Return whether a restore was interrupted or a backed-up path is missing."""
-        gone = any(entry["existed"] and not os.path.exists(entry["path"]) for entry in self._copied())
-        return gone or self.is_partly_restored()
-
-    def is_partly_restored(self):
-        # type: () -> bool
-        """Return whether a restore was interrupted, which leaves the backup as the only complete copy."""
-        return os.path.exists(self._path("putting-back"))
-
-    def renames(self):
-        # type: () -> bool
-        """Return whether every rollback restores the copy. The current data is then renamed instead of copied."""
-        return bool(self.before().get("put_back") == "always")
-
-    def restore_keep_copy(self):
-        # type: () -> str
-        """Set the current data aside and restore the copy; return the directory or suffix of the former."""
-        marker = self._path("putting-back")
-        if not os.path.exists(marker):
-            write_json(marker, {"aside": self._unused_suffix() if self.renames() else self._put_aside()}, durable=True)
-        aside = read_json(marker)["aside"]  # type: str
-        for entry in self._copied():
-            if self.renames():
-                _rename_once(entry["path"], entry["path"] + aside)
-            if entry["existed"]:
-                tools.mirror_entry(self._path(entry["copy"]), entry["path"])
-        os.unlink(marker)
-        return aside
-
-    def reinstate(self, aside):
-        # type: (str) -> None
-        """Undo restore_keep_copy(), given the directory that it returned."""
-        for entry in self._copied():
-            current = os.path.join(aside, os.path.basename(entry["copy"]))
-            if os.path.lexists(current):
-                tools.mirror_entry(current, entry["path"])
-
-    def has_moved(self, keep):
-        # type: (List[str]) -> bool
-        """Return whether the service now uses other paths than those that were copied."""
-        return bool(keep and self._copied()) and not {os.path.realpath(path) for path in keep} & {
-            entry["path"] for entry in self._copied()
-        }
-
-    def _unused_suffix(self):
-        # type: () -> str
-        number = 1
-        while any(os.path.lexists(entry["path"] + ASIDE.format(number)) for entry in self._copied()):
-            number += 1
-        return ASIDE.format(number)
-
-    def _put_aside(self):
-        # type: () -> str
-        number = 1
-        while os.path.exists(self._path("aside-{0}".format(number))):
-            number += 1
-        aside, partial = self._path("aside-{0}".format(number)), self._path("aside.partial")
-        tools.remove_entry(partial)
-        os.mkdir(partial, 0o700)
-        for entry in self._copied():
-            if os.path.exists(entry["path"]):
-                tools.copy_entry(entry["path"], os.path.join(partial, os.path.basename(entry["copy"])))
-        tools.sync_tree(partial)
-        os.rename(partial, aside)
-        return aside
+    # How far the new version got
 
     def mark_started(self):
         # type: () -> None
         """Record that the new version may have written files that the old one would misread."""
         if os.path.isdir(self.directory):
-            write_json(self._path("started"), {"started": True}, durable=True)
+            write_json(self._path(STARTED), {"started": True}, durable=True)
 
-    def started(self):
+    def has_started(self):
         # type: () -> bool
-        return os.path.exists(self._path("started"))
+        return os.path.exists(self._path(STARTED))
 
     def forget_start(self):
         # type: () -> None
-        tools.remove_file(self._path("started"))
+        files.remove_file(self._path(STARTED))
 
     def mark_served(self):
         # type: () -> None
-        if os.path.isdir(self.directory) and not self.served():
-            write_json(self._path("served"), {"served": True}, durable=True)
+        """Record that the new version may have acknowledged writes. The marker keeps the time of the first call."""
+        if os.path.isdir(self.directory) and not self.has_served():
+            write_json(self._path(SERVED), {"served": True}, durable=True)
 
-    def served(self):
+    def has_served(self):
         # type: () -> bool
-        return os.path.exists(self._path("served"))
-
-    def listing(self):
-        # type: () -> List[str]
-        """Return the backed-up paths."""
-        files = [entry["dest"] for entry in self._taken() if entry["existed"]]
-        return files + [entry["path"] for entry in self._copied() if entry["existed"]]
+        return os.path.exists(self._path(SERVED))
 
 
-def _to_keep(path, copy):
-    # type: (str, str) -> Dict[str, Any]
-    return {"path": path, "copy": copy, "existed": os.path.lexists(path)}
-
-
-def _rename_once(path, aside):
-    # type: (str, str) -> None
-    """Rename a path unless that was done before; it then holds a possibly partial restore."""
-    if os.path.lexists(path) and not os.path.lexists(aside):
-        links.rename(path, aside)
+def _is_as_before(entry):
+    # type: (Dict[str, Any]) -> bool
+    """Return whether a file has its saved content, owner and mode, or is still absent."""
+    if not entry["existed"]:
+        return not os.path.lexists(entry["dest"])
+    if not os.path.exists(entry["dest"]):
+        return False
+    current = files.properties(entry["dest"])
+    return all(current[name] == entry[name] for name in current)

@@ -2,11 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Preserves configuration files across the installations of a swap.
+"""Preserves a package's configuration files across the installations of a swap.
 
-conffiles/saved.json    by package: its version and configuration files before any change; absent in swaps of earlier versions
+conffiles/saved.json    by package: its version and configuration files before any change; earlier releases lack it
 conffiles/NAME-N        copies of those files
 conffiles/pending.json  an installation has begun, and its effects on them are not corrected yet
+
+After an installation, a file that the user had edited or deleted is restored, but only if it now is exactly the
+packaged one. Anything else is the user's, possibly edited after the upgrade, and stays. A rollback to the saved version
+restores the unedited files too. A file that the installed package does not list is not touched.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -15,7 +19,7 @@ __metaclass__ = type
 
 import os
 
-from .._host import files as tools
+from .._host import files
 from .._host.store import make_dir, read_json, write_json
 from .._packages import staging
 from .._packages.conffiles import PADDING, has_digest, read_bytes
@@ -40,100 +44,119 @@ class ConffileGuard(object):
         self._directory = os.path.join(directory, "conffiles")
         self._saved = os.path.join(self._directory, "saved.json")
         self._pending = os.path.join(self._directory, "pending.json")
-        self._begun = False  # also true when pending.json could not be written
-        self._stage = os.path.normpath(os.path.join(directory, os.pardir, os.pardir, os.pardir, "stage"))
+        self._has_begun = False  # also true when pending.json could not be written
+        state_dir = os.path.join(directory, os.pardir, os.pardir, os.pardir)
+        self._stage = os.path.normpath(os.path.join(state_dir, "stage"))
 
     def save(self, names):
         # type: (List[str]) -> None
         """Copy the configuration files."""
-        tools.remove_entry(self._directory)
+        files.remove_entry(self._directory)
         make_dir(self._directory)
-        saved = {name: self._save_package(name) for name in self._intact(names)}
-        tools.sync_tree(self._directory)
+        saved = {name: self._save_package(name) for name in self._fully_installed(names)}
+        files.sync_tree(self._directory)
         write_json(self._saved, saved, durable=True)
 
     def begin(self, names):
         # type: (List[str]) -> None
         """Prepare for an installation or removal, which discards the edited files of a tainted record."""
-        self._begun = True
-        if not self.is_pending():
-            if not os.path.exists(self._saved):
-                self.save(names)
-            write_json(self._pending, {name: [] for name in names}, durable=True)
+        self._has_begun = True
+        if self.is_pending():
+            return
+        if not os.path.exists(self._saved):
+            self.save(names)
+        write_json(self._pending, {name: [] for name in names}, durable=True)
 
     def protect(self, names, install):
         # type: (List[str], Callable[[List[str]], Any]) -> None
         """After the installation of a package that taints the record, rebuild it and install that instead."""
-        for name in self._intact(names):
+        for name in self._fully_installed(names):
             if self._records.unprotected(name, self._stage):
-                install([staging.rebuild(name, self._stage, self._packages.program, self._records)["path"]])
+                rebuilt = staging.rebuild(name, self._stage, self._packages.program, self._records)
+                install([rebuilt["path"]])
 
     def is_pending(self):
         # type: () -> bool
+        """Return whether an installation has begun, and finish() has not completed."""
         return os.path.exists(self._pending)
 
     def finish(self, names, rollback):
         # type: (List[str], bool) -> None
         """Restore the user's files where the package manager installed its own."""
-        if not (self._begun or self.is_pending()):
+        if not self._has_begun and not self.is_pending():
             return
         saved = read_json(self._saved)
-        for name in self._intact(names):
+        for name in self._fully_installed(names):
             before = saved.get(name, {})
-            same_version = rollback and self._packages.installed(name) == Installed(before.get("version"), True)
-            self._restore_files(name, [one for one in before.get("files", []) if same_version or one["edited"]])
-        tools.remove_file(self._pending)
-        self._begun = False
+            entries = before.get("files", [])
+            is_saved_version = rollback and self._packages.installed(name) == Installed(before.get("version"), True)
+            if not is_saved_version:
+                entries = [entry for entry in entries if entry["edited"]]
+            self._restore_files(name, entries)
+        files.remove_file(self._pending)
+        self._has_begun = False
 
-    def _intact(self, names):
+    def _fully_installed(self, names):
         # type: (List[str]) -> List[str]
-        states = [(name, self._packages.installed(name)) for name in names]
-        return [name for name, state in states if state.version and state.intact]
+        installed_names = []
+        for name in names:
+            installed = self._packages.installed(name)
+            if installed.version and installed.intact:
+                installed_names.append(name)
+        return installed_names
 
     def _save_package(self, name):
         # type: (str) -> Dict[str, Any]
+        """Copy a package's configuration files, and return its part of saved.json."""
         edited = self._records.edited(name, self._stage)
-        files = []
-        for number, one in enumerate(self._records.listed(name)):
-            copy = "{0}-{1}".format(name, number) if os.path.lexists(one.location) else ""
-            if copy:
-                tools.copy_entry(one.location, os.path.join(self._directory, copy))
-            files.append(
-                {"path": one.path, "copy": copy, "edited": one in edited, "leftovers": _leftovers(one.location)}
-            )
-        return {"version": self._packages.installed(name).version, "files": files}
+        entries = []
+        for number, conffile in enumerate(self._records.listed(name)):
+            entry = {"path": conffile.path, "copy": "", "edited": conffile in edited}  # a deleted file has no copy
+            if os.path.lexists(conffile.location):
+                entry["copy"] = "{0}-{1}".format(name, number)
+                files.copy_entry(conffile.location, os.path.join(self._directory, entry["copy"]))
+            entry["leftovers"] = _leftovers(conffile.location)
+            entries.append(entry)
+        return {"version": self._packages.installed(name).version, "files": entries}
 
     def _restore_files(self, name, entries):
         # type: (str, List[Dict[str, Any]]) -> None
-        """A file that differs from the packaged one is the user's, possibly edited after the upgrade, and stays."""
-        current = {one.path: one for one in self._records.listed(name)}
-        for entry in (one for one in entries if one["path"] in current):
-            _path, location, digest = current[entry["path"]]
-            copy = entry["copy"] and os.path.join(self._directory, entry["copy"])
-            if has_digest(location, digest):
-                _restore_file(copy, location)
-            _remove_duplicates(location, entry["leftovers"])
+        """Restore these entries where the installed package has put its own file."""
+        listed = {conffile.path: conffile for conffile in self._records.listed(name)}
+        for entry in entries:
+            if entry["path"] not in listed:
+                continue
+            conffile = listed[entry["path"]]
+            if has_digest(conffile.location, conffile.digest):
+                self._restore_file(entry, conffile.location)
+            _remove_duplicates(conffile.location, entry["leftovers"])
 
-
-def _restore_file(copy, location):
-    # type: (str, str) -> None
-    """An empty copy means that the file was deleted. A missing copy must not prevent a rollback."""
-    if not copy:
-        tools.remove_file(location)
-    elif os.path.lexists(copy) and tools.tree_listing(copy) != tools.tree_listing(location):
-        tools.mirror_entry(copy, location)
+    def _restore_file(self, entry, location):
+        # type: (Dict[str, Any], str) -> None
+        if not entry["copy"]:  # the user had deleted it
+            files.remove_file(location)
+            return
+        copy = os.path.join(self._directory, entry["copy"])
+        if not os.path.lexists(copy):  # a lost copy must not prevent a rollback
+            return
+        if files.tree_listing(copy) != files.tree_listing(location):
+            files.mirror_entry(copy, location)
 
 
 def _leftovers(location):
     # type: (str) -> List[str]
-    candidates = {base + suffix for base in (location, os.path.realpath(location)) for suffix in LEFT_BESIDE}
+    """Return the files that a package manager has left beside a configuration file, or beside its link's target."""
+    candidates = set()
+    for base in (location, os.path.realpath(location)):
+        for suffix in LEFT_BESIDE:
+            candidates.add(base + suffix)
     return sorted(path for path in candidates if os.path.isfile(path))
 
 
-def _remove_duplicates(location, earlier):
+def _remove_duplicates(location, earlier_leftovers):
     # type: (str, List[str]) -> None
     """Remove new .dpkg-dist, .rpmsave and similar files that only repeat the configuration file."""
     content = read_bytes(location) if os.path.isfile(location) else b""
     for path in _leftovers(location):
-        if path not in earlier and read_bytes(path) in (content, content + PADDING):
-            tools.remove_file(path)
+        if path not in earlier_leftovers and read_bytes(path) in (content, content + PADDING):
+            files.remove_file(path)

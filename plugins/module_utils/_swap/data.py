@@ -49,7 +49,7 @@ class DataChange(object):
 
     def discard_preparations(self):
         # type: () -> None
-        """Remove what those two made, in a rollback whose old version has never stopped."""
+        """Remove what before_install() and before_stop() made, in a rollback whose old version has never stopped."""
 
     def is_unfinished(self):
         # type: () -> bool
@@ -68,7 +68,7 @@ class DataChange(object):
 
     def replaced_data(self):
         # type: () -> bool
-        """Return whether undo has replaced all data with that of the old version, so that the new version's files are gone."""
+        """Return whether undo() has replaced all data with the old version's, so that no new files are left."""
         return False
 
     def perform(self, note):

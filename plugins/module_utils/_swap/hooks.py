@@ -15,7 +15,10 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 
 class Hooks(object):
-    """The default: nothing to do. Every hook is idempotent and returns whether it changed the node; note() adds a line to the report."""
+    """A product's hooks. This base class does nothing.
+
+    Every hook is idempotent and returns whether it changed the node. note() adds a line to the report.
+    """
 
     def configure_service(self, note):
         # type: (Callable[[str], None]) -> bool
@@ -24,7 +27,7 @@ class Hooks(object):
 
     def restore_service(self, restarts):
         # type: (bool) -> bool
-        """Prepare the service definition for the old version. restarts is false if the original process is still running."""
+        """Prepare the service definition for the old version. restarts: the original process no longer serves."""
         return False
 
     def downgrade_data(self, note):
@@ -34,10 +37,16 @@ class Hooks(object):
 
     def turn_clients_away(self, journal):
         # type: (Any) -> bool
-        """Runs just before a running service stops. Call journal.went_down() before the first request is refused."""
+        """Refuse further requests, just before a running service stops.
+
+        Call journal.went_down() before the first request is refused.
+        """
         return False
 
     def admit_clients(self, journal, is_upgrade):
         # type: (Any, bool) -> bool
-        """Runs once the server responds. If it still refuses clients then, call journal.went_down(), and later journal.came_up()."""
+        """Let clients in, once the server responds.
+
+        If it still refuses clients then, call journal.went_down(), and later journal.came_up().
+        """
         return False

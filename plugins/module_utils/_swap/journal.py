@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Records the steps of a swap, their durations and the downtime."""
+"""Records the steps of a swap, their durations and the downtime, in swap.json.
+
+The record is saved as each step begins. It is a report, and a failure to save it is ignored: a swap reads its progress
+from the node. Downtime runs from the first stop to the last return of the service, or to the end of a swap that leaves
+it down. Each single outage is also listed in outages. The journal does not watch the service; the steps report to it.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -12,16 +17,23 @@ import os
 
 from .._host.job import Lock, Log
 from .._host.store import read_json, write_json
+from . import steps
 
 try:
     from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-READ_ONLY_STEPS = ("look", "verify", "fresh")
-"""Steps that change nothing."""
-
-RESULT = ("changed", "finished", "outcome", "step", "steps", "downtime", "error", "reason", "notes") + (
+RESULT = (
+    "changed",
+    "finished",
+    "outcome",
+    "step",
+    "steps",
+    "downtime",
+    "error",
+    "reason",
+    "notes",
     "served_by_new",
     "kept",
     "log_tail",
@@ -30,25 +42,38 @@ RESULT = ("changed", "finished", "outcome", "step", "steps", "downtime", "error"
     "was_down",
     "is_down",
 )
-"""The record's keys that the module returns."""
+"""The record's keys that the module returns, and that node_swap documents."""
 
 KEPT_OUTAGES = 20
+DECIMALS = 4
+"""Of a duration in seconds."""
 
 
 def new_record(swap_id, state, run):
     # type: (str, str, str) -> Dict[str, Any]
-    record = {
+    """Return the record of a swap that has done nothing yet."""
+    return {
         "id": swap_id,
         "state": state,
         "run": run,
         "pid": os.getpid(),
         "kept": {"dir": "", "files": []},
-    }  # type: Dict[str, Any]
-    record.update(
-        finished=False, outcome="", changed=False, step="", steps=[], notes=[], log_tail=[], error="", reason=""
-    )
-    record.update(downtime=0.0, stopped_at=None, was_down=False, is_down=False, served_by_new=False, resumed=False)
-    return record
+        "finished": False,
+        "outcome": "",
+        "changed": False,
+        "step": "",
+        "steps": [],
+        "notes": [],
+        "log_tail": [],
+        "error": "",
+        "reason": "",
+        "downtime": 0.0,
+        "stopped_at": None,  # when the service first went down (epoch)
+        "was_down": False,
+        "is_down": False,
+        "served_by_new": False,
+        "resumed": False,
+    }
 
 
 def inherit_outages(record, former):
@@ -57,11 +82,13 @@ def inherit_outages(record, former):
 
     Each has the times stopped and up. up is None until a swap has seen the server respond again.
     """
-    record["outages"] = [dict(outage) for outage in former.get("outages", [])[-KEPT_OUTAGES:]]
+    latest = former.get("outages", [])[-KEPT_OUTAGES:]
+    record["outages"] = [dict(outage) for outage in latest]
 
 
 def result_of(record):
     # type: (Dict[str, Any]) -> Dict[str, Any]
+    """Return the module's result. A key that the record lacks is ""."""
     return {name: record.get(name, "") for name in RESULT}
 
 
@@ -87,7 +114,7 @@ class Store(object):
 
 
 class Journal(object):
-    """now() is the wall clock, clock() is monotonic, and write(record) stores the record."""
+    """Keeps a swap's record. now() is the wall clock, clock() is monotonic, and write(record) stores the record."""
 
     def __init__(self, record, now, clock, write):
         # type: (Dict[str, Any], Callable[[], float], Callable[[], float], Callable[[Dict[str, Any]], None]) -> None
@@ -95,24 +122,31 @@ class Journal(object):
         self._now = now
         self._clock = clock
         self._write = write
-        self._down_at = None  # type: Optional[float]
+        self._stopped_on_clock = None  # type: Optional[float]
 
     def step(self, name, action):
-        # type: (str, Callable[[], Optional[bool]]) -> None
-        """Do one step; an action that returns False had nothing to do."""
+        # type: (str, Callable[[], Any]) -> Any
+        """Run and record one step, and return the action's result. False means that it had nothing to do."""
         entry = {"name": name, "started": self._now(), "seconds": 0.0, "status": "running"}
-        begun = self._clock()
+        started_on_clock = self._clock()
         self.record["steps"].append(entry)
         self.record["step"] = name
         self.advanced()
         try:
-            entry["status"] = "skipped" if action() is False else "ok"
+            result = action()
         except Exception:
             entry["status"] = "failed"
             raise
         finally:
-            entry["seconds"] = round(self._clock() - begun, 4)
-        self.record["changed"] = self.record["changed"] or (entry["status"] == "ok" and name not in READ_ONLY_STEPS)
+            entry["seconds"] = round(self._clock() - started_on_clock, DECIMALS)
+
+        if result is False:
+            entry["status"] = "skipped"
+            return result
+        entry["status"] = "ok"
+        if name not in steps.READ_ONLY:
+            self.record["changed"] = True
+        return result
 
     def advanced(self):
         # type: () -> None
@@ -122,10 +156,11 @@ class Journal(object):
 
     def save(self):
         # type: () -> None
-        """A full disk must not stop a swap half-way: the next call reads the node anyway."""
+        """Store the record, if that is possible."""
         try:
             self._write(self.record)
         except EnvironmentError:
+            # A full disk must not stop a swap half-way: the next call reads the node anyway.
             pass
 
     def attempt(self, action):
@@ -138,16 +173,17 @@ class Journal(object):
 
     def note(self, text):
         # type: (str) -> None
+        """Add a message for the user."""
         self.record["notes"].append(text)
 
     def went_down(self):
         # type: () -> None
-        """The service is about to stop; only the first time counts."""
+        """Record that the service is about to stop. The downtime counts from the first such time."""
         self.record["is_down"] = True
         self._begin_outage(self._now())
         if self.record["stopped_at"] is None:
             self.record["stopped_at"] = self._now()
-            self._down_at = self._clock()
+            self._stopped_on_clock = self._clock()
         self.save()
 
     def was_down_since(self, moment):
@@ -160,6 +196,7 @@ class Journal(object):
 
     def came_up(self):
         # type: () -> None
+        """Record that the service serves its clients again."""
         self.record["is_down"] = False
         self._count_downtime()
         if self._has_open_outage():
@@ -168,7 +205,9 @@ class Journal(object):
     def _has_open_outage(self):
         # type: () -> bool
         outages = self.record.get("outages")
-        return bool(outages and outages[-1]["up"] is None)
+        if not outages:
+            return False
+        return outages[-1]["up"] is None
 
     def _begin_outage(self, moment):
         # type: (float) -> None
@@ -177,14 +216,16 @@ class Journal(object):
 
     def _count_downtime(self):
         # type: () -> None
-        """Downtime that began before this process is measured by the wall clock."""
-        if self._down_at is not None:
-            self.record["downtime"] = round(self._clock() - self._down_at, 4)
+        """Set the downtime to the time since the first stop, if there was one."""
+        if self._stopped_on_clock is not None:
+            self.record["downtime"] = round(self._clock() - self._stopped_on_clock, DECIMALS)
         elif self.record["stopped_at"] is not None:
-            self.record["downtime"] = round(max(0.0, self._now() - self.record["stopped_at"]), 4)
+            # Downtime that this process did not begin is measured by the wall clock.
+            self.record["downtime"] = round(max(0.0, self._now() - self.record["stopped_at"]), DECIMALS)
 
     def finish(self, outcome, error=""):
         # type: (str, str) -> None
+        """Record the outcome."""
         if self.record["is_down"]:
             self._count_downtime()
         self.record.update(finished=True, outcome=outcome, error=error, step="")

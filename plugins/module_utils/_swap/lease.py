@@ -4,7 +4,8 @@
 
 """Holds a stopped service and the package manager's lock until the swap, where a whole cluster must stop first.
 
-A background process does that. It ends when a swap takes over, on request, or after SECONDS, in case the controller is gone.
+A background process does that, and holds hold.lock meanwhile. It ends when hold.json is removed, by a swap that takes
+over or on request, and at the latest after SECONDS, in case the controller is gone. It does not start the service.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -26,10 +27,12 @@ SECONDS = 120.0
 
 
 class Lease(object):
+    """The background process of one state directory."""
+
     def __init__(self, state_dir):
         # type: (str) -> None
         self.log = os.path.join(state_dir, "swap.log")
-        self._wanted = os.path.join(state_dir, "hold.json")
+        self._marker = os.path.join(state_dir, "hold.json")
         self._lock = Lock(os.path.join(state_dir, "hold.lock"))
 
     def is_active(self):
@@ -38,37 +41,44 @@ class Lease(object):
 
     def stop(self, make_service, package_lock):
         # type: (Callable[[], Any], Any) -> None
-        """Take the package manager's lock, then stop the service and hold it."""
+        """Take the package manager's lock, stop the service, and leave both to a new background process."""
         make_dir(os.path.dirname(self.log))
         self.end()
         package_lock.acquire()
-        service, successor = make_service(), make_service()
+        # A hold ends with its process, so each of the two processes has its own.
+        service = make_service()
+        background_service = make_service()
 
-        def prepare():
+        def spawn(action):
+            # type: (Callable[[], None]) -> None
+            detach(action, self.log)
+
+        def take_over():
             # type: () -> None
             self._lock.take({"pid": os.getpid()})
-            successor.adopt(os.getpid())
-            successor.hold()
+            background_service.adopt(os.getpid())
+            background_service.hold()
 
-        def wait():
+        def hold_until_ended():
             # type: () -> None
-            wait_until(lambda: not os.path.exists(self._wanted), SECONDS)
-            successor.release()
+            wait_until(lambda: not os.path.exists(self._marker), SECONDS)
+            background_service.release()
             package_lock.release()
-            files.remove_file(self._wanted)
+            files.remove_file(self._marker)
             files.remove_file(self._lock.path)
 
         try:
-            write_json(self._wanted, {})
+            write_json(self._marker, {})
             service.hold()
             service.stop()
             service.stop_by_script()
-            package_lock.hand_over(lambda action: detach(action, self.log), prepare, wait)
+            package_lock.hand_over(spawn, take_over, hold_until_ended)
         finally:
             service.release()
 
     def end(self):
         # type: () -> None
+        """End the background process, if there is one, and wait for that."""
         if self.is_active():
-            files.remove_file(self._wanted)
+            files.remove_file(self._marker)
             wait_until(self._lock.is_free, SECONDS)

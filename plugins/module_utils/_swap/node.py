@@ -22,13 +22,14 @@ from .._http.ready import Probe
 from .._packages import lock
 from .._packages.archive.manager import ArchiveManager
 from .._packages.deb.manager import Dpkg
+from .._packages.installed import COMMAND_NOT_FOUND
 from .._packages.layout import LinkGuard
 from .._packages.rpm.manager import Rpm
 from .request import Node, Request, file_from, package_from
 from .sleep import without_sleep
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Tuple, Union  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -39,68 +40,93 @@ INSTALL_LIMIT = 7200.0
 
 def request_from(parameters):
     # type: (Dict[str, Any]) -> Request
+    """Return the request. Raises FleetError for an invalid id, or a file's invalid owner or mode."""
     if not SAFE_ID.match(parameters["id"]):
         raise FleetError(
             "the id is {0!r}".format(parameters["id"]), "letters, digits and . _ + -, because it names a directory"
         )
     return Request(
-        parameters["id"],
-        parameters["state"],
-        parameters["run"],
-        package_from(parameters["package"]),
-        package_from(parameters["rollback_package"]),
-        [file_from(value) for value in parameters["files"]],
-        parameters["keep"],
-        parameters["rollback"],
-        parameters["stop_first"],
-        parameters["serving"],
-        parameters["put_back"],
-        parameters["folders"],
-        parameters["keep_unit"],
-        parameters["left_by_new"],
-        [package_from(value) for value in parameters["displaced"]],
-        parameters["preserve"],
-        [file_from(value) for value in parameters["rollback_files"]],
-        parameters["roll_forward"],
+        id=parameters["id"],
+        state=parameters["state"],
+        run=parameters["run"],
+        package=package_from(parameters["package"]),
+        rollback_package=package_from(parameters["rollback_package"]),
+        files=[file_from(option) for option in parameters["files"]],
+        keep=parameters["keep"],
+        rollback=parameters["rollback"],
+        stop_first=parameters["stop_first"],
+        serving=parameters["serving"],
+        put_back=parameters["put_back"],
+        directories=parameters["folders"],
+        keep_unit=parameters["keep_unit"],
+        left_by_new=parameters["left_by_new"],
+        displaced=[package_from(option) for option in parameters["displaced"]],
+        preserve=parameters["preserve"],
+        rollback_files=[file_from(option) for option in parameters["rollback_files"]],
+        roll_forward=parameters["roll_forward"],
     )
 
 
 def probes_from(ready, rollback_ready):
     # type: (Dict[str, Any], Optional[Dict[str, Any]]) -> Tuple[Probe, Probe]
     """Return the probes of the new and the old version. By default the old one accepts any version at the same URL."""
-    return Probe(**ready), Probe(**(rollback_ready or dict(ready, version="")))
+    if not rollback_ready:
+        rollback_ready = dict(ready, version="")
+    return Probe(**ready), Probe(**rollback_ready)
 
 
 def node_from(parameters, log, parts=None):
-    # type: (Dict[str, Any], Log, Any) -> Node
-    """parts: the service, the package manager and the processes, if they are not the host's."""
+    # type: (Dict[str, Any], Log, Optional[Tuple[Any, Any, Any]]) -> Node
+    """Return the access to the node. parts: the service, package manager and processes, if they are not the host's."""
     probe, old_probe = probes_from(parameters["ready"], parameters["rollback_ready"])
     service, packages, processes = parts or _host_parts(parameters, log)
-    binary = parameters.get("binary")
-    # The tools of an archive install are beside the server.
-    run = functools.partial(
-        run_command, environ={"PATH": PATH + ":" + os.path.dirname(os.path.realpath(binary))} if binary else None
-    )
+
+    environ = None
+    if parameters.get("binary"):  # the tools of an archive install are beside the server
+        environ = {"PATH": PATH + ":" + os.path.dirname(os.path.realpath(parameters["binary"]))}
     log_file = parameters.get("log_file") or ""
-    service_log = Log(log_file if os.path.isfile(log_file) else "")  # reading a pipe could block
+    if not os.path.isfile(log_file):  # reading a pipe could block
+        log_file = ""
     return Node(
-        service, packages, processes, probe, old_probe, log, service_log, run, finish, time.time, monotonic, time.sleep
+        service=service,
+        packages=packages,
+        processes=processes,
+        probe=probe,
+        old_probe=old_probe,
+        log=log,
+        service_log=Log(log_file),
+        run_command=functools.partial(run_command, environ=environ),
+        finish=finish,
+        now=time.time,
+        clock=monotonic,
+        sleep=time.sleep,
     )
 
 
 def _host_parts(parameters, log):
     # type: (Dict[str, Any], Log) -> Tuple[Any, Any, Any]
-    def start(argv):
+    """Return the host's own service, package manager and processes."""
+
+    def launch_logged(argv):
         # type: (List[str]) -> Any
         return launch(argv, log.path)
 
-    service = manager(parameters["service"], start, finish)
-    binary = parameters.get("binary")
-    install = installer(log, service)
+    service = manager(parameters["service"], launch_logged, finish)
+    if parameters.get("binary"):
+        return service, _archive_manager(parameters), procfs
+
+    install = functools.partial(_run_installer, service, log)  # type: Callable[[List[str]], Any]
     if parameters.get("skip_sleep") and isinstance(service, Systemd):  # an init script does start the service
         install = functools.partial(_install_without_sleep, install, parameters["state_dir"])
-    packages = _archive_manager(parameters) if binary else _system_manager(parameters, install)
-    return service, packages, procfs
+    return service, _system_manager(parameters, install), procfs
+
+
+def _run_installer(service, log, argv):
+    # type: (Any, Log, List[str]) -> Tuple[Optional[int], str]
+    """Run a package manager, and return its exit code (None after a timeout) and its logged output."""
+    position = log.position()
+    exit_code = service.run_unblocked(argv, INSTALL_LIMIT)
+    return exit_code, log.text(position)
 
 
 def _install_without_sleep(install, state_dir, argv):
@@ -110,36 +136,30 @@ def _install_without_sleep(install, state_dir, argv):
 
 
 def _system_manager(parameters, install):
-    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Any
-    packages = package_manager(parameters)(install, time.sleep)
-    packages.lock = lock.of_rpm(run_command) if packages.program == "rpm" else lock.of_dpkg()
+    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Union[Dpkg, Rpm]
+    """Return dpkg or rpm, with its lock and the guard of the operator's links."""
+    if _uses_rpm(parameters):
+        packages = Rpm(install, time.sleep)  # type: Union[Dpkg, Rpm]
+        packages.lock = lock.of_rpm(run_command)
+    else:
+        packages = Dpkg(install, time.sleep)
+        packages.lock = lock.of_dpkg()
     packages.links = LinkGuard(packages, os.path.join(parameters["state_dir"], "links.json"))
     return packages
+
+
+def _uses_rpm(parameters):
+    # type: (Dict[str, Any]) -> bool
+    """Return whether the given packages are rpms or, if none is given, whether the node lacks dpkg."""
+    package = parameters["package"] or parameters["rollback_package"]
+    if package:
+        return package["path"].endswith(".rpm")
+    return run_command(["dpkg", "--version"]).rc == COMMAND_NOT_FOUND
 
 
 def _archive_manager(parameters):
     # type: (Dict[str, Any]) -> ArchiveManager
     processes = procfs.find(os.path.basename(parameters["binary"]))
-    service = service_info.service(parameters["service"], service_info.init_system(run_command), processes, run_command)
+    init_system = service_info.init_system(run_command)
+    service = service_info.service(parameters["service"], init_system, processes, run_command)
     return ArchiveManager(parameters["binary"], parameters["state_dir"], service=service)
-
-
-def package_manager(parameters, run=run_command):
-    # type: (Dict[str, Any], Callable[[List[str]], Any]) -> Any
-    """Return the manager class for the given packages, or the node's own if none is given."""
-    given = [one["path"] for one in (parameters["package"], parameters["rollback_package"]) if one]
-    is_rpm = given[0].endswith(".rpm") if given else run(["dpkg", "--version"]).rc == 127
-    return Rpm if is_rpm else Dpkg
-
-
-def installer(log, service):
-    # type: (Log, Any) -> Callable[[List[str]], Tuple[Optional[int], str]]
-    """Return a function that runs a package manager and returns its exit code and logged output."""
-
-    def install(argv):
-        # type: (List[str]) -> Tuple[Optional[int], str]
-        position = log.position()
-        code = service.run_unblocked(argv, INSTALL_LIMIT)
-        return code, log.text(position)
-
-    return install

@@ -2,7 +2,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Returns a node to the old version. It starts from the node as it is, and takes from the backup only what the upgrade replaced."""
+"""Returns a node to the old version, starting from the node as it is.
+
+The backup supplies only what the upgrade replaced: a file that was edited since stays. If the process from before the
+swap still serves, it is not restarted. A healthy new version serves until the old package is installed (SERVING_ORDER),
+unless the request says stop_first. A step returns False if it had nothing to do.
+
+The new version may have acknowledged writes, so the old version is first tried on the current data. The copy of the
+kept paths is restored at once only if that data is known to be unusable, or if this process started the new version
+and it never served. Before any restore, the current data is set aside.
+
+Whether the old version serves all of its data is not checked here: only that it responds and stays up.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -13,12 +24,13 @@ import os
 
 from .._errors import FleetError, problem_of
 from .._packages.package_manager import Installed
+from . import completion, steps
 from .backup import Backup
-from .context import Starting
 from .downtime import watch_downtime
+from .starting import Starting
 
 try:
-    from typing import Callable, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 
     from .context import Context  # noqa: F401
     from .data import DataChange  # noqa: F401
@@ -27,107 +39,145 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+# After either order, the rollback waits for the old version, and checks that it stays up.
+SERVING_ORDER = (
+    steps.RESTORE_FILES,
+    steps.INSTALL,
+    steps.RESTORE_SERVICE,
+    steps.RELOAD,
+    steps.STOP,
+    steps.CHANGE_DATA,
+    steps.RESTORE_KEEP_COPY,
+    steps.MOVE_NEW_FILES_ASIDE,
+    steps.START,
+)
+STOPPED_ORDER = (
+    steps.STOP,
+    steps.REMOVE_SUCCESSOR,
+    steps.RESTORE_FILES,
+    steps.CHANGE_DATA,
+    steps.RESTORE_KEEP_COPY,
+    steps.INSTALL,
+    steps.RESTORE_SERVICE,
+    steps.RELOAD,
+    steps.MOVE_NEW_FILES_ASIDE,
+    steps.START,
+)
 
-STOPPED_ORDER = ("stop", "remove", "files", "data", "keep", "install", "service", "reload", "left", "start")
-SERVING_ORDER = ("files", "install", "service", "reload", "stop", "data", "keep", "left", "start")
+NAMED_PATHS = 5
+"""How many of the moved paths a note names."""
 
 
 class Rollback(object):
-    """Runs the rollback. A healthy new version keeps serving until the old package is installed.
+    """Runs the rollback.
 
-    observed is the node's initial state. watched means that this process started the new version and saw it fail. Otherwise it may have
-    acknowledged writes, so the old version is first tried on the current data.
+    observed is the node's state at the start. has_watched_start: this process started the new version and saw it fail.
     """
 
-    def __init__(self, context, journal, observed, watched):
+    def __init__(self, context, journal, observed, has_watched_start):
         # type: (Context, Journal, Observation, bool) -> None
         self.context = context
         self.journal = journal
         self.request = context.request
         self.node = context.node
-        self.copies = context.copies
-        self.untouched = context.is_untouched(observed)
-        self.old = context.old_version() or observed.installed.version
-        self.install_due = observed.installed != Installed(self.old, True)
-        self.serves_now = observed.state.running and not self.untouched and context.node.probe.passes(observed.response)
-        if self.serves_now:
-            journal.attempt(self.copies.mark_served)
-        self.never_served = watched and not self.serves_now and not self.copies.served()
+        self.backup = context.backup
+        self.keep_copy = context.backup.keep_copy
+        self.needs_restart = not completion.runs_original_process(context, observed)
+        self.old_version = context.old_version() or observed.installed.version
+        self.needs_install = observed.installed != Installed(self.old_version, intact=True)
+        self.was_new_serving = (
+            observed.service.running and self.needs_restart and context.node.probe.passes(observed.response)
+        )
+        if self.was_new_serving:
+            journal.attempt(self.backup.mark_served)
+        self.has_new_never_served = has_watched_start and not self.was_new_serving and not self.backup.has_served()
         self.starting = None  # type: Optional[Starting]
-        self._current_files = Backup(os.path.join(self.copies.directory, "current"), self.copies.directory)
+        # The files of the serving new version, in case the rollback has to be reversed.
+        self._new_files = Backup(os.path.join(self.backup.directory, "current"), self.backup.directory)
         self._has_undone_data = False
-        self._has_saved_state = True
+        self._has_saved_service_state = True
 
     def run(self):
         # type: () -> None
-        self.node.packages.restore_links()
-        self._refuse_impossible()
-        self.journal.attempt(self.copies.seal_keep_copy)
-        if (
-            self.install_due and self.copies.served() and not self.copies.started()
-        ):  # older state directories lack this marker
-            self.journal.attempt(self.copies.mark_started)
-        self.context.snapshots.begin_rollback(self.journal.note)
-        self.journal.attempt(self._current_files.discard)
-        if self.serves_now:
-            self.context.prepare_snapshot()
-        for name in SERVING_ORDER if self.serves_now and not self.request.stop_first else STOPPED_ORDER:
-            if name == "data":
-                for change in self.context.data:
-                    self.journal.step("undo_" + change.step, functools.partial(self.data, change))
-            elif name != "remove" or self.copies.before().get("successor"):
-                self.journal.step("undo_" + name, getattr(self, name))
+        self._prepare()
+        actions = self._actions()
+        order = SERVING_ORDER if self.was_new_serving and not self.request.stop_first else STOPPED_ORDER
+        for name in order:
+            if name == steps.CHANGE_DATA:
+                for change in self.context.data_changes:
+                    self._step(change.step, functools.partial(self.undo_data_change, change))
+            elif name in actions:
+                self._step(name, actions[name])
+
         try:
-            self.journal.step("undo_ready", self.ready)
+            self._step(steps.WAIT_READY, self.wait_ready)
         except FleetError as error:
-            if self.untouched:
-                self._start_if_exited()
-            elif self._copy_may_help():
-                self._second_try(str(error))
+            if not self.needs_restart:
+                self._start_after_exit()
+            elif self._may_keep_copy_help():
+                self._retry_on_keep_copy(str(error))
             else:
                 raise
-        self.journal.step("undo_stay", self.stay)
-        self.journal.attempt(self._current_files.discard)
+        self._step(steps.CHECK_STABLE, self.check_stable)
+        self.journal.attempt(self._new_files.discard)
 
-    def is_reversible(self):
-        # type: () -> bool
-        """Return whether the new version served when the rollback began, and still has its data."""
-        return self.serves_now and not self._has_undone_data
-
-    def return_files(self):
-        # type: () -> bool
-        """Give the new version the files that it had when the rollback began."""
-        changed = self._current_files.restore_files()
-        self.journal.attempt(self._current_files.discard)
-        return self.copies.tidy() or bool(changed)
-
-    def _refuse_impossible(self):
+    def _prepare(self):
         # type: () -> None
-        if self.install_due and not self.request.rollback_package:
-            raise FleetError(
-                "the package of the old version ({0} {1}) is needed (rollback_package)".format(
-                    self.context.package_name(), self.old
-                ),
-            )
+        """Refuse a rollback without the old package, and complete the backup."""
+        self.node.packages.restore_links()
+        if self.needs_install and not self.request.rollback_package:
+            problem = "the package of the old version ({0} {1}) is needed (rollback_package)"
+            raise FleetError(problem.format(self.context.package_name(), self.old_version))
+        self.journal.attempt(self.keep_copy.seal)
+        # Older state directories lack this marker.
+        if self.needs_install and self.backup.has_served() and not self.backup.has_started():
+            self.journal.attempt(self.backup.mark_started)
+        self.context.snapshots.begin_rollback(self.journal.note)
+        self.journal.attempt(self._new_files.discard)
+        if self.was_new_serving:
+            self.context.prepare_snapshot()
+
+    def _actions(self):
+        # type: () -> Dict[str, Callable[[], bool]]
+        """Return the method of each step that this swap has, by the step's name."""
+        actions = {
+            steps.STOP: self.stop,
+            steps.RESTORE_FILES: self.restore_files,
+            steps.RESTORE_KEEP_COPY: self.restore_keep_copy,
+            steps.INSTALL: self.install,
+            steps.RESTORE_SERVICE: self.restore_service,
+            steps.RELOAD: self.reload,
+            steps.MOVE_NEW_FILES_ASIDE: self.move_new_files_aside,
+            steps.START: self.start,
+        }
+        if self.backup.successor():
+            actions[steps.REMOVE_SUCCESSOR] = self.remove_successor
+        return actions
+
+    def _step(self, name, action):
+        # type: (str, Callable[[], Any]) -> Any
+        return self.journal.step(steps.UNDO + name, action)
+
+    # The steps
 
     def stop(self):
-        # type: () -> Optional[bool]
-        if self.untouched:
+        # type: () -> bool
+        if not self.needs_restart:
             return False
         self.context.prepare_snapshot()
-        self.context.stop(self._going_down)
+        self.context.stop(before_stop=self._begin_downtime)
         return True
 
-    def _going_down(self):
+    def _begin_downtime(self):
         # type: () -> None
-        if self.serves_now:
+        if self.was_new_serving:
             self.context.hooks.turn_clients_away(self.journal)
         self.journal.went_down()
 
-    def remove(self):
-        # type: () -> Optional[bool]
+    def remove_successor(self):
+        # type: () -> bool
         """Remove a new package of another name before its files go, because a reboot would start it without them."""
-        name = self.copies.before()["successor"]
+        name = self.backup.successor()
         if not self.node.packages.installed(name).version:
             return False
         if not self.context.service_state.is_pending():
@@ -135,216 +185,257 @@ class Rollback(object):
         self.node.packages.remove([name])
         return True
 
-    def files(self):
-        # type: () -> Optional[bool]
-        """An interrupted installation is undone first, so that its changes do not pass for the operator's."""
-        if not self.copies.before():
+    def restore_files(self):
+        # type: () -> bool
+        """Restore the files that the upgrade replaced, except edited ones, and place those of rollback_files."""
+        if not self.backup.exists():
             return False
+        # An interrupted installation is undone first, so that its changes do not pass for the operator's.
         if self.context.service_state.is_pending():
-            self._guard_conffiles(functools.partial(self.context.conffiles.finish, rollback=True))
-        is_restored = bool(self.context.service_state.restore(back=not self.install_due))
-        replaced = [entry["dest"] for entry in self.copies.before()["files"]]
-        dests = sorted(set(replaced + [spec.dest for spec in self.request.rollback_files]))
-        if dests and self.serves_now:
-            self.journal.attempt(functools.partial(self._current_files.take, dests, [], {"service": []}))
-        changing = self.context.files_to_restore() + [spec.dest for spec in self.request.rollback_files]
-        edited = [dest for dest in replaced if dest not in changing and not self.copies.files_as_before([dest])]
+            self._guard_conffiles(self.context.conffiles.finish, rollback=True)
+        service_paths = self.context.service_state.restore(is_old_package=not self.needs_install)
+
+        replaced = self.backup.replaced_files()
+        with_replacement = [spec.dest for spec in self.request.rollback_files]
+        affected = sorted(set(replaced + with_replacement))
+        if affected and self.was_new_serving:
+            self.journal.attempt(lambda: self._new_files.take(affected, keep=[], facts={"service": []}))
+
+        changing = self.context.files_to_restore() + with_replacement
+        staying = [dest for dest in replaced if dest not in changing]
+        edited = [dest for dest in staying if not self.backup.are_files_as_before([dest])]
         if edited:
             self.journal.note("edited since the upgrade, and left as it is: {0}".format(", ".join(edited)))
-        return self._place_files() or is_restored
+        has_changed_files = self._place_old_files()
+        return has_changed_files or bool(service_paths)
 
-    def _place_files(self):
+    def _place_old_files(self):
         # type: () -> bool
+        """Place rollback_files and restore the others from the backup. Return whether any file changed."""
         due = [spec for spec in self.request.rollback_files if not self.context.is_placed(spec)]
         for spec in due:
             self.context.place(spec)
-        return bool(self.copies.restore_files(self.context.files_to_restore()) or due)
+        restored = self.backup.restore_files(self.context.files_to_restore())
+        return bool(restored or due)
 
-    def data(self, change):
-        # type: (DataChange) -> Optional[bool]
-        if self.untouched:
+    def undo_data_change(self, change):
+        # type: (DataChange) -> bool
+        if not self.needs_restart:
             change.discard_preparations()
             return False
-        had_undone, self._has_undone_data = self._has_undone_data, True  # also if it fails halfway
-        undone = change.undo(self.journal.note)
-        self._has_undone_data = had_undone or (undone and not change.is_reversible)
-        return undone
+        had_undone_data = self._has_undone_data
+        self._has_undone_data = True  # stays set if the undo fails halfway
+        was_undone = change.undo(self.journal.note)
+        if not was_undone or change.is_reversible:  # the new version can still read its data
+            self._has_undone_data = had_undone_data
+        return was_undone
 
-    def keep(self):
-        # type: () -> Optional[bool]
-        never_served = self.never_served and self.copies.keep_copy_differs()
-        unreadable = self._must_restore_data() or any(change.needs_copy() for change in self.context.data)
-        is_left_alone = self.untouched or self.copies.has_moved(self.request.keep)
-        if is_left_alone or not (self.copies.keep_needs_restore() or never_served or unreadable):
-            return False
-        self._restore_keep_copy()
-        return True
-
-    def _must_restore_data(self):
+    def restore_keep_copy(self):
         # type: () -> bool
-        """Return whether the backup must be restored. That happens before the old package is installed."""
-        return self.copies.renames() and self.install_due and self.copies.keep_copy_differs()
+        """Restore the kept paths if the old version cannot use them, or if they hold no acknowledged writes."""
+        is_changed_by_failed_start = self.has_new_never_served and self.keep_copy.differs()
+        is_unreadable = self._is_data_unreadable_for_old()
+        if not self.needs_restart or self.keep_copy.has_moved(self.request.keep):
+            return False
+        if self.keep_copy.needs_restore() or is_changed_by_failed_start or is_unreadable:
+            self._set_aside_and_restore()
+            return True
+        return False
 
-    def _restore_keep_copy(self):
+    def _is_data_unreadable_for_old(self):
+        # type: () -> bool
+        """Return whether the old version is known not to read the current data."""
+        # The copy is restored before the old package is installed. Once that is there, a difference is its own work.
+        if self.keep_copy.is_always_restored() and self.needs_install and self.keep_copy.differs():
+            return True
+        return any(change.needs_copy() for change in self.context.data_changes)
+
+    def _set_aside_and_restore(self):
         # type: () -> str
+        """Restore the kept paths, and return where their current content went."""
         self._has_undone_data = True
-        aside = self.copies.restore_keep_copy()
+        aside = self.keep_copy.restore()
         self.journal.note(
             "what the new version left in the kept paths was moved to {0}, and their copy restored".format(aside)
         )
         return aside
 
     def install(self):
-        # type: () -> Optional[bool]
-        paths = [self.request.rollback_package.path] if self.install_due else []
-        paths += [one.path for one in self.context.missing()]
+        # type: () -> bool
+        """Install the old package and the displaced ones, where they are missing."""
+        paths = []
+        if self.needs_install:
+            paths.append(self.request.rollback_package.path)
+        for package in self.context.missing_packages():
+            paths.append(package.path)
         if paths:
-            self._guard_conffiles(self.context.conffiles.begin)
-            self.journal.attempt(functools.partial(self.context.service_state.save, self.context.package_name()))
-            self._has_saved_state = self.context.service_state.is_pending()
-            try:
-                with watch_downtime(self.node, self.context.process(self.node.service.state()), self.journal):
-                    self.context.install(paths)
-            except FleetError as error:
-                self._installation_failed(error)
-            self._guard_conffiles(functools.partial(self.context.conffiles.protect, install=self.context.install))
-        self._guard_conffiles(functools.partial(self.context.conffiles.finish, rollback=True))
-        return self.copies.tidy() or bool(paths)
+            self._install_packages(paths)
+        self._guard_conffiles(self.context.conffiles.finish, rollback=True)
+        had_leftovers = self.backup.restore_leftovers()
+        return had_leftovers or bool(paths)
 
-    def _installation_failed(self, error):
+    def _install_packages(self, paths):
+        # type: (List[str]) -> None
+        context = self.context
+        self._guard_conffiles(context.conffiles.begin)
+        self.journal.attempt(functools.partial(context.service_state.save, context.package_name()))
+        self._has_saved_service_state = context.service_state.is_pending()  # false on a full disk
+        try:
+            process = context.server_process(self.node.service.state())
+            with watch_downtime(self.node, process, self.journal):
+                context.install(paths)
+        except FleetError as error:
+            self._handle_failed_installation(error)
+        self._guard_conffiles(context.conffiles.protect, install=context.install)
+
+    def _handle_failed_installation(self, error):
         # type: (FleetError) -> None
-        """Continue if the old version is unpacked. Otherwise let the new one serve again, and raise the error."""
-        if self.context.installed().version == self.old and not self.context.missing():
+        """Continue if the old version is unpacked. Otherwise let the new one serve again if it can, and raise."""
+        if self.context.installed().version == self.old_version and not self.context.missing_packages():
             self.journal.record["unconfigured"] = (
-                "The old version was started, but its package is not fully installed: {0}. What to do: fix the cause, then run"
-                " dpkg --configure -a, or install the package again.".format(problem_of(error))
+                "The old version was started, but its package is not fully installed: {0}. What to do: fix the cause,"
+                " then run dpkg --configure -a, or install the package again.".format(problem_of(error))
             )
             return
-        if self.is_reversible() and self.context.installed().version != self.old:
-            self.context.service_state.restore()
-            self._current_files.restore_files()
-            self.reload()
-            if not self.node.service.state().running:
-                starting = self.context.start()
-                starting.wait(self.node.probe, self.journal.came_up, self.journal.advanced)
-                self.context.hooks.admit_clients(self.journal, is_upgrade=False)
-                starting.stay()
-            self.node.service.reset_start_timeout(0.0)
+        if self.is_reversible() and self.context.installed().version != self.old_version:
+            self._resume_new_version()
         raise error
 
-    def _guard_conffiles(self, action):
-        # type: (Callable[[List[str]], None]) -> None
-        """A full disk or a locked package database must not keep the old version from starting."""
+    def _resume_new_version(self):
+        # type: () -> None
+        """Give the new version, whose package is still installed, its files again, and start it if it is down."""
+        self.context.service_state.restore()
+        self._new_files.restore_files()
+        self.reload()
+        if not self.node.service.state().running:
+            starting = self.context.start()
+            starting.wait(self.node.probe, self.journal.came_up, self.journal.advanced)
+            self.context.hooks.admit_clients(self.journal, is_upgrade=False)
+            starting.stay()
+        self.node.service.reset_start_timeout(0.0)
+
+    def _guard_conffiles(self, method, **options):
+        # type: (Callable[..., None], Any) -> None
+        """Call a method of the ConffileGuard for the swap's packages, and only report a failure."""
         try:
-            action(self.context.package_names())
+            method(self.context.package_names(), **options)
         except (FleetError, EnvironmentError) as error:
+            # A full disk or a locked package database must not keep the old version from starting.
             self.journal.note(
                 "could not preserve the edited configuration files; check them before an update: {0}".format(error)
             )
 
-    def service(self):
-        # type: () -> Optional[bool]
-        changed = self.context.service_state.restore(back=True, fallback=not self._has_saved_state)
-        if not self._has_saved_state:
-            self._place_files()
-        return self.context.hooks.restore_service(restarts=not self.untouched) or bool(changed)
+    def restore_service(self):
+        # type: () -> bool
+        """Undo what the installation did to the operator's files and the service, and apply the product's settings."""
+        is_unsaved = not self._has_saved_service_state
+        restored = self.context.service_state.restore(is_old_package=True, may_use_backup=is_unsaved)
+        if is_unsaved:
+            self._place_old_files()
+        was_configured = self.context.hooks.restore_service(restarts=self.needs_restart)
+        return was_configured or bool(restored)
 
     def reload(self):
-        # type: () -> Optional[bool]
+        # type: () -> bool
+        """Make the service manager read the unit. Before a restart, require that what it starts can be executed."""
         if self.context.is_stopped:  # the init script may have been replaced
             self.node.service.hold()
         self.node.service.extend_start_timeout()
         self.node.service.reload()
-        if not self.untouched:
+        if self.needs_restart:
             self.node.service.require_executables()
         return True
 
-    def left(self):
-        # type: () -> Optional[bool]
+    def move_new_files_aside(self):
+        # type: () -> bool
         """Move aside what the new version added to the data, however briefly it ran."""
-        if self.untouched or not self.copies.started() or any(change.replaced_data() for change in self.context.data):
+        if not self.needs_restart or not self.backup.has_started():
             return False
-        moved = self.context.set_aside()
+        if any(change.replaced_data() for change in self.context.data_changes):
+            return False
+        moved = self.context.move_new_files_aside()
         if moved:
-            more = " and {0} more".format(len(moved) - 5) if len(moved) > 5 else ""
-            self.journal.note(
-                "what the old version cannot read was moved away: {0}{1}".format(", ".join(moved[:5]), more)
-            )
-        return self.context.hooks.downgrade_data(self.journal.note) or bool(moved)
+            named = ", ".join(moved[:NAMED_PATHS])
+            if len(moved) > NAMED_PATHS:
+                named += " and {0} more".format(len(moved) - NAMED_PATHS)
+            self.journal.note("what the old version cannot read was moved away: {0}".format(named))
+        was_downgraded = self.context.hooks.downgrade_data(self.journal.note)
+        return was_downgraded or bool(moved)
 
     def start(self):
-        # type: () -> Optional[bool]
-        if self.untouched:
+        # type: () -> bool
+        if not self.needs_restart:
             return False
         self.starting = self.context.start()
         return True
 
-    def ready(self):
+    def wait_ready(self):
         # type: () -> None
-        (self.starting or Starting(self.node, None)).wait(
-            self.node.old_probe, self._serves_again, self.journal.advanced
-        )
+        """Wait until the old version responds, then admit its clients."""
+        starting = self.starting or Starting(self.node, job=None)
+        starting.wait(self.node.old_probe, self._record_serving, self.journal.advanced)
         self.context.hooks.admit_clients(self.journal, is_upgrade=False)
 
-    def _serves_again(self):
+    def _record_serving(self):
         # type: () -> None
         self.journal.came_up()
-        self.journal.attempt(self.copies.forget_start)
+        self.journal.attempt(self.backup.forget_start)
 
-    def stay(self):
+    def check_stable(self):
         # type: () -> None
-        drop_in = self.starting.stay() if self.starting else self.node.service.reset_start_timeout(0.0)
+        """Require that a service which this process started stays up, and reset the start timeout."""
+        if self.starting:
+            drop_in = self.starting.stay()
+        else:
+            drop_in = self.node.service.reset_start_timeout(0.0)
         if drop_in:
             self.journal.note("the start was slow: {0} raises the unit's start timeout".format(drop_in))
 
-    def _start_if_exited(self):
+    # If the old version does not respond
+
+    def _start_after_exit(self):
         # type: () -> None
-        """Start the service if the old process has exited, for example by a killed run's stop command."""
-        self.untouched = False
-        self.journal.step("undo_start", self.start)
-        self.journal.step("undo_ready", self.ready)
+        """Start the service because the original process has exited, for example by a killed run's stop command."""
+        self.needs_restart = True
+        self._step(steps.START, self.start)
+        self._step(steps.WAIT_READY, self.wait_ready)
 
-    def _copy_may_help(self):
+    def _may_keep_copy_help(self):
         # type: () -> bool
-        return (
-            self.copies.has_keep_copy()
-            and not self.copies.has_moved(self.request.keep)
-            and self.copies.keep_copy_differs()
-        )
+        if not self.keep_copy.exists() or self.keep_copy.has_moved(self.request.keep):
+            return False
+        return self.keep_copy.differs()
 
-    def _second_try(self, problem):
+    def _retry_on_keep_copy(self, problem):
         # type: (str) -> None
-        """Restore the backup, because the old version does not start on the current data."""
+        """Restore the kept paths and start again, because the old version does not start on the current data."""
         self.journal.note("the old version did not start on the new version's data: {0}".format(problem))
-        self.journal.step("undo_stop", self.stop)
-        asides = []  # type: List[str]
-        had_undone = self._has_undone_data
-        self.journal.step("undo_keep", lambda: asides.append(self._restore_keep_copy()))
+        self._step(steps.STOP, self.stop)
+        had_undone_data = self._has_undone_data
+        aside = self._step(steps.RESTORE_KEEP_COPY, self._set_aside_and_restore)
         try:
-            for name in ("reload", "start", "ready"):
-                self.journal.step("undo_" + name, getattr(self, name))
+            self._step(steps.RELOAD, self.reload)
+            self._step(steps.START, self.start)
+            self._step(steps.WAIT_READY, self.wait_ready)
         except FleetError:
-            if not self.copies.renames():
+            if not self.keep_copy.is_always_restored():
                 self.context.stop()
-                self.copies.reinstate(asides[0])
-                self._has_undone_data = had_undone
+                self.keep_copy.undo_restore(aside)
+                self._has_undone_data = had_undone_data
                 self.journal.note("the copy did not help, so the kept paths have their current content again")
             raise
 
+    # Reversing a failed rollback
 
-def describe_state(context):
-    # type: (Context) -> str
-    """Describe the node's state, the backup's location and the next step, for an error message."""
-    installed = context.installed()
-    parts = [
-        "{0} {1}{2} is installed".format(
-            context.package_name(), installed.version or "(no version)", "" if installed.intact else " in part"
-        ),
-        "the service {0} is {1}running".format(
-            context.node.service.name, "" if context.node.service.state().running else "not "
-        ),
-        "the files are {0}as before".format("" if context.copies.files_as_before() else "not "),
-        "the backup is in {0}".format(context.copies.directory),
-    ]
-    remedy = "remove the cause, then repeat the command, or run dbfleet.upgrade.recover"
-    return "Now {0}. What to do: {1}".format(", ".join(parts), remedy)
+    def is_reversible(self):
+        # type: () -> bool
+        """Return whether the new version served when the rollback began, and still has its data."""
+        return self.was_new_serving and not self._has_undone_data
+
+    def return_files(self):
+        # type: () -> bool
+        """Give the new version the files that it had when the rollback began."""
+        restored = self._new_files.restore_files()
+        self.journal.attempt(self._new_files.discard)
+        had_leftovers = self.backup.restore_leftovers()
+        return had_leftovers or bool(restored)

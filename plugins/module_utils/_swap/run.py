@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""One call of node_swap: validates the request, then joins the running swap, starts one, or finds nothing to do."""
+"""One call of node_swap: joins the running swap, starts one, or finds nothing to do.
+
+A swap runs in a detached process, which holds swap.lock until it exits and keeps its record in swap.json. So at most
+one swap runs on a node. A call with the same id and state follows it; any other is refused, as is a call with another
+id while a killed swap is unfinished.
+
+The node is inspected and the request validated before the record is written, so a refusal leaves the former record.
+Calls with the same run get the stored result of a finished swap; any other call inspects the node again. A call waits
+only a limited time. Its result has finished=false if the swap is still running, and also if it was killed.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -15,12 +24,13 @@ from .._host import change_record
 from .._host.activity import io_mebibytes
 from .._host.job import wait_until
 from .._host.store import make_dir
-from . import check
+from . import check, completion, steps
 from .backup import Backup
 from .context import Context
 from .data import NO_SNAPSHOTS
 from .journal import Journal, inherit_outages, new_record, result_of
 from .lease import Lease
+from .request import RESTORED, SWAPPED, UNCHANGED
 from .swap import Swap
 
 try:
@@ -34,202 +44,255 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 HOLDER_SECONDS = 1.0
+"""How long to wait for the description of the lock's holder, which is written just after the lock is taken."""
+
 EXIT_SECONDS = 5.0
+"""How long to wait for the process of a finished swap to exit, so that the next call finds the lock free."""
 
 
 class Call(object):
-    """spawn(action, log) runs action in a process that outlives this one and inherits its lock."""
+    """One call. spawn(action, log) runs action in a process that outlives this one and inherits its lock."""
 
-    def __init__(self, request, node, store, spawn, data=(), snapshots=NO_SNAPSHOTS, hooks=None):
-        # type: (Request, Node, Store, Callable[[Callable[[], None], str], None], Sequence[DataChange], Snapshots, Optional[Hooks]) -> None
+    def __init__(
+        self,
+        request,  # type: Request
+        node,  # type: Node
+        store,  # type: Store
+        spawn,  # type: Callable[[Callable[[], None], str], None]
+        data=(),  # type: Sequence[DataChange]
+        snapshots=NO_SNAPSHOTS,  # type: Snapshots
+        hooks=None,  # type: Optional[Hooks]
+    ):
+        # type: (...) -> None
         self.request = request
         self.node = node
         self.store = store
         self.spawn = spawn
         self.lease = Lease(store.directory)
         self.context = Context(request, node, Backup(store.backup_dir), data, snapshots, hooks)
-        self.context.resumes = check.is_underway(store.read(), request)
+        self.context.is_resumed = check.is_underway(store.read(), request)
 
     def predict(self):
         # type: () -> Dict[str, Any]
         """Return the check mode result."""
-        record = self.store.read()
+        former = self.store.read()
         observed = self.context.observe()
-        check.validate(self.context, observed, check.is_underway(record, self.request), staged=False)
-        done = self._is_done(observed, record)
-        return dict(self._result("unchanged" if done else self.request.state), changed=not done)
+        check.validate(self.context, observed, check.is_underway(former, self.request), is_staged=False)
+        if self._is_complete(observed, former):
+            return self._result_without_steps(UNCHANGED)
+        return dict(self._result_without_steps(self.request.state), changed=True)
 
     def perform(self, wait):
         # type: (float) -> Dict[str, Any]
-        """Run the swap and wait a limited time; the result says whether it finished."""
+        """Run the swap and wait at most so many seconds; the result says whether it finished."""
         make_dir(self.store.directory)
         holder = {"id": self.request.id, "state": self.request.state, "run": self.request.run, "pid": os.getpid()}
         if not self.store.lock.take(holder, sleep=self.node.sleep):
             return self._join(wait)
         try:
-            found = self._find_done() or self._start()
+            result = self._stored_result() or self._start()
         finally:
             self.node.packages.lock.release()
             self.store.lock.release()
-        return found if found["finished"] else self._follow(self.request.run, wait)
+        if result["finished"]:
+            return result
+        return self._follow(self.request.run, wait)
 
     def _join(self, wait):
         # type: (float) -> Dict[str, Any]
-        holder = wait_until(
-            self.store.lock.holder, HOLDER_SECONDS, self.node.sleep
-        )  # written just after the lock is taken
-        if (holder.get("id"), holder.get("state")) != (self.request.id, self.request.state):
+        """Follow the running swap if it is the requested one, else refuse."""
+        holder = wait_until(self.store.lock.holder, HOLDER_SECONDS, self.node.sleep)
+        if holder.get("id") != self.request.id or holder.get("state") != self.request.state:
+            problem = "another swap is running on this node: {0}, state {1}, process {2}"
             raise FleetError(
-                "another swap is running on this node: {0}, state {1}, process {2}".format(
-                    *[holder.get(key) for key in ("id", "state", "pid")]
-                ),
+                problem.format(holder.get("id"), holder.get("state"), holder.get("pid")),
                 "no swap, or {0} with state {1}".format(self.request.id, self.request.state),
                 "wait for it to finish and call again",
             )
         return self._follow(holder["run"], wait)
 
-    def _find_done(self):
+    def _stored_result(self):
         # type: () -> Optional[Dict[str, Any]]
-        """Return this run's result if the swap finished after an earlier call returned."""
+        """Return this run's result if its swap finished after an earlier call. Refuse if another swap is unfinished."""
         record = self.store.read()
         if record.get("finished") and record["run"] == self.request.run:
             return result_of(record)
         check.refuse_other_swap(record, self.request)
         return None
 
+    # Starting a swap
+
     def _start(self):
         # type: () -> Dict[str, Any]
+        """Inspect the node, validate the request and spawn the swap, unless nothing is left to do."""
         former = self.store.read()
         record = new_record(self.request.id, self.request.state, self.request.run)
         inherit_outages(record, former)
-        journal = Journal(record, self.node.now, self.node.clock, lambda _record: None)
-        observations = []
-        journal.step("look", lambda: observations.append(self._look(journal, former)))
-        underway = check.is_underway(former, self.request)
-        if self._is_done(observations[0], former):
-            return self._finish_done(former, underway)
-        journal.step("verify", lambda: check.validate(self.context, observations[0], underway, staged=True))
-        self._take_over(record, former, observations[0], underway)
+
+        # These two steps are not saved yet, so a refusal or a timeout leaves no trace.
+        unsaved = Journal(record, self.node.now, self.node.clock, write=lambda _record: None)
+        observed = unsaved.step(steps.INSPECT, lambda: self._observe_and_lock(unsaved, former))
+        is_resumed = check.is_underway(former, self.request)
+        if self._is_complete(observed, former):
+            if is_resumed:
+                return self._finish_interrupted_record(former)
+            return self._unchanged_result(former)
+        unsaved.step(steps.VALIDATE, lambda: check.validate(self.context, observed, is_resumed, is_staged=True))
+
+        if is_resumed:
+            _continue_record(record, former, observed)
         journal = Journal(record, self.node.now, self.node.clock, self.store.write)
-        if not (observations[0].response.status or observations[0].old_response.status):
+        is_responding = observed.response.status or observed.old_response.status
+        if not is_responding:
+            # The outage began at an unknown time, unless the interrupted swap itself stopped the service.
             record["was_down"] = record["stopped_at"] is None or bool(former.get("was_down"))
-            journal.was_down_since(record["steps"][0]["started"])
+            inspected_at = record["steps"][0]["started"]
+            journal.was_down_since(inspected_at)
         journal.attempt(lambda: change_record.save(self.store.directory))  # the former swap
         journal.save()
-        work = self._worker(journal, observations[0])
-        self.node.packages.lock.hand_over(
-            lambda action: self.spawn(action, self.store.log.path), self._replace_lease, work
-        )
+        self._spawn_swap(journal, observed)
         return result_of(record)
 
-    def _look(self, journal, former):
+    def _observe_and_lock(self, journal, former):
         # type: (Journal, Dict[str, Any]) -> Observation
-        """Observe the node, and take the package manager's lock if it is needed. Nothing is recorded yet, so a timeout leaves no trace."""
-        observed, lock = self.context.observe(), self.node.packages.lock
-        if (
-            not self.context.may_install(observed)
-            or self._is_done(observed, former)
-            or (self.lease.is_active() and lock.share())
-        ):
+        """Return the node's state, and take the package manager's lock if the swap needs it."""
+        observed = self.context.observe()
+        lock = self.node.packages.lock
+        if not self.context.needs_package_manager(observed) or self._is_complete(observed, former):
+            return observed
+        if self.lease.is_active() and lock.share():  # our own background process has acquired it
             return observed
         holder = lock.acquire(self.node.sleep)
         if not holder:
             return observed
         journal.note("waited for the package manager, which was locked by {0}".format(holder))
-        return self.context.observe()
+        return self.context.observe()  # the holder may have changed the node
 
-    def _replace_lease(self):
+    def _spawn_swap(self, journal, observed):
+        # type: (Journal, Observation) -> None
+        """Run the swap in a detached process, which takes over the package manager's lock."""
+
+        def spawn(action):
+            # type: (Callable[[], None]) -> None
+            self.spawn(action, self.store.log.path)
+
+        def run_swap():
+            # type: () -> None
+            journal.record["pid"] = os.getpid()
+            Swap(self.context, journal, observed).run()
+
+        self.node.packages.lock.hand_over(spawn, self._take_over_service, run_swap)
+
+    def _take_over_service(self):
         # type: () -> None
+        """In the detached process: leave the login session, and hold the service in place of an active lease."""
         self.node.service.adopt(os.getpid())  # first, so that the processes of a hold leave the login session too
         if self.lease.is_active():
             self.node.service.hold()
             self.lease.end()
 
-    def _worker(self, journal, observed):
-        # type: (Journal, Observation) -> Callable[[], None]
-        def work():
-            # type: () -> None
-            journal.record["pid"] = os.getpid()
-            Swap(self.context, journal, observed).run()
+    # A node that needs no change
 
-        return work
-
-    def _take_over(self, record, former, observed, underway):
-        # type: (Dict[str, Any], Dict[str, Any], Observation, bool) -> None
-        """Resume an interrupted swap."""
-        if not underway:
-            return
-        record["resumed"] = True
-        record["notes"].append(_resume_note(former))
-        if not observed.state.running:
-            record["stopped_at"] = former.get("stopped_at")
-        elif former.get("stopped_at") is not None:  # unknown if it came up without the swap
-            record["downtime"] = None if former.get("is_down") else former["downtime"] or None
-
-    def _is_done(self, observed, record):
+    def _is_complete(self, observed, former):
         # type: (Observation, Dict[str, Any]) -> bool
-        outcome = {"swapped": "swapped", "restored": "restored"}[self.request.state]
-        trusted = bool(
-            record.get("id") == self.request.id and record.get("finished") and record.get("outcome") == outcome
-        )
-        if self.request.state == "restored":
-            return self.context.is_restored(observed, trusted)
-        return self.context.is_swapped(observed, trusted)
+        """Return whether the node is already in the requested state."""
+        is_recorded = self._has_requested_outcome(former) and bool(former.get("finished"))
+        if self.request.state == RESTORED:
+            return completion.is_restored(self.context, observed, is_recorded)
+        return completion.is_swapped(self.context, observed, is_recorded)
 
-    def _finish_done(self, former, underway):
-        # type: (Dict[str, Any], bool) -> Dict[str, Any]
-        """Report that nothing is left to do, and complete the record of an interrupted swap."""
-        if not underway:  # the controller may have missed the result
-            is_same = (former.get("id"), former.get("outcome")) == (self.request.id, self.request.state)
-            return dict(self._result("unchanged"), downtime=former["downtime"] if is_same else 0.0)
+    def _has_requested_outcome(self, record):
+        # type: (Dict[str, Any]) -> bool
+        return record.get("id") == self.request.id and record.get("outcome") == self.request.state
+
+    def _unchanged_result(self, former):
+        # type: (Dict[str, Any]) -> Dict[str, Any]
+        result = self._result_without_steps(UNCHANGED)
+        if self._has_requested_outcome(former):  # the controller may have missed that swap's result
+            result["downtime"] = former["downtime"]
+        return result
+
+    def _finish_interrupted_record(self, record):
+        # type: (Dict[str, Any]) -> Dict[str, Any]
+        """Complete the record of a swap that was interrupted although its goal is reached, and return its result."""
+        backup = self.context.backup
         self.node.service.release()
-        self.context.copies.tidy()
-        former["notes"].append(_resume_note(former))
-        if self.request.state == "swapped":
-            self.context.copies.mark_served()
-        former.update(
+        backup.restore_leftovers()
+        record["notes"].append(_resume_note(record))
+        if self.request.state == SWAPPED:
+            backup.mark_served()
+
+        if record["stopped_at"] is not None:
+            record["downtime"] = _measured_downtime(record)
+        for step in record["steps"]:
+            if step["status"] == "running":
+                step["status"] = "ok"
+        record.update(
             finished=True,
             outcome=self.request.state,
             state=self.request.state,
             run=self.request.run,
             changed=True,
             step="",
+            is_down=False,
+            error="",
+            served_by_new=backup.has_served(),
         )
-        unknown = former["stopped_at"] is not None and (former.get("is_down") or not former["downtime"])
-        former["is_down"] = False
-        former.update(
-            error="", downtime=None if unknown else former["downtime"], served_by_new=self.context.copies.served()
-        )
-        former["steps"] = [dict(step, status="ok") if step["status"] == "running" else step for step in former["steps"]]
-        self.store.write(former)
-        return result_of(former)
+        self.store.write(record)
+        return result_of(record)
 
-    def _result(self, outcome):
+    def _result_without_steps(self, outcome):
         # type: (str) -> Dict[str, Any]
         record = new_record(self.request.id, self.request.state, self.request.run)
-        record.update(finished=True, outcome=outcome, served_by_new=self.context.copies.served())
-        record["kept"] = {"dir": self.context.copies.directory, "files": self.context.copies.listing()}
+        record["finished"] = True
+        record["outcome"] = outcome
+        record["served_by_new"] = self.context.backup.has_served()
+        record["kept"] = self.context.backup.summary()
         return result_of(record)
+
+    # Waiting for a swap
 
     def _follow(self, run, wait):
         # type: (str, float) -> Dict[str, Any]
-        """Wait until the swap finishes, its process dies or the time is up."""
+        """Wait until a run's swap finishes, its process dies or the time is up, and return its current result."""
 
         def is_finished(record):
             # type: (Dict[str, Any]) -> bool
             return record.get("run") == run and record["finished"]
 
-        wait_until(lambda: self.store.lock.is_free() or is_finished(self.store.read()), wait, self.node.sleep)
+        def has_ended():
+            # type: () -> bool
+            return self.store.lock.is_free() or is_finished(self.store.read())
+
+        wait_until(has_ended, wait, self.node.sleep)
         record = self.store.read()  # read after the lock check, because an exited process has written its final record
         if is_finished(record):
-            wait_until(
-                self.store.lock.is_free, EXIT_SECONDS, self.node.sleep
-            )  # so that the next call finds the lock free
+            wait_until(self.store.lock.is_free, EXIT_SECONDS, self.node.sleep)
             return result_of(record)
-        if record.get("run") != run:
-            return dict(self._result(""), finished=False, run=run, progress=0)
+        if record.get("run") != run:  # that run has not saved a record
+            return dict(self._result_without_steps(outcome=""), finished=False, run=run, progress=0)
         # I/O shows the progress of copies and conversions. Polling causes I/O too, but has its own timeouts.
-        return dict(result_of(record), progress=record.get("progress", 0) + io_mebibytes(record["pid"]))
+        progress = record.get("progress", 0) + io_mebibytes(record["pid"])
+        return dict(result_of(record), progress=progress)
+
+
+def _continue_record(record, former, observed):
+    # type: (Dict[str, Any], Dict[str, Any], Observation) -> None
+    """Mark a new record as resuming an interrupted swap, and carry over its downtime."""
+    record["resumed"] = True
+    record["notes"].append(_resume_note(former))
+    if not observed.service.running:
+        record["stopped_at"] = former.get("stopped_at")
+    elif former.get("stopped_at") is not None:
+        record["downtime"] = _measured_downtime(former)
+
+
+def _measured_downtime(record):
+    # type: (Dict[str, Any]) -> Optional[float]
+    """Return the downtime of a swap that stopped the service, or None if the service came up without the swap."""
+    if record.get("is_down") or not record["downtime"]:
+        return None
+    return record["downtime"]
 
 
 def _resume_note(former):

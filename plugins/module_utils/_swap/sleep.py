@@ -23,25 +23,32 @@ except ImportError:  # Python 2.7 on the node has no typing
 SLEEP = """#!/bin/sh
 [ "$DPKG_MAINTSCRIPT_PACKAGE $DPKG_MAINTSCRIPT_NAME $*" = "couchdb postinst 5" ] || PATH={0} exec sleep "$@"
 """.format(PATH)
-"""Any other sleep may belong to a loop that polls, and must still wait."""
+"""The script that takes the place of sleep. Any other call may belong to a loop that polls, and must still wait."""
 
 
 @contextlib.contextmanager
 def without_sleep(parent):
     # type: (str) -> Iterator[List[str]]
     """Yield the prefix for dpkg's command line. It is empty if parent is full, or mounted noexec."""
-    directory, prefix = os.path.join(parent, "bin"), []
+    directory = os.path.join(parent, "bin")
+    prefix = []
+    if _write_sleep(directory):
+        prefix = ["env", "PATH={0}:{1}".format(directory, PATH)]
+    try:
+        yield prefix
+    finally:
+        shutil.rmtree(directory, ignore_errors=True)
+
+
+def _write_sleep(directory):
+    # type: (str) -> bool
+    """Write the script, and return whether it can be executed."""
     path = os.path.join(directory, "sleep")
     try:
         make_dir(directory)
         with open(path, "w") as script:
             script.write(SLEEP)
         os.chmod(path, 0o700)
-        if os.access(path, os.X_OK):
-            prefix = ["env", "PATH={0}:{1}".format(directory, PATH)]
     except EnvironmentError:
-        pass
-    try:
-        yield prefix
-    finally:
-        shutil.rmtree(directory, ignore_errors=True)
+        return False
+    return os.access(path, os.X_OK)

@@ -2,7 +2,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs a swap in the requested direction, reverses it on failure, and records the outcome."""
+"""Runs a swap in the requested direction, reverses it on failure, and records the outcome.
+
+A failed upgrade is rolled back, unless the request says rollback=manual. A requested rollback that fails is reversed
+only with roll_forward, and only if the new version was serving and still has its data. The outcome is one of:
+
+swapped   the new version serves; with an error, because a failed rollback was reversed
+restored  the old version serves; with an error, because the upgrade failed
+failed    the node is left as it is; the error describes its state and the next step
+
+With each outcome, the hold on the service and the package manager's lock are released. A killed process records no
+outcome: the next call resumes from the node's state.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -17,13 +28,13 @@ from .._host.paths import list_dir
 from .._host.urls import mask_urls
 from .._packages.deb.uncompressed import uncompressed
 from .._packages.package_manager import Fields
-from . import check
+from . import check, steps
 from .forward import Forward
-from .request import Package
-from .rollback import Rollback, describe_state
+from .request import FAILED, MANUAL_ROLLBACK, RESTORED, SWAPPED, Package
+from .rollback import Rollback
 
 try:
-    from typing import Optional  # noqa: F401 (read by type comments)
+    from typing import List, Optional  # noqa: F401 (read by type comments)
 
     from .context import Context  # noqa: F401
     from .journal import Journal  # noqa: F401
@@ -31,9 +42,11 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+TRACEBACK_LINES = 10
+
 
 class Swap(object):
-    """observed is the node's state at the start."""
+    """One attempt to change a node's version. observed is the node's state at the start."""
 
     def __init__(self, context, journal, observed):
         # type: (Context, Journal, Observation) -> None
@@ -43,140 +56,182 @@ class Swap(object):
 
     def run(self):
         # type: () -> None
-        context, request = self.context, self.context.request
-        package = request.rollback_package if request.state == "restored" else request.package
-        if not (package and request.stop_first and request.serving and self.observed.state.running):
-            self._change()
-            return
-        with uncompressed(package.path, context.copies.directory + ".package") as copy:
-            context.package_copies = {package.path: copy}
-            self._change()
-
-    def _change(self):
-        # type: () -> None
-        if self.context.request.state == "restored":
-            self._roll_back("", self.observed, False)
+        """Change the version, and record the outcome in the journal."""
+        request = self.context.request
+        package = request.rollback_package if request.state == RESTORED else request.package
+        is_installed_in_downtime = request.stop_first and request.serving and self.observed.service.running
+        if package and is_installed_in_downtime:
+            with uncompressed(package.path, self.context.backup.directory + ".package") as copy:
+                self.context.uncompressed_packages = {package.path: copy}
+                self._change_version()
         else:
-            self._forward()
+            self._change_version()
 
-    def _forward(self):
+    def _change_version(self):
+        # type: () -> None
+        if self.context.request.state == RESTORED:
+            self._roll_back(upgrade_error="", has_watched_start=False)
+        else:
+            self._upgrade()
+
+    def _upgrade(self):
         # type: () -> None
         forward = Forward(self.context, self.journal, self.observed)
         try:
             forward.run()
         except Exception as error:  # no error may leave the node half upgraded
-            self._failed(error, forward)
+            upgrade_error = self._record_error(error)
+            if self.context.request.rollback == MANUAL_ROLLBACK:
+                self._fail(upgrade_error)
+            else:
+                self._roll_back(upgrade_error, has_watched_start=forward.starting is not None)
         else:
-            self._end("swapped")
+            self._end(SWAPPED)
 
-    def _failed(self, error, forward):
-        # type: (Exception, Forward) -> None
-        reason = self._reason(error)
-        if self.context.request.rollback == "manual":
-            self._end("failed", "{0}. {1}".format(reason, describe_state(self.context)))
-            return
-        self._roll_back(reason, None, forward.starting is not None)
-
-    def _roll_back(self, reason, observed, watched):
-        # type: (str, Optional[Observation], bool) -> None
+    def _roll_back(self, upgrade_error, has_watched_start):
+        # type: (str, bool) -> None
+        """Return to the old version. upgrade_error says why the upgrade failed; a requested rollback has none."""
+        request = self.context.request
         rollback = None
         try:
-            rollback = Rollback(self.context, self.journal, observed or self.context.observe(), watched)
+            observed = self.observed if request.state == RESTORED else self.context.observe()
+            rollback = Rollback(self.context, self.journal, observed, has_watched_start)
             rollback.run()
         except Exception as error:
-            second = self._reason(error)
-            reported = (
-                "{0}. The rollback failed too: {1}".format(reason, second)
-                if reason
-                else "The rollback failed: {0}".format(second)
-            )
-            if not reason and self.context.request.roll_forward and rollback and rollback.is_reversible():
-                self._roll_forward(problem_of(reported), rollback)
+            rollback_error = self._record_error(error)
+            if upgrade_error:
+                self._fail("{0}. The rollback failed too: {1}".format(upgrade_error, rollback_error))
+                return
+            message = "The rollback failed: {0}".format(rollback_error)
+            if request.roll_forward and rollback and rollback.is_reversible():
+                self._roll_forward(problem_of(message), rollback)
             else:
-                self._end("failed", "{0}. {1}".format(reported, describe_state(self.context)))
+                self._fail(message)
         else:
-            self._end("restored", reason)
+            self._end(RESTORED, upgrade_error)
 
-    def _roll_forward(self, reason, rollback):
+    def _roll_forward(self, rollback_error, rollback):
         # type: (str, Rollback) -> None
         """Return to the version that served before the rollback. The upgrade's backup stays, for another attempt."""
         try:
-            self._reinstall(rollback)
+            if not self._is_new_version_serving():
+                self._reinstall_new_version(rollback)
         except Exception as error:
-            second = self._reason(error)
-            self._end(
-                "failed",
-                "{0}. The new version failed too: {1}. {2}".format(reason, second, describe_state(self.context)),
-            )
+            self._fail("{0}. The new version failed too: {1}".format(rollback_error, self._record_error(error)))
         else:
-            self._end(
-                "swapped",
-                "{0}. The new version serves again. What to do: remove the cause, and repeat the rollback".format(
-                    reason
-                ),
-            )
+            message = "{0}. The new version serves again. What to do: remove the cause, and repeat the rollback"
+            self._end(SWAPPED, message.format(rollback_error))
 
-    def _reinstall(self, rollback):
+    def _is_new_version_serving(self):
+        # type: () -> bool
+        """Return whether the package from before the rollback is installed, and the new version responds."""
+        current = self.context.observe()
+        if current.installed != self.observed.installed:
+            return False
+        return current.service.running and self.context.node.probe.passes(current.response)
+
+    def _reinstall_new_version(self, rollback):
         # type: (Rollback) -> None
-        context, observed = self.context, self.context.observe()
-        if (
-            observed.installed == self.observed.installed
-            and observed.state.running
-            and context.node.probe.passes(observed.response)
-        ):
-            return
-        context.request = context.request._replace(
-            package=context.request.package or self._staged(self.observed.installed.version)
-        )
-        check.verify_package(context, context.request.package)
-        self.journal.step("redo_stop", rollback.stop)
-        forward = Forward(context, self.journal, context.observe())
-        for action in (
-            forward.install,
-            forward.service,
-            rollback.return_files,
-            forward.reload,
-            forward.start,
-            forward.ready,
-            forward.stay,
-        ):
-            self.journal.step("redo_" + action.__name__, action)
+        """Stop the service, install the new package with the files that it had before the rollback, and start it."""
+        context = self.context
+        package = context.request.package or self._find_staged_package(self.observed.installed.version)
+        context.request = context.request._replace(package=package)
+        check.verify_package(context, package)
 
-    def _staged(self, version):
+        self.journal.step(steps.REDO + steps.STOP, rollback.stop)
+        forward = Forward(context, self.journal, context.observe())
+        self.journal.step(steps.REDO + steps.INSTALL, forward.install)
+        self.journal.step(steps.REDO + steps.RESTORE_SERVICE, forward.restore_service)
+        self.journal.step(steps.REDO + steps.RETURN_FILES, rollback.return_files)
+        self.journal.step(steps.REDO + steps.RELOAD, forward.reload)
+        self.journal.step(steps.REDO + steps.START, forward.start)
+        self.journal.step(steps.REDO + steps.WAIT_READY, forward.wait_ready)
+        self.journal.step(steps.REDO + steps.CHECK_STABLE, forward.check_stable)
+
+    def _find_staged_package(self, version):
         # type: (str) -> Package
-        """Find a version's package beside the old one."""
-        name, old = self.context.package_names()[0], self.context.request.rollback_package
-        directory, suffix = (os.path.dirname(old.path), os.path.splitext(old.path)[1]) if old else ("", "")
-        for path in (
-            [os.path.join(directory, one) for one in list_dir(directory) if one.endswith(suffix)] if old else []
-        ):
+        """Return the product's package of this version, from the directory of the rollback package."""
+        name = self.context.package_names()[0]
+        for path in _files_beside(self.context.request.rollback_package):
             try:
-                if self.context.node.packages.fields(path) == Fields(name, version):
-                    return Package(path, name, version, None)
+                fields = self.context.node.packages.fields(path)
             except FleetError:  # not a package
                 continue
+            if fields == Fields(name, version):
+                return Package(path, name, version, sha256=None)
         raise FleetError("the package of {0} {1} is no longer beside the old one".format(name, version))
 
-    def _reason(self, error):
+    def _record_error(self, error):
         # type: (Exception) -> str
-        """Return the error with its most relevant log line and no final period, and record the log tail."""
-        self.journal.record["reason"] = self.journal.record["reason"] or getattr(error, "facts", {}).get("reason", "")
+        """Record an error's reason code and log, and return its message with the most relevant log line.
+
+        The reason code and the log of an earlier error are not replaced.
+        """
+        record = self.journal.record
+        if not record["reason"]:
+            record["reason"] = getattr(error, "facts", {}).get("reason", "")
         if not isinstance(error, FleetError):
-            self.journal.record["log_tail"] += traceback.format_exc().splitlines()[-10:]
+            record["log_tail"] += traceback.format_exc().splitlines()[-TRACEBACK_LINES:]
             return "{0}: {1}".format(type(error).__name__, error)
+
         # A server logs the whole URL of a destination that it cannot use.
-        lines = [mask_urls(line) for line in error.facts.get("log_tail") or ()]
-        self.journal.record["log_tail"] = self.journal.record["log_tail"] or lines
-        why = error_line(lines)
-        return str(error).rstrip(".") + ("; from its log: " + why if why else "")
+        log_tail = [mask_urls(line) for line in error.facts.get("log_tail") or ()]
+        if not record["log_tail"]:
+            record["log_tail"] = log_tail
+        logged_error = error_line(log_tail)
+        message = str(error).rstrip(".")
+        if logged_error:
+            message += "; from its log: " + logged_error
+        return message
+
+    def _fail(self, message):
+        # type: (str) -> None
+        """End the swap without changing the node any further."""
+        self._end(FAILED, "{0}. {1}".format(message, _describe_state(self.context)))
 
     def _end(self, outcome, error=""):
         # type: (str, str) -> None
-        if self.context.node.service.was_killed:
+        """Release the service and the package manager, and complete the record."""
+        node = self.context.node
+        backup = self.context.backup
+        record = self.journal.record
+        if node.service.was_killed:
             self.journal.note("the server did not stop in time, and was killed; raise the container's stop timeout")
-        self.journal.attempt(self.context.node.service.release)
-        self.context.node.packages.lock.release()
+        self.journal.attempt(node.service.release)
+        node.packages.lock.release()
         self.journal.attempt(self.context.snapshots.seal)
-        self.journal.record["served_by_new"] = self.journal.record["served_by_new"] or self.context.copies.served()
-        self.journal.record["kept"] = {"dir": self.context.copies.directory, "files": self.context.copies.listing()}
-        self.journal.finish(outcome, error + "." if error and not error.endswith(".") else error)
+
+        if not record["served_by_new"]:
+            record["served_by_new"] = backup.has_served()
+        record["kept"] = backup.summary()
+        if error and not error.endswith("."):
+            error += "."
+        self.journal.finish(outcome, error)
+
+
+def _files_beside(package):
+    # type: (Optional[Package]) -> List[str]
+    """Return the files in a package's directory that have its suffix."""
+    if not package:
+        return []
+    directory = os.path.dirname(package.path)
+    suffix = os.path.splitext(package.path)[1]
+    return [os.path.join(directory, name) for name in list_dir(directory) if name.endswith(suffix)]
+
+
+def _describe_state(context):
+    # type: (Context) -> str
+    """Describe the node's state, the backup's location and the next step, for an error message."""
+    service = context.node.service
+    installed = context.installed()
+    package = "{0} {1}".format(context.package_name(), installed.version or "(no version)")
+    if not installed.intact:
+        package += " in part"
+    facts = [
+        "{0} is installed".format(package),
+        "the service {0} is {1}".format(service.name, "running" if service.state().running else "not running"),
+        "the files are {0}".format("as before" if context.backup.are_files_as_before() else "not as before"),
+        "the backup is in {0}".format(context.backup.directory),
+    ]
+    remedy = "remove the cause, then repeat the command, or run dbfleet.upgrade.recover"
+    return "Now {0}. What to do: {1}".format(", ".join(facts), remedy)

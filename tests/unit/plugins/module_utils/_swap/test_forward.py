@@ -29,11 +29,12 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.deb.conf
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.lock import PackageLock
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._packages.package_manager import Fields, Installed
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import backup as copies
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import check, completion, keep_copy
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap import context as site
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.journal import Store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.request import FileSpec, Node, Package, Request
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.run import Call
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.starting import STABLE_SECONDS
 
 OLD, NEW = "1.3.9", "1.4.3"
 GOOD, CRASHES, MUTE = "good", "crashes", "mute"
@@ -324,7 +325,7 @@ def host(tmp_path, monkeypatch):
 
 def watched(made, monkeypatch):
     """The host, with each change of a file an effect."""
-    monkeypatch.setattr(site, "CLOCK_SLACK", 0.0)
+    monkeypatch.setattr(completion, "CLOCK_SLACK", 0.0)
     monkeypatch.setattr(
         os, "fsync", lambda descriptor: None
     )  # as slow as the disk, and nothing here can tell the difference
@@ -333,7 +334,8 @@ def watched(made, monkeypatch):
     )  # the processes of this machine are none of the host's
     for name in ("replace_file", "remove_file", "copy_entry", "copy_settled", "_mirror"):
         monkeypatch.setattr(host_files, name, counted(made, name, getattr(host_files, name)))
-    monkeypatch.setattr(copies, "write_json", counted(made, "write_json", copies.write_json))
+    for module in (copies, keep_copy):
+        monkeypatch.setattr(module, "write_json", counted(made, "write_json", module.write_json))
     return made
 
 
@@ -1094,7 +1096,7 @@ class TestStability(object):
 
         def end(seconds):
             sleep(seconds)
-            if seconds == site.STABLE_SECONDS and host.running == NEW:
+            if seconds == STABLE_SECONDS and host.running == NEW:
                 host.running = ""
 
         host.sleep = end

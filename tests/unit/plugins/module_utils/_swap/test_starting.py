@@ -13,7 +13,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host import activ
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.job import Log
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.service import State
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._http.ready import ProbeResult
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.context import Starting
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._swap.starting import Starting
 
 FAILED = State(False, True, False, 0, False)
 UP = State(True, False, False, 7, False)
