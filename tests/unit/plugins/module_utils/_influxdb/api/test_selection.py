@@ -14,7 +14,11 @@ import re
 import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.query import QueryFailed
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.selection import Selection, pattern
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.selection import (
+    Selection,
+    pattern,
+    within_limits,
+)
 
 VALUES = [u"".join(letters) for length in range(5) for letters in itertools.product(u"a]\xfc^", repeat=length)]
 WHOLE = Selection.of((u"db", u"rp"), u"m", 0, 10**9)
@@ -45,3 +49,49 @@ def test_splits_divide_all_values_including_short_and_missing_ones():
 def test_a_limit_splits_by_series_and_then_by_time(error, series, expected):
     parts = WHOLE.smaller(QueryFailed(error), lambda _selection: series)
     assert [(len(part.tests), part.end - part.start) for part in parts] == expected
+
+
+@pytest.mark.parametrize(
+    ("is_current", "expected"),
+    [
+        (True, u'time >= 0 AND time <= 999999999 AND "t"::tag=~ /(?s)^.{0}[a]/'),
+        (False, u'time >= 0u AND time < 1000000u AND "t"=~ /(?s)^.{0}[a]/'),
+    ],
+)
+def test_a_statement_uses_nanoseconds_and_casts_only_if_the_server_has_them(is_current, expected):
+    whole = Selection.of((u"db", u"rp"), u"m", 0, 10**9, is_current)
+    part = whole.by_series([((u"t", u"a"),), ()])[0]
+    assert part.select(u"*") == u'SELECT * FROM "db"."rp"."m" WHERE ' + expected
+
+
+class Server(object):
+    """Has two series, and rejects a query for both."""
+
+    def __init__(self, version, error):
+        self.version, self.error = version, error
+
+    def ping(self):
+        return {"version": self.version}
+
+    def stream(self, _text, _database):
+        return [{"_key": u"m,t=a"}, {"key": u"m"}]
+
+    def read(self, part):
+        if not part.tests:
+            raise QueryFailed(self.error)
+        return part.condition(u"WHERE")
+
+
+@pytest.mark.parametrize(("version", "tag"), [("0.13.0", u'"t"'), ("1.0.0", u'"t"::tag')])
+def test_a_rejected_selection_is_read_in_parts_that_cover_it(version, tag):
+    server = Server(version, "max-select-series limit exceeded")
+    assert list(within_limits(server, WHOLE._replace(casts=False), server.read)) == [
+        u" WHERE " + tag + u"=~ /(?s)^.{0}[a]/",
+        u" WHERE " + tag + u"=~ /(?s)^(?:.{0,0}$|.{0}[^a])/",
+    ]
+
+
+def test_a_failure_that_is_no_limit_is_raised():
+    server = Server("1.8.10", "engine is closed")
+    with pytest.raises(QueryFailed, match="engine is closed"):
+        list(within_limits(server, WHOLE, server.read))

@@ -251,3 +251,20 @@ def test_a_damaged_bolt_file_is_an_error_before_a_rollback(server, tmpdir):
     server.v2.join("influxd.bolt").write_binary(b"\0" * 20000, ensure=True)
     with pytest.raises(FleetError, match="cannot be read"):
         losses(server, tmpdir.mkdir("within-2"))
+
+
+def test_without_hard_links_a_rollback_needs_space_for_the_later_files(server, monkeypatch):
+    change = server.convert().write_under_v2().conversion()
+    needed = conversion.RESERVE + 2 * len("later")
+    monkeypatch.setattr(conversion.placement.Mounts, "can_link", lambda *_arguments: False)
+    monkeypatch.setattr(conversion, "free_space", lambda path: {"free": needed})
+    change.refuse_undo()
+    monkeypatch.setattr(conversion, "free_space", lambda path: {"free": needed - 1})
+    with pytest.raises(FleetError, match="needs {0} free bytes".format(needed)):
+        change.refuse_undo()
+
+
+def test_a_rollback_with_a_damaged_bolt_file_says_that_its_losses_are_unknown(server):
+    server.convert().v2.join("influxd.bolt").write("damaged")
+    assert server.undo(discards=True)
+    assert server.notes[0].startswith("the metadata changes under 2.x are unknown")

@@ -125,3 +125,12 @@ def test_the_field_log_is_applied_for_versions_that_ignore_it(tmpdir, index, log
     assert run(tmpdir, (1, 11), (1, 12)) == ""
     assert "field index converted" in run(tmpdir, (1, 8), (1, 12))
     assert [path.read_binary() for path in shard.listdir("fields*")] == ([expected] if expected else [])
+
+
+def test_a_field_index_with_lengths_of_two_bytes_is_kept(tmpdir):
+    index = b"\0\6\1\3\x0a\xd2\x01\x0a\xc8\x01" + b"m" * 200 + V
+    shard = database(tmpdir, [EMPTIED]).join("rp/0")
+    shard.join("fields.idx").write_binary(index)
+    shard.ensure("fields.idxl")
+    run(tmpdir, (1, 8), (1, 12))
+    assert shard.join("fields.idx").read_binary() == index

@@ -112,3 +112,17 @@ def test_a_response_without_the_requested_part_is_an_error(connect, answer):
         with pytest.raises(FleetError):
             request()
     assert api.started() == []
+
+
+def test_a_shard_expires_only_if_its_bucket_has_a_retention(connect, tmpdir):
+    metadata = store.Store(str(tmpdir / "bolt"), whole=True)
+    metadata.root[store.METASTORE][store.META_DB] = stores.meta_db(
+        stores.database("b1", "autogen", stores.policy("autogen", stores.group(1, 0, 7), stores.group(2, 7, 7, 1))),
+        stores.database("b2", "autogen", stores.policy("autogen", stores.group(3, 0, 7), duration=3)),
+    )
+    metadata.write(metadata.path, stores.OWNER)
+    week = {"policy": "autogen", "start": "1970-01-01T00:00:00Z", "end": "1970-01-08T00:00:00Z"}
+    assert connect().shards() == [
+        dict(week, database="b1", id=1, expiry=None),
+        dict(week, database="b2", id=3, expiry="1970-01-11T00:00:00Z"),
+    ]

@@ -179,3 +179,21 @@ def test_a_token_that_was_unusable_before_the_upgrade_is_no_loss(current, saved)
         add_token(one, LATER, "später", hashedToken=store.hashed("t"))
     assert downgrade.revert(current, saved, "") == []
     assert LATER in current.records(store.TOKENS)
+
+
+def test_a_file_that_changes_just_before_the_stop_is_saved_again(tmpdir):
+    server = Server(tmpdir)
+    server.change.before_stop()
+    assert not server.change.perform(None)
+    stores.write_sqlite(server.dirs["sqlite"], 8, [("02", u"später")])
+    os.utime(server.dirs["sqlite"], (1000, 1000))
+    assert server.change.perform(None)
+    assert contents(tmpdir / "backup")["metadata/influxd.sqlite"] == contents(tmpdir / "süd")["sqlite"]
+
+
+@pytest.mark.parametrize("sqlite_migrations,is_applied", [(7, True), (8, False)])
+def test_the_field_log_is_applied_only_for_a_version_that_ignores_it(tmpdir, sqlite_migrations, is_applied):
+    server = Server(tmpdir, sqlite_migrations)
+    log = tmpdir.ensure("süd/data/bucket/autogen/1/fields.idxl")
+    server.undo()
+    assert (log.exists(), log.dirpath("fields.idx").exists()) == (not is_applied, is_applied)

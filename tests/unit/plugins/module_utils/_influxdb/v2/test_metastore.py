@@ -132,3 +132,15 @@ def test_a_rollback_carries_back_new_shard_groups_and_retention_and_nothing_else
         meta_file.parse_metastore(awkward())["users"],
     )
     assert merged.index(group(10, 0, 7)) < merged.index(group(1, 10, 1))
+
+
+def test_a_database_stands_for_the_bucket_of_its_default_policy():
+    assert metastore.buckets_by_name(meta_file.parse_metastore(awkward())) == {
+        "süd": "süd/autogen",
+        "süd/autogen": "süd/autogen",
+        "süd/_raw": "süd/_raw",
+        "_own": "v1_own_/a'b_",
+        '_own/a"b': "v1_own_/a'b_",
+        "_own/a'b": "v1_own_/a'b",
+        "v1_own/index": "v1_own/index",
+    }
