@@ -4,15 +4,21 @@
 
 """Gives InfluxDB 2 the data of a stopped 1.x during a swap, and returns it in a rollback.
 
-The files of 1.x are only read. TSM files are linked, or copied while 1.x still serves. BACKUP_DIR/conversion.json records:
+A conversion only reads the shards and the meta.db of 1.x. TSM files are linked, or copied while 1.x still serves. Until
+every shard is in place, a placeholder instead of the bolt file keeps 2.x from starting; afterwards a guard keeps 1.x
+from starting. A rollback moves the files of 2.x aside, and first carries its shards back unless it discards them.
+Every step can be repeated after a kill. That 1.x has run since the conversion is seen only from modification times.
 
-    phase     begun; converted, once the bolt file is no placeholder; returning; carried; moved; returned
-    old, new  the parts of each version
-    buckets   the database and policy of each bucket, by its id
-    objects   the names of the objects that 2.x began with
-    time      when 1.x was last stopped
-    suffix    what a rollback appends to the parts of 2.x
-    changed   whether it carried shards back; discarded: whether it left the directories of 1.x as they were
+BACKUP_DIR/conversion.json records:
+
+    phase      see the constants below
+    old, new   the parts of each version: the paths of its data, its WAL and its metadata
+    buckets    the database and policy of each bucket, by its id
+    objects    the names of the objects that 2.x began with
+    time       when 1.x was last stopped
+    suffix     what a rollback appends to the parts of 2.x
+    changed    whether the rollback carried shards back
+    discarded  whether it left the directories of 1.x as they were
 """
 
 from __future__ import absolute_import, division, print_function
@@ -35,10 +41,10 @@ from ..snapshot import placement, restore, snapshot
 from ..snapshot.mirror import RESERVE, Mirror
 from ..storage import reindex
 from ..v2 import metastore, queues, store
-from . import guard, losses, shards, upgrade_command
+from . import guard, losses, metadata_conversion, shards, upgrade_command
 
 try:
-    from typing import Any, Callable, Dict, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -47,8 +53,19 @@ FORMAT = 1
 PLACEHOLDER = (
     b"The data of InfluxDB 1.x is not converted yet. This file keeps 2.x from starting empty. Run the upgrade again.\n"
 )
-BEGUN, CONVERTED, RETURNED = "begun", "converted", "returned"
-RETURNING, CARRIED, MOVED = UNDOING = "returning", "carried", "moved"
+
+# The phases, in order
+BEGUN = "begun"
+CONVERTED = "converted"
+"""Recorded before the shards are placed. The conversion is complete once the bolt file is no placeholder."""
+RETURNING = "returning"
+"""A rollback is carrying shards back to 1.x."""
+CARRIED = "carried"
+"""1.x has all that it will get. The files of 2.x are being moved aside."""
+MOVED = "moved"
+"""The files of 2.x are aside. What is left of them in their old place is being removed."""
+RETURNED = "returned"
+UNDOING = (RETURNING, CARRIED, MOVED)
 
 
 def read_record(backup_dir):
@@ -67,78 +84,102 @@ def read_record(backup_dir):
 
 def is_placeholder(path):
     # type: (str) -> bool
+    """Return whether a bolt file is the placeholder, judging by its size."""
     return os.path.isfile(path) and os.path.getsize(path) == len(PLACEHOLDER)
 
 
 def obstacle(old, new):
     # type: (Dict[str, str], Dict[str, str]) -> str
-    """Return why the parts of 2.x cannot receive the data, or "". What a server has left that was never set up is no obstacle."""
-    enclosing = [
-        top
-        for top in (old["data"], old["wal"])
-        if os.path.realpath(new["bolt"]).startswith(os.path.realpath(top) + os.sep)
-    ]
-    if enclosing:
-        return "{0} is inside {1}".format(path_text(os.path.dirname(new["bolt"])), path_text(enclosing[0]))
-    has_bolt = os.path.exists(new["bolt"]) and not is_placeholder(new["bolt"])
-    if has_bolt and store.Store(new["bolt"], only=[store.ORGANIZATIONS]).root.get(store.ORGANIZATIONS):
-        return "{0} belongs to another installation of InfluxDB 2".format(path_text(new["bolt"]))
-    occupied = [new[part] for part in ("data", "wal") if matches(new[part], os.path.join("*", "*", "*", "*"))]
-    return "{0} already holds shards".format(path_text(occupied[0])) if occupied else ""
+    """Return why the parts of 2.x cannot receive the data, or "" if they can."""
+    bolt_path = new["bolt"]
+    for old_dir in (old["data"], old["wal"]):
+        if os.path.realpath(bolt_path).startswith(os.path.realpath(old_dir) + os.sep):
+            return "{0} is inside {1}".format(path_text(os.path.dirname(bolt_path)), path_text(old_dir))
+
+    if os.path.exists(bolt_path) and not is_placeholder(bolt_path):
+        # A server that was never set up has no organization. What it has left is no obstacle.
+        if store.Store(bolt_path, only=[store.ORGANIZATIONS]).root.get(store.ORGANIZATIONS):
+            return "{0} belongs to another installation of InfluxDB 2".format(path_text(bolt_path))
+
+    for new_dir in (new["data"], new["wal"]):
+        if matches(new_dir, os.path.join("*", "*", "*", "*")):  # BUCKET/POLICY/SHARD/FILE
+            return "{0} already holds shards".format(path_text(new_dir))
+    return ""
 
 
 def disk_space(old, new):
     # type: (Dict[str, str], Dict[str, str]) -> Dict[str, Any]
-    """Return the bytes that must be copied, those that are free, and whether TSM files can be linked."""
+    """Return whether TSM files can be linked, the bytes needed for the copies and a reserve, and the free bytes."""
     can_link = placement.Mounts().can_link(old["data"], new["data"])
-    sizes = [one for part in ("data", "wal") for one in placement.usage(old[part])]
-    needed = sum(other + (0 if can_link else immutable) for _path, immutable, other in sizes)
-    return {"links": can_link, "needed": needed + RESERVE, "free": free_space(new["data"])["free"]}
+    needed = RESERVE
+    for part in ("data", "wal"):
+        for _directory, immutable_bytes, other_bytes in placement.usage(old[part]):
+            needed += other_bytes
+            if not can_link:
+                needed += immutable_bytes
+    return {"links": can_link, "needed": needed, "free": free_space(new["data"])["free"]}
 
 
 class Conversion(DataChange):
-    """new: the parts of 2.x. params: OPTIONS and token. discards: a rollback leaves the directories of 1.x as they are."""
+    """The conversion of one server, and its rollback.
+
+    new: the parts of 2.x. params: OPTIONS and token. discards: a rollback leaves the directories of 1.x as they are.
+    """
 
     step = "conversion"
     renames_package = True
 
     def __init__(self, new, params, backup_dir, discards=False):
         # type: (Dict[str, str], Dict[str, Any], str, bool) -> None
-        self.old, self.new = snapshot.directories(params), new
+        self.old = snapshot.directories(params)
+        self.new = new
         self._params = params
         self._backup_dir = backup_dir
         self._discards = discards
-        self._work = os.path.join(os.path.dirname(new["data"]), "dbfleet-converting")
+        self._engine_dir = os.path.dirname(new["data"])
+        self._work_dir = os.path.join(self._engine_dir, "dbfleet-converting")
         self._mirrors = {}  # type: Dict[str, Mirror]
-        self._prepared = None  # type: Optional[Tuple[bytes, store.Store]]
+        # The last input and output of influxd upgrade
+        self._skeleton = None  # type: Optional[bytes]
+        self._upgraded = None  # type: Optional[store.Store]
+
+    # State
 
     @property
     def record(self):
         # type: () -> Dict[str, Any]
+        """The content of conversion.json, which is read anew each time."""
         return read_record(self._backup_dir)
 
     def _save(self, phase, **facts):
         # type: (str, Any) -> None
-        sides = ("old", self.old), ("new", queues.with_queues(self.new))
-        parts = {side: {part: path_text(path) for part, path in dirs.items()} for side, dirs in sides}
-        write_json(
-            os.path.join(self._backup_dir, RECORD),
-            dict(self.record, format=FORMAT, phase=phase, **dict(parts, **facts)),
-            True,
-        )
+        """Record a phase and these facts durably. Other facts stay."""
+        record = dict(self.record, format=FORMAT, phase=phase)
+        record["old"] = {part: path_text(path) for part, path in self.old.items()}
+        record["new"] = {part: path_text(path) for part, path in queues.with_queues(self.new).items()}
+        record.update(facts)
+        write_json(os.path.join(self._backup_dir, RECORD), record, durable=True)
 
     def has_data(self):
         # type: () -> bool
         """Return whether the parts of 2.x hold the data, and perhaps writes that 1.x lacks."""
         phase = self.record.get("phase")
-        return phase in UNDOING or (phase == CONVERTED and not is_placeholder(self.new["bolt"]))
+        if phase == CONVERTED:
+            return not is_placeholder(self.new["bolt"])
+        return phase in UNDOING
 
     def names(self):
         # type: () -> Dict[str, str]
-        """Return BUCKET/autogen for each DATABASE/POLICY."""
+        """Return the directory BUCKET/autogen of 2.x for each directory DATABASE/POLICY of 1.x."""
         return {
-            os.path.join(*names): os.path.join(bucket, store.POLICY) for bucket, names in self.record["buckets"].items()
+            os.path.join(database, policy): os.path.join(bucket_id, store.POLICY)
+            for bucket_id, (database, policy) in self.record["buckets"].items()
         }
+
+    def aside(self):
+        # type: () -> Dict[str, str]
+        """Return the directory to which a rollback moves each part of 2.x."""
+        return {part: path + self.record["suffix"] for part, path in self.new.items()}
 
     def needs_undo(self):
         # type: () -> bool
@@ -146,24 +187,30 @@ class Conversion(DataChange):
 
     def is_unfinished(self):
         # type: () -> bool
-        """A reboot can start 2.x before the snapshot that verifies the conversion."""
-        has_snapshot = any(one.is_for(self.new) for one in snapshot.finished(self._backup_dir))
-        return self.needs_undo() and not (self.record["phase"] == CONVERTED and self.has_data() and has_snapshot)
+        """Return whether a conversion or its rollback has begun and not ended. A conversion ends with its snapshot."""
+        # A reboot can start 2.x before the snapshot that verifies the conversion.
+        has_snapshot = any(taken.is_for(self.new) for taken in snapshot.finished(self._backup_dir))
+        if not self.needs_undo():
+            return False
+        is_finished = self.record["phase"] == CONVERTED and self.has_data() and has_snapshot
+        return not is_finished
 
     def replaced_data(self):
         # type: () -> bool
         return bool(self.record.get("discarded")) and not self.needs_undo()
 
+    # Preconditions
+
     def refuse(self):
         # type: () -> None
         if self.has_data():
-            self._refuse_two_histories()
+            self._refuse_diverged_data()
             return
         space = disk_space(self.old, self.new)
-        if not self.needs_undo() and space["needed"] > space["free"]:
-            raise FleetError(
-                "{needed} bytes must be copied, and {free} are free".format(**space), remedy="free some disk space"
-            )
+        has_begun = self.needs_undo()
+        if not has_begun and space["needed"] > space["free"]:
+            problem = "{needed} bytes must be copied, and {free} are free".format(**space)
+            raise FleetError(problem, remedy="free some disk space")
         self._refuse_foreign_data()
 
     def refuse_undo(self):
@@ -171,54 +218,59 @@ class Conversion(DataChange):
         if not self.has_data():
             if self.needs_undo():
                 self._refuse_foreign_data()
-        elif not self._discards and self.record["phase"] == CONVERTED:
-            self._refuse_two_histories()
+            return
+        if not self._discards and self.record["phase"] == CONVERTED:
+            self._refuse_diverged_data()
             self._require_space_to_return()
 
     def _refuse_foreign_data(self):
         # type: () -> None
-        """After an interruption, someone may have finished the upgrade by hand."""
-        if self.record.get("phase") == CONVERTED:
+        """Fail if the parts of 2.x hold other data. After an interruption, someone may have upgraded by hand."""
+        if self.record.get("phase") == CONVERTED:  # any shards there are those of this conversion
             return
         problem = obstacle(self.old, self.new)
         if problem:
             raise FleetError(problem, remedy="move it away, or choose another directory for 2.x")
 
-    def _refuse_two_histories(self):
+    def _refuse_diverged_data(self):
         # type: () -> None
+        """Fail if 1.x has written to its files since the conversion."""
         if self.record["phase"] == CONVERTED and old_copy_was_written(self.record):
+            data_dir = path_text(self.old["data"])
             raise FleetError(
-                "1.x has written to {0} since the conversion, so the two versions differ".format(
-                    path_text(self.old["data"])
-                ),
-                remedy="roll back with influxdb_rollback_data=snapshot, which keeps the data of 1.x and moves that of 2.x aside",
+                "1.x has written to {0} since the conversion, so the two versions differ".format(data_dir),
+                remedy="roll back with influxdb_rollback_data=snapshot, which keeps the data of 1.x and moves that of"
+                " 2.x aside",
             )
 
     def _require_space_to_return(self):
         # type: () -> None
-        """Without hard links, the files that 1.x lacks are copied."""
-        if not placement.Mounts().can_link(self.new["data"], self.old["data"]):
-            policies = [(os_path(old), os_path(new)) for old, new in self.names().items()]
-            needed = RESERVE + sum(shards.missing_bytes(self.new, new, self.old, old) for old, new in policies)
-            if needed > free_space(self.old["data"])["free"]:
-                raise FleetError(
-                    "The rollback needs {0} free bytes in {1}".format(needed, path_text(self.old["data"])),
-                    remedy="free some",
-                )
+        """Fail unless the files that 1.x lacks can be linked, or fit on its disk."""
+        if placement.Mounts().can_link(self.new["data"], self.old["data"]):
+            return
+        needed = RESERVE
+        for old_policy, new_policy in self.names().items():
+            needed += shards.missing_bytes(self.new, os_path(new_policy), self.old, os_path(old_policy))
+        if needed > free_space(self.old["data"])["free"]:
+            problem = "The rollback needs {0} free bytes in {1}".format(needed, path_text(self.old["data"]))
+            raise FleetError(problem, remedy="free some")
+
+    # Conversion
 
     def before_install(self):
         # type: () -> None
+        """Begin the record, and put the placeholder where 2.x expects its bolt file."""
         if self.has_data():
             return
         self._remove_unfinished()
         self._save(BEGUN, changed=False, discarded=False, suffix="")
         owner = files.ownership(self.old["data"])
-        shards.make_owned(os.path.dirname(self._work), owner)
+        shards.make_owned(self._engine_dir, owner)
         files.write_file(io.BytesIO(PLACEHOLDER), self.new["bolt"], (owner["uid"], owner["gid"], 0o600))
 
     def _remove_unfinished(self):
         # type: () -> None
-        """Remove the shards that an interrupted conversion has placed. No server has opened them, because of the placeholder."""
+        """Remove the shards that an interrupted conversion has placed. The placeholder has kept servers from them."""
         self._refuse_foreign_data()
         if self.record.get("phase") == CONVERTED:
             for part in ("data", "wal"):
@@ -226,156 +278,205 @@ class Conversion(DataChange):
 
     def before_stop(self):
         # type: () -> None
-        if not self.has_data():
-            self.before_install()
-            self._metadata(self._meta_db())
-            self._mirror(live=True)
+        if self.has_data():
+            return
+        self.before_install()
+        self._upgraded_metadata(self._old_meta_db())
+        self._mirror(live=True)
 
-    def _meta_db(self):
+    def _old_meta_db(self):
         # type: () -> bytes
         return meta_file.content_of(os.path.join(self.old["meta"], "meta.db"))
 
-    def _metadata(self, meta_db):
+    def _upgraded_metadata(self, meta_db):
         # type: (bytes) -> store.Store
-        """The prepared result holds unless a client has changed a database, a policy or a user since."""
-        skeleton = metastore.skeleton(meta_db)
-        if not self._prepared or self._prepared[0] != skeleton:
-            self._prepared = skeleton, upgrade_command.run_upgrade(self._params["program"], skeleton, self._params)
-        return self._prepared[1]
+        """Return what influxd upgrade makes of the skeleton of a meta.db."""
+        skeleton = metadata_conversion.skeleton(meta_db)
+        # The last result holds unless a client has changed a database, a policy or a user since.
+        if self._upgraded is None or skeleton != self._skeleton:
+            self._upgraded = upgrade_command.run_upgrade(self._params["program"], skeleton, self._params)
+            self._skeleton = skeleton
+        return self._upgraded
 
     def _mirror(self, live):
         # type: (bool) -> None
+        """Bring the copy of the shards in the work directory up to date. live: 1.x is still running."""
         if not self._mirrors:
-            files.remove_entry(self._work)  # of an interrupted attempt
+            files.remove_entry(self._work_dir)  # of an interrupted attempt
             for part in ("wal", "data"):
-                self._mirrors[part] = Mirror(self.old[part], os.path.join(self._work, part), omit=shards.is_derived)
+                self._mirrors[part] = Mirror(self.old[part], os.path.join(self._work_dir, part), omit=shards.is_derived)
         for part in ("wal", "data"):
             self._mirrors[part].sync(live)
 
     def perform(self, note):
         # type: (Callable[[str], None]) -> bool
+        """Convert the data of the stopped 1.x, after finishing an interrupted rollback. False if 2.x has it already."""
         if self.record.get("phase") in UNDOING:
             self.undo(note)
         if self.has_data():
             return False
         self.before_install()
         queues.align(self.new, None, note)  # of an earlier 2.x
-        meta_db, owner = self._meta_db(), files.ownership(self.old["data"])
-        converted = self._metadata(meta_db)
+
+        meta_db = self._old_meta_db()
+        owner = files.ownership(self.old["data"])
+        converted = self._upgraded_metadata(meta_db)
         self._mirror(live=False)
-        buckets = metastore.complete(converted, meta_db)
+        buckets = metadata_conversion.complete(converted, meta_db)
+
         self._save(CONVERTED, buckets=buckets, objects=sorted(converted.listed()), time=time.time())
-        names = self.names()
-        for database, policy, number in meta_file.shards_of(meta_file.parse_metastore(meta_db)):
-            for part in ("data", "wal"):
-                source = os.path.join(self._work, part, os_path(database), os_path(policy), str(number))
-                if os.path.isdir(source):
-                    target = os.path.join(self.new[part], names[os.path.join(database, policy)], str(number))
-                    shards.make_owned(os.path.dirname(target), owner)
-                    links.rename(source, target)
-                    if part == "data":  # without an index directory, the server would index every key twice
-                        reindex.empty_index(target, self.new["data"])
-        files.remove_entry(self._work)
-        files.sync_tree(os.path.realpath(os.path.dirname(self._work)))
+        self._place_shards(meta_db, owner)
+        files.remove_entry(self._work_dir)
+        files.sync_tree(os.path.realpath(self._engine_dir))
+
         converted.write(os.path.join(self._backup_dir, losses.FIRST_BOLT), (os.geteuid(), os.getegid(), 0o600))
         guard.place(self.old["meta"])
+        # This replaces the placeholder. From here on, 2.x can start.
         converted.write(self.new["bolt"], (owner["uid"], owner["gid"], 0o600))
-        self._mirrors, self._prepared = {}, None
+
+        self._mirrors = {}
+        self._skeleton = None
+        self._upgraded = None
         return True
+
+    def _place_shards(self, meta_db, owner):
+        # type: (bytes, Dict[str, Any]) -> None
+        """Move each shard that a meta.db lists as not deleted from the work directory to its bucket's directory."""
+        new_policies = self.names()
+        for database, policy, shard_id in meta_file.shards_of(meta_file.parse_metastore(meta_db)):
+            for part in ("data", "wal"):
+                source = os.path.join(self._work_dir, part, os_path(database), os_path(policy), str(shard_id))
+                if not os.path.isdir(source):
+                    continue
+                target = os.path.join(self.new[part], new_policies[os.path.join(database, policy)], str(shard_id))
+                shards.make_owned(os.path.dirname(target), owner)
+                links.rename(source, target)
+                if part == "data":  # without an index directory, the server would index every key twice
+                    reindex.empty_index(target, self.new["data"])
+
+    # Rollback
 
     def discard_preparations(self):
         # type: () -> None
-        if self.needs_undo() and not self.has_data():
-            self._remove_unfinished()
-            self._save(BEGUN)
-            for path in (self._work, self.new["bolt"]):
-                files.remove_entry(path)
-            self._end()
+        """Remove what an incomplete conversion has made."""
+        if not self.needs_undo() or self.has_data():
+            return
+        self._remove_unfinished()
+        # Without the placeholder, the phase CONVERTED would pass for a complete conversion.
+        self._save(BEGUN)
+        files.remove_entry(self._work_dir)
+        files.remove_entry(self.new["bolt"])
+        self._finish_rollback()
 
     def undo(self, note):
         # type: (Callable[[str], None]) -> bool
+        """Return the server to 1.x, continuing from the recorded phase. False if 2.x has never had the data."""
         if not self.has_data():
             self.discard_preparations()
             return False
-        if self.record["phase"] == CONVERTED:
+
+        phase = self.record["phase"]
+        if phase == CONVERTED:
             self._note_losses(note)
-        if self.record["phase"] == CONVERTED and self._discards:
+        if phase == CONVERTED and self._discards:
             self._save(CARRIED, suffix=restore.free_suffix(self.new), discarded=True)
-        elif self.record["phase"] in (CONVERTED, RETURNING):  # once begun, it must be finished
+        elif phase in (CONVERTED, RETURNING):  # once begun, carrying back must be finished
             self._save(RETURNING)
-            self._save(CARRIED, suffix=restore.free_suffix(self.new), changed=self._carry_back(note))
-        parts = snapshot.parts_of(self.new)[::-1]  # the bolt file must not be served without its data
-        if self.record["phase"] == CARRIED:
-            for part in parts:
-                restore.move_content(part, self.new[part], self.aside()[part])
-            self._save(MOVED)
-        for part in parts:
-            restore.remove_content(part, self.new[part])
+            suffix = restore.free_suffix(self.new)
+            has_changed = self._carry_back(note)
+            self._save(CARRIED, suffix=suffix, changed=has_changed)
+
+        self._move_2x_aside()
         queues.align(self.new, None, note)
-        self._end()
-        left = "; later writes, deletes and metadata changes are only there" if self.record["discarded"] else ""
-        note(
-            "the files of 2.x were moved to {0}{1}".format(
-                ", ".join(sorted(map(path_text, self.aside().values()))), left
-            )
-        )
+        self._finish_rollback()
+
+        warning = "; later writes, deletes and metadata changes are only there" if self.record["discarded"] else ""
+        directories = sorted(path_text(path) for path in self.aside().values())
+        note("the files of 2.x were moved to {0}{1}".format(", ".join(directories), warning))
         return True
 
     def _note_losses(self, note):
         # type: (Callable[[str], None]) -> None
-        """An automatic rollback has no plan that names them."""
+        """Report the metadata changes that the rollback undoes. An automatic rollback has no plan that names them."""
         try:
-            found = losses.of_rollback(self.record, self.new, self._backup_dir, self._discards)
+            undone = losses.of_rollback(self.record, self.new, self._backup_dir, self._discards)
         except FleetError as error:
             note("the metadata changes under 2.x are unknown: " + problem_of(error))
             return
-        for key, lead in (("lost", "not carried back: "), ("regain_access", "valid again as before the upgrade: ")):
-            if found[key]:
-                note(lead + name_list(found[key], 5))
+        if undone["lost"]:
+            note("not carried back: " + name_list(undone["lost"], 5))
+        if undone["regain_access"]:
+            note("valid again as before the upgrade: " + name_list(undone["regain_access"], 5))
 
-    def aside(self):
-        # type: () -> Dict[str, str]
-        """Return the directory to which a rollback moves each part of 2.x."""
-        return {part: path + self.record["suffix"] for part, path in self.new.items()}
+    def _carry_back(self, note):
+        # type: (Callable[[str], None]) -> bool
+        """Give 1.x the shards of 2.x. Return whether any shard has changed, also in an interrupted attempt."""
+        metadata = store.Store(self.new["bolt"], only=[store.METASTORE])
+        changed_count = self._carry_back_shards(metadata)
+        self._carry_back_shard_groups(metadata)
+        if changed_count:
+            message = "the changes of {0} under 2.x were carried back; the replaced files are in {1}"
+            note(message.format(plural(changed_count, "shard"), path_text(self.old["data"]) + ".dbfleet-aside"))
+        return bool(self.record["changed"])
 
-    def _end(self):
+    def _carry_back_shards(self, metadata):
+        # type: (store.Store) -> int
+        """Carry back the files of the converted buckets, and return how many shards have changed."""
+        buckets = self.record["buckets"]
+        is_verified = os.path.exists(os.path.join(self._backup_dir, snapshot.UPGRADE_VERDICT))
+        uses_tsi1 = self._params["index_version"] == "tsi1"
+        changed_count = 0
+        for bucket_id, policy in sorted(metadata.policies().items()):
+            if bucket_id not in buckets:  # created under 2.x
+                continue
+            database, policy_name = buckets[bucket_id]
+            for group in policy["shard_groups"]:
+                for shard_id in group["shards"]:
+                    source = os.path.join(bucket_id, store.POLICY, str(shard_id))
+                    target = os.path.join(database, policy_name, str(shard_id))
+                    if not shards.carry_back(self.new, source, self.old, target, is_verified, uses_tsi1):
+                        continue
+                    if changed_count == 0:  # after an interruption, this shard would show no difference
+                        self._save(RETURNING, changed=True)
+                    changed_count += 1
+        return changed_count
+
+    def _carry_back_shard_groups(self, metadata):
+        # type: (store.Store) -> None
+        """Give the meta.db of 1.x the durations and shard groups of 2.x. If they are the same, it is not written."""
+        path = os.path.join(self.old["meta"], "meta.db")
+        meta_db = self._old_meta_db()
+        merged = metadata_conversion.carried_back(meta_db, metadata.meta_db(), self.record["buckets"])
+        if dict(metastore.portable_v1(merged)) != dict(metastore.portable_v1(meta_db)):
+            owner = files.ownership(path)
+            files.write_file(io.BytesIO(merged), path, (owner["uid"], owner["gid"], owner["mode"]))
+
+    def _move_2x_aside(self):
         # type: () -> None
-        engine = os.path.dirname(self._work)
-        for path in (self.new["data"], self.new["wal"], os.path.join(engine, queues.PART), engine):
-            if os.path.isdir(path) and not (
-                list_dir(path) or os.path.islink(path) or os.path.realpath(path) in procfs.mounts()
-            ):
+        # The bolt file goes before the data, because it must not be served without that.
+        parts = list(reversed(snapshot.parts_of(self.new)))
+        if self.record["phase"] == CARRIED:
+            for part in parts:
+                restore.move_content(part, self.new[part], self.aside()[part])
+            self._save(MOVED)
+        # Across mounts, move_content() only copies.
+        for part in parts:
+            restore.remove_content(part, self.new[part])
+
+    def _finish_rollback(self):
+        # type: () -> None
+        """Remove the empty directories of 2.x, and let 1.x start again."""
+        queues_dir = os.path.join(self._engine_dir, queues.PART)
+        for path in (self.new["data"], self.new["wal"], queues_dir, self._engine_dir):
+            if _is_removable(path):
                 files.remove_entry(path)
         guard.remove(self.old["meta"])
         self._save(RETURNED)
 
-    def _carry_back(self, note):
-        # type: (Callable[[str], None]) -> bool
-        """Return whether any shard has changed, also in an interrupted attempt."""
-        newer, buckets, count = store.Store(self.new["bolt"], only=[store.METASTORE]), self.record["buckets"], 0
-        is_verified = os.path.exists(os.path.join(self._backup_dir, snapshot.UPGRADE_VERDICT))
-        uses_tsi1 = self._params["index_version"] == "tsi1"
-        for bucket, policy in sorted(newer.policies().items()):
-            if bucket not in buckets:  # created under 2.x
-                continue
-            database, policy_name = buckets[bucket]
-            for number in [str(shard) for group in policy["shard_groups"] for shard in group["shards"]]:
-                source = os.path.join(bucket, store.POLICY, number)
-                target = os.path.join(database, policy_name, number)
-                if shards.carry_back(self.new, source, self.old, target, is_verified, uses_tsi1):
-                    count += 1
-                    if count == 1:
-                        self._save(RETURNING, changed=True)
-        path, meta_db = os.path.join(self.old["meta"], "meta.db"), self._meta_db()
-        merged = metastore.carried_back(meta_db, newer.meta_db(), buckets)
-        if dict(metastore.portable_v1(merged)) != dict(metastore.portable_v1(meta_db)):
-            owner = files.ownership(path)
-            files.write_file(io.BytesIO(merged), path, (owner["uid"], owner["gid"], owner["mode"]))
-        if count:
-            aside = path_text(self.old["data"]) + ".dbfleet-aside"
-            note(
-                "the changes of {0} under 2.x were carried back; the replaced files are in {1}".format(
-                    plural(count, "shard"), aside
-                )
-            )
-        return bool(self.record["changed"])
+
+def _is_removable(path):
+    # type: (str) -> bool
+    """Return whether a path is an empty directory, and neither a link nor a mount point."""
+    if not os.path.isdir(path) or list_dir(path):
+        return False
+    return not os.path.islink(path) and os.path.realpath(path) not in procfs.mounts()

@@ -4,8 +4,8 @@
 
 """Keeps InfluxDB 1.x from starting on the directories that a conversion has left, whoever installs it again.
 
-Every 1.x reads node.json in its metadata directory before anything else, and exits with the path if that is a directory.
-It does not use the content.
+Every 1.x reads node.json in its metadata directory before anything else, and exits with the path if that is a
+directory. It does not use the content.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -31,7 +31,9 @@ Remove this directory only if you want 1.x without the later writes.
 
 def place(meta_dir):
     # type: (str) -> None
-    path, owner = os.path.join(meta_dir, NAME), files.ownership(meta_dir)
+    """Make node.json a directory with a README. A file of that name is kept as node.json.dbfleet."""
+    path = os.path.join(meta_dir, NAME)
+    owner = files.ownership(meta_dir)
     if os.path.isfile(path):
         links.rename(path, path + ".dbfleet")
     links.make_dirs(path, 0o755)
@@ -41,6 +43,7 @@ def place(meta_dir):
 
 def remove(meta_dir):
     # type: (str) -> None
+    """Remove that directory, and put back the file that it has replaced."""
     path = os.path.join(meta_dir, NAME)
     if os.path.isdir(path):
         files.remove_entry(path)

@@ -33,28 +33,31 @@ from ..v2 import metastore, settings, startup, store
 from ..v2.api2 import Api2
 from ..v2.downgrade import Downgrade
 from ..verify.catalog import Catalog
-from . import conversion, losses
+from . import conversion, losses, metadata_conversion
 from .last_writer import last_writer
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SERVERS = "servers.json"
 """In a change's backup directory: the settings of the old and the new version."""
 STARTS_SERVER = re.compile(r"(?m)^\s*(?:(?:ExecStart|Type|PIDFile)\s*=|EnvironmentFile\s*=\s*$)")
-
+"""Matches a drop-in that sets how the server is started, or that clears the unit's environment files."""
 GRANT_ACCESS = ("Token", "V1 authorization", "User", "The password", "Membership")
 """Beginnings of the names of what lets a client in."""
+
+
+# influxdb2_node_info
 
 
 def changes(state_dir, backups):
     # type: (str, List[str]) -> List[Dict[str, Any]]
     """Return the id and servers.json of each change to 2.x, oldest first."""
     paths = {name: os.path.join(state_dir, "backup", name, SERVERS) for name in backups}
-    saved = sorted((os.path.getmtime(path), name) for name, path in paths.items() if os.path.exists(path))
-    return [dict(_read_servers(paths[name]), id=name) for _time, name in saved]
+    by_time = sorted((os.path.getmtime(path), name) for name, path in paths.items() if os.path.exists(path))
+    return [dict(_read_servers(paths[name]), id=name) for _time, name in by_time]
 
 
 def _read_servers(path):
@@ -73,31 +76,40 @@ def describe_server(params, service):
     """Return the settings of the service's next start, its shards, and what its API says. A part that fails has msg."""
     try:
         environment = settings.next_environment(service)
-        candidates = settings.config_files(environment)
+        config_candidates = settings.config_files(environment)
         values = settings.read(params["program"], environment, runtime().account(params["program"], service))
         summary = settings.summary(values)
     except (FleetError, EnvironmentError) as error:
         return {"msg": str(error)}
-    present = [path for path in candidates if os.path.isfile(path)]
-    config_path = (present or candidates)[0]
-    opened = set(runtime().descriptors(service["pid"]).values()) if service["pid"] else set()
-    other_bolt = bool(opened) and os.path.realpath(os_path(summary["bolt_path"])) not in opened
+
+    existing_configs = [path for path in config_candidates if os.path.isfile(path)]
+    config_path = existing_configs[0] if existing_configs else config_candidates[0]
+
+    bolt_path = os_path(summary["bolt_path"])
+    open_files = set(runtime().descriptors(service["pid"]).values()) if service["pid"] else set()
+    # The running server uses another bolt file than its next start would.
+    has_other_bolt = bool(open_files) and os.path.realpath(bolt_path) not in open_files
     shards = _survey_shards(summary, service)
+    if open_files:
+        storage_error = shards.get("msg", "")
+    else:
+        storage_error = "the open files of the service's process cannot be listed"
+
     server = _query(params, summary)
     if "version" in server and _was_edited_since_start(config_path, service["pid"]):
         server["pending"] = pending.of_v2(Api2(_connection(params, summary)), values, environment["PWD"])
-    serves_2x = (server.get("version") or "").lstrip("v").startswith("2.")
-    if serves_2x and not other_bolt:
-        engine_path = os.path.dirname(summary["data_dir"])
-        server.update(_in_metadata(os_path(summary["bolt_path"]), os_path(engine_path), params["state_dir"]))
+    version = server.get("version") or ""
+    serves_2x = version.lstrip("v").startswith("2.")
+    if serves_2x and not has_other_bolt:
+        engine_path = os_path(os.path.dirname(summary["data_dir"]))
+        server.update(_in_metadata(bolt_path, engine_path, params["state_dir"]))
+
     return {
-        "settings": dict(summary, config_files=candidates),
+        "settings": dict(summary, config_files=config_candidates),
         "config_path": config_path,
-        "has_config": bool(present and os.path.getsize(config_path)),
-        "other_bolt": other_bolt,
-        "storage_error": (
-            shards.get("msg", "") if opened else "the open files of the service's process cannot be listed"
-        ),
+        "has_config": bool(existing_configs) and os.path.getsize(config_path) > 0,
+        "other_bolt": has_other_bolt,
+        "storage_error": storage_error,
         "shards": shards,
         "server": server,
         "wrote": last_writer(server, summary["bolt_path"], runtime().layout.root),
@@ -114,9 +126,14 @@ def _survey_shards(summary, service):
 
 
 def _was_edited_since_start(config_path, pid):
-    # type: (str, Any) -> bool
-    process = pid and procfs.process(pid)
-    return bool(process and not process.replaced and restart.is_newer(config_path, process.started))
+    # type: (str, Optional[int]) -> bool
+    """Return whether the configuration is newer than the process. False if its binary has been replaced since."""
+    if not pid:
+        return False
+    process = procfs.process(pid)
+    if not process or process.replaced:
+        return False
+    return bool(restart.is_newer(config_path, process.started))
 
 
 def _in_metadata(bolt_path, engine_path, state_dir):
@@ -129,34 +146,42 @@ def _in_metadata(bolt_path, engine_path, state_dir):
         result["failing_tasks"] = health.failing(bolt_path, _latest_baseline(backups))
     except FleetError as error:
         result["metadata_error"] = problem_of(error)
-    stale = set()
-    for path in matches(backups, os.path.join("*", conversion.RECORD)):
+
+    stale_passwords = set()
+    for record_path in matches(backups, os.path.join("*", conversion.RECORD)):
         try:
-            if read_json(path).get("phase", conversion.CONVERTED) == conversion.CONVERTED:
-                stale.update(losses.stale_passwords(bolt_path, os.path.dirname(path)))
+            # A record that cannot be read counts as that of a conversion in effect.
+            phase = read_json(record_path).get("phase", conversion.CONVERTED)
+            if phase == conversion.CONVERTED:
+                stale_passwords.update(losses.stale_passwords(bolt_path, os.path.dirname(record_path)))
         except FleetError as error:
             result["passwords_error"] = problem_of(error)
-    return dict(result, stale_passwords=sorted(stale))
+    return dict(result, stale_passwords=sorted(stale_passwords))
 
 
 def _latest_baseline(backups):
     # type: (str) -> Dict[str, Any]
     """Return the service as it was observed before the last change, or {}."""
-    saved = [read_json(path).get("observation", {}) for path in matches(backups, os.path.join("*", baseline.NAME))]
-    return max(saved + [{}], key=lambda observation: observation.get("time", 0))
+    paths = matches(backups, os.path.join("*", baseline.NAME))
+    observations = [read_json(path).get("observation", {}) for path in paths]
+    if not observations:
+        return {}
+    return max(observations, key=lambda observation: observation.get("time", 0))
 
 
-def _connection(params, found):
+def _connection(params, summary):
     # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
-    http = found["http"]
+    """Return the parameters of Api2 for a server with this summary of its settings."""
+    http = summary["http"]
     url = "{0}://{1}".format("https" if http["https"] else "http", http["address"])
     certificate = http["certificate"] if http["https"] else None
-    return dict(params, url=url, certificate=certificate, username=None, password=None, bolt_path=found["bolt_path"])
+    return dict(params, url=url, certificate=certificate, username=None, password=None, bolt_path=summary["bolt_path"])
 
 
-def _query(params, found):
+def _query(params, summary):
     # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
-    options = _connection(params, found)
+    """Return the server's version. If its API cannot be used, return msg and reason, and the version as running."""
+    options = _connection(params, summary)
     version = Probe(options["url"] + "/ping", certificate=options["certificate"]).request(params["timeout"]).version
     try:
         api = Api2(options)
@@ -169,13 +194,21 @@ def _query(params, found):
 
 def custom_start_files(service, package):
     # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
-    """Return the files that would start the other major version with this one's command: edited ones, and such drop-ins."""
+    """Return the files that would start the other major version with this one's command.
+
+    Those are a unit or init script that is not as the package brought it, and drop-ins that set how the server starts.
+    """
     if package["manager"] not in ("dpkg", "rpm"):
         return []
-    records = read_only_manager(package["manager"] == "rpm", run_command)
-    own = service["unit_files"][:1] or service["scripts"]
-    edited = [path for path in own if os.path.isfile(path) and not records.brought(package["name"], path)]
-    return edited + [path for path in service["unit_files"][1:] if STARTS_SERVER.search(procfs.read_text(path))]
+    manager = read_only_manager(package["manager"] == "rpm", run_command)
+    units = service["unit_files"][:1]
+    drop_ins = service["unit_files"][1:]
+    start_files = units or service["scripts"]
+    edited = [path for path in start_files if os.path.isfile(path) and not manager.brought(package["name"], path)]
+    return edited + [path for path in drop_ins if STARTS_SERVER.search(procfs.read_text(path))]
+
+
+# influxdb2_change_info
 
 
 def before_conversion(params):
@@ -185,19 +218,19 @@ def before_conversion(params):
     observed = observer.observe()
     if observed["errors"]:
         raise FleetError("; ".join(observed["errors"]))
-    old, new = snapshot.directories(params["source"]), snapshot.directories(params)
+    old = snapshot.directories(params["source"])
+    new = snapshot.directories(params)
     stored = meta_file.load(os.path.join(old["meta"], "meta.db"))
     try:
-        obstacle = conversion.obstacle(old, new) or _unwritable(
-            new, account_for(params["source"]["program"], observer.service)
-        )
+        obstacle = conversion.obstacle(old, new)
+        if not obstacle:
+            obstacle = _unwritable(new, account_for(params["source"]["program"], observer.service))
     except FleetError as error:
         obstacle = problem_of(error)
+    kinds = ("settings", "defaults", "anonymous", "administrators", "jobs")
     return {
-        "observation": {
-            kind: observed[kind] for kind in ("settings", "defaults", "anonymous", "administrators", "jobs")
-        },
-        "buckets": metastore.buckets_by_name(stored),
+        "observation": {kind: observed[kind] for kind in kinds},
+        "buckets": metadata_conversion.buckets_by_name(stored),
         "grants": metastore.grants(stored),
         "without_policy": _databases_without_policy(stored),
         "runtime": _go_variables(observer.service),
@@ -221,7 +254,7 @@ def _go_variables(service):
 
 def _overrides(service):
     # type: (Dict[str, Any]) -> Dict[str, Dict[str, str]]
-    """Return the variables that outlast the unit of 1.x and would configure 2.x, each with its source and the digest of its value."""
+    """Return the source and the value's digest of each variable that outlasts the unit of 1.x and configures 2.x."""
     kept = unit_environment.with_another_unit(service["name"], run_command, [settings.CONFIG_PATH])
     overrides = {}
     for name, (value, source) in kept.items():
@@ -232,16 +265,20 @@ def _overrides(service):
 
 def _unwritable(new, account):
     # type: (Dict[str, str], Any) -> str
-    """The conversion gives the service only the directories that it creates."""
-    present = [path for path in (os.path.dirname(new["bolt"]), os.path.dirname(new["data"])) if os.path.isdir(path)]
-    denied = [path for path in present if not has_access(account, "w", path)]
-    return "The service's user cannot write to " + path_text(denied[0]) if denied else ""
+    """Return a message if the service cannot write to an existing directory of 2.x, or else ""."""
+    # The conversion gives the service only the directories that it creates.
+    directories = (os.path.dirname(new["bolt"]), os.path.dirname(new["data"]))
+    denied = [path for path in directories if os.path.isdir(path) and not has_access(account, "w", path)]
+    if not denied:
+        return ""
+    return "The service's user cannot write to " + path_text(denied[0])
 
 
 def rollback_losses(params):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     """Return the objects that a rollback loses or reverts, and those among them that regain access."""
-    dirs, backup_dir = snapshot.directories(params), os_path(params["backup_dir"])
+    dirs = snapshot.directories(params)
+    backup_dir = os_path(params["backup_dir"])
     record = conversion.read_record(backup_dir)
     if record:
         return _losses_of_return(record, dirs, backup_dir, params["restore"])
@@ -271,7 +308,8 @@ def _losses_of_return(record, dirs, backup_dir, discards):
 def _losses_of_restore(saved, dirs, token):
     # type: (snapshot.Snapshot, Dict[str, str], str) -> Dict[str, Any]
     """Return the losses of a return to a snapshot of 2.x."""
-    then, now = Catalog(saved.dirs).items, Catalog(dirs).items
+    then = Catalog(saved.dirs).items
+    now = Catalog(dirs).items
     names = [name for name in set(then).union(now) if not name.startswith("Shard ")]
     changed = sorted(name for name in names if then.get(name) != now.get(name))
     return {

@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds the data of another version on a node whose InfluxDB 2 is empty or does not start."""
+"""Finds the data of another version on a node whose InfluxDB 2 is empty or does not start.
+
+That is either a 1.x, which still runs or whose data was never converted, or a later 2.x, which has migrated the bolt
+file. The directories of 1.x are only looked for through its packaged configuration file, and in their default place.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -25,43 +29,77 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 V1_CONFIGS = ("/etc/influxdb/influxdb.conf", "/etc/influxdb/influxdb.conf.rpmsave")
 MIGRATION_COPY = re.compile(r"^(.*)\.pre-v?(\d.*)-upgrade\.backup$")
+"""Before a migration, the server copies the bolt file to such a name: that of the file, and its own version."""
+TRAILING_COMMENT = re.compile(r"(?m)\s+#[^\"\n]*$")
 
 
 def last_writer(server, bolt_path, root=""):
     # type: (Dict[str, Any], str, str) -> Optional[List[str]]
-    """Return that version and the place of its data, or None. server is what the API has answered."""
-    answer, bolt = (server.get("version") or server.get("running") or "").lstrip("v"), os_path(bolt_path)
-    if answer.startswith("1."):
+    """Return [version, place of its data], or None if no other version has the data.
+
+    server: what the API has reported. It has "version", or after a failure "running" and "reason".
+    """
+    reported_version = server.get("version") or server.get("running") or ""
+    running_version = reported_version.lstrip("v")
+    bolt_path = os_path(bolt_path)
+    if running_version.startswith("1."):
         return _data_of_1x(root) or ["1.x", "its directories"]
     try:
-        if server.get("reason") == "empty" or not os.path.exists(bolt):
+        if server.get("reason") == "empty" or not os.path.exists(bolt_path):
             return _data_of_1x(root)
-        if answer.startswith("2."):
+        if running_version.startswith("2."):
             return None
-        current = store.Store(bolt, only=(store.ORGANIZATIONS, store.MIGRATIONS))
-        return _migrated_by(bolt, current) if current.root.get(store.ORGANIZATIONS) else _data_of_1x(root)
+        current = store.Store(bolt_path, only=(store.ORGANIZATIONS, store.MIGRATIONS))
+        if not current.root.get(store.ORGANIZATIONS):  # never set up
+            return _data_of_1x(root)
+        return _migrated_by(bolt_path, current)
     except FleetError:  # preflight reports a damaged file
         return None
 
 
 def _data_of_1x(root):
     # type: (str) -> Optional[List[str]]
-    text = next((one for one in (read_text(root + path) for path in V1_CONFIGS) if one), "")
-    sections = dict(tables(re.sub(r"(?m)\s+#[^\"\n]*$", "", text)))
-    meta, data = (
-        sections.get(part, {}).get("dir", root + "/var/lib/influxdb/" + part).strip("'") for part in ("meta", "data")
-    )
-    is_current = os.path.isfile(os.path.join(meta, "meta.db")) and not os.path.isdir(os.path.join(meta, guard.NAME))
-    return ["1.x", path_text(data)] if is_current and matches(data, os.path.join("*", "*", "*")) else None
+    """Return ["1.x", its data directory] if 1.x has a meta.db and shards, and no conversion has left its guard."""
+    sections = dict(tables(TRAILING_COMMENT.sub("", _v1_config(root))))
+    meta_dir = _configured_dir(sections, "meta", root)
+    data_dir = _configured_dir(sections, "data", root)
+    if not os.path.isfile(os.path.join(meta_dir, "meta.db")):
+        return None
+    if os.path.isdir(os.path.join(meta_dir, guard.NAME)):
+        return None
+    if not matches(data_dir, os.path.join("*", "*", "*")):  # DATABASE/POLICY/SHARD
+        return None
+    return ["1.x", path_text(data_dir)]
 
 
-def _migrated_by(bolt, current):
+def _v1_config(root):
+    # type: (str) -> str
+    """Return the text of the first configuration file that has any."""
+    for path in V1_CONFIGS:
+        text = read_text(root + path)
+        if text:
+            return text
+    return ""
+
+
+def _configured_dir(sections, section, root):
+    # type: (Dict[str, Dict[str, str]], str, str) -> str
+    default = root + "/var/lib/influxdb/" + section
+    return sections.get(section, {}).get("dir", default).strip("'")
+
+
+def _migrated_by(bolt_path, current):
     # type: (str, store.Store) -> Optional[List[str]]
-    """Before a migration, the server copies the file to a name with its version. The copy stays after a rollback."""
-    directory, name = os.path.split(bolt)
-    named = [match for match in map(MIGRATION_COPY.match, list_dir(directory)) if match and match.group(1) == name]
-    copies = {os.path.join(directory, match.group(0)): match.group(2) for match in named}
-    for path in sorted(copies, key=os.path.getmtime, reverse=True):
-        if store.Store(path, only=[store.MIGRATIONS]).migrations() < current.migrations():
-            return [copies[path], path_text(directory)]
+    """Return [version, directory of the bolt file] for the latest version whose migration is still in effect."""
+    directory, bolt_name = os.path.split(bolt_path)
+    versions_by_copy = {}
+    for name in list_dir(directory):
+        match = MIGRATION_COPY.match(name)
+        if match and match.group(1) == bolt_name:
+            versions_by_copy[os.path.join(directory, match.group(0))] = match.group(2)
+
+    for copy in sorted(versions_by_copy, key=os.path.getmtime, reverse=True):
+        # The copy stays after a rollback, so it only counts while the bolt file has had more migrations.
+        if store.Store(copy, only=[store.MIGRATIONS]).migrations() < current.migrations():
+            return [versions_by_copy[copy], path_text(directory)]
     return None

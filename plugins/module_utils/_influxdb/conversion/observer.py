@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Observes and predicts the service of InfluxDB 2, also in comparison with that of 1.x before a conversion."""
+"""Observes and predicts the service of InfluxDB 2, also in comparison with that of 1.x before a conversion.
+
+It observes the effective settings, what requests without credentials may do, and whether the tasks run. Within 2.x, all
+of that must be as in the baseline. After a conversion, 2.x must have the translated settings of 1.x, the announced
+paths and the same API port, and must refuse a setup. What only 1.x has is announced as gone.
+
+Users, tokens and the definitions of tasks are not observed. They are metadata, which the data's verification compares.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -31,15 +38,16 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SETUP = "the initial setup"
-ABSENT = ("administrators", "jobs")
+V1_KINDS = ("administrators", "jobs")
 """The kinds that only 1.x has."""
 
 
 class Influxdb2Observer(Observer):
-    """Users, tokens and the definitions of tasks are metadata, which the verification of the data compares."""
+    """The observer of a server that runs 2.x. Its baseline may be that of 1.x."""
 
     variables = settings.PREFIX
     _bolt_path = ""
+    """Set by _settings(), which runs before _jobs()."""
 
     def parts(self):
         # type: () -> List[Callable[[], Dict[str, Any]]]
@@ -49,7 +57,7 @@ class Influxdb2Observer(Observer):
         # type: () -> Dict[str, Any]
         """Observe the tasks. A conversion ends what 1.x has in their place."""
         if self._was_v1():
-            return {kind: {} for kind in ABSENT}
+            return {kind: {} for kind in V1_KINDS}
         if not self._bolt_path:
             raise FleetError("The tasks cannot be read, because the server's bolt-path is unknown")
         tasks = TaskHealth(self._task_server(), self.processes[0]["started"])
@@ -75,9 +83,12 @@ class Influxdb2Observer(Observer):
 
     def _settings(self):
         # type: () -> Dict[str, Any]
+        """Observe the settings of the running server, and their defaults."""
         program = self.params["program"]
-        environment = settings.running_environment(self.processes[0]["pid"] if self.processes else "none")
-        observed = _read(program, environment, runtime().account(program, self.service))
+        # Without a process, the next call fails, as /proc has no such entry.
+        pid = self.processes[0]["pid"] if self.processes else "none"
+        environment = settings.running_environment(pid)
+        observed = _settings_and_defaults(program, environment, runtime().account(program, self.service))
         self._bolt_path = runtime().layout.host_path(observed["settings"]["bolt-path"])
         return observed
 
@@ -95,11 +106,14 @@ class Influxdb2Observer(Observer):
 
     def predict(self, now):
         # type: (Dict[str, Any]) -> Dict[str, Any]
-        """The package's scripts cannot change the configuration, because the swap undoes that."""
-        service = dict(self.service, pid=self.processes[0]["pid"])
+        """Return the settings that the target version will have, and the tasks with those that it will break."""
+        # The package's scripts cannot change the configuration, because the swap undoes that.
+        process = self.processes[0]
+        service = dict(self.service, pid=process["pid"])
         with rehearsal.unpacked(self.params["target"]["package"], self.params["program"]) as program:
-            with rehearsal.Sandbox(program, self.processes[0]["user"], self.params["service"]) as sandbox:
-                predicted = _read(sandbox.command, settings.sandbox_environment(service, sandbox), sandbox)
+            with rehearsal.Sandbox(program, process["user"], self.params["service"]) as sandbox:
+                environment = settings.sandbox_environment(service, sandbox)
+                predicted = _settings_and_defaults(sandbox.command, environment, sandbox)
             if "jobs" not in now:
                 return predicted
             try:
@@ -107,25 +121,25 @@ class Influxdb2Observer(Observer):
             except FleetError as error:  # the comparison after the start remains
                 return dict(predicted, findings=[not_checked("the tasks before the stop", problem_of(error))])
         predicted["jobs"] = dict(now["jobs"])
-        predicted["jobs"].update((name, FAILS + error) for name, error in errors.items())
+        for task_name, task_error in errors.items():
+            predicted["jobs"][task_name] = FAILS + task_error
         return predicted
 
     def _predict_task_errors(self, program, target_settings):
         # type: (str, Dict[str, str]) -> Dict[str, str]
         """Return by name why the target version breaks a task. program: its binary."""
         server = self._task_server()
-        account = self.processes[0]["user"], self.params["service"]
+        user = self.processes[0]["user"]
+        service_name = self.params["service"]
         errors = forecast.broken_tasks(
             server,
-            target=lambda: forecast.EmptyServer(program, *account),
-            running=lambda: forecast.EmptyServer(self.params["program"], *account),
+            target=lambda: forecast.EmptyServer(program, user, service_name),
+            running=lambda: forecast.EmptyServer(self.params["program"], user, service_name),
             timeout=self.params["timeout"],
         )
         target_version = version_tuple(self.params["target"].get("version") or "")
-        if (
-            target_settings.get("hardening-enabled") == "true"
-            and server.version < hardening.STRICTER_SINCE <= target_version
-        ):
+        is_hardened = target_settings.get("hardening-enabled") == "true"
+        if is_hardened and server.version < hardening.STRICTER_SINCE <= target_version:
             for task in server.tasks():
                 refusal = hardening.refusal(task.flux)
                 if refusal and not task.last_run_failed:
@@ -134,21 +148,27 @@ class Influxdb2Observer(Observer):
 
     def _was_v1(self):
         # type: () -> bool
+        """Return whether the baseline is that of 1.x."""
         return "[http] bind-address" in self.baseline.get("settings", ())
 
     def is_edit(self, difference, after):
         # type: (rule.Difference, Dict[str, Any]) -> bool
-        """After a conversion all files are new, so only the configuration can be told from its staged copy."""
+        """Return whether an operator's edit explains a difference."""
         if not self._was_v1():
             return super(Influxdb2Observer, self).is_edit(difference, after)
-        staged, current = self.baseline.get("staged"), after["files"].get(self.params["config"])
-        if difference.kind not in CONFIGURED or not staged or not current:
+        # After a conversion all files are new, so only the configuration can be told from its staged copy.
+        staged_digest = self.baseline.get("staged")
+        current_digest = after["files"].get(self.params["config"])
+        if difference.kind not in CONFIGURED or not staged_digest or not current_digest:
             return False
-        return current not in (staged, digest(""))
+        return current_digest not in (staged_digest, digest(""))
 
     def expected(self, after, announced):
         # type: (Dict[str, Any], List[Dict[str, Any]]) -> Tuple[Dict[str, Any], List[Dict[str, Any]]]
-        """Preflight has named what 2.x cannot do, and announced its paths. The translated settings and the API's port must be as before."""
+        """Return the observation to compare with, and the changes that are announced.
+
+        For a conversion, preflight has named what 2.x cannot do, and announced its paths.
+        """
         before = self.baseline
         if not self._was_v1():
             return before, announced
@@ -173,15 +193,20 @@ class Influxdb2Observer(Observer):
         # type: () -> List[Dict[str, Any]]
         """Return the announcements for what only 1.x has."""
         before = self.baseline
-        api_port = listeners.name_of("TCP", before["settings"]["[http] bind-address"].rpartition(":")[2])
-        gone = [{"kind": kind, "name": name} for kind in ABSENT for name in before.get(kind, ())]
-        closed = [
-            {"kind": "anonymous", "name": name} for name in (v1_settings.QUERY, v1_settings.WRITE, v1_settings.PROFILE)
-        ]
-        other_ports = [{"kind": "listeners", "name": name} for name in before.get("listeners", ()) if name != api_port]
-        return gone + closed + other_ports
+        _host, _colon, port = before["settings"]["[http] bind-address"].rpartition(":")
+        api_listener = listeners.name_of("TCP", port)
+        announcements = []
+        for kind in V1_KINDS:
+            for name in before.get(kind, ()):
+                announcements.append({"kind": kind, "name": name})
+        for name in (v1_settings.QUERY, v1_settings.WRITE, v1_settings.PROFILE):
+            announcements.append({"kind": "anonymous", "name": name})
+        for name in before.get("listeners", ()):
+            if name != api_listener:
+                announcements.append({"kind": "listeners", "name": name})
+        return announcements
 
 
-def _read(program, environment, account):
+def _settings_and_defaults(program, environment, account):
     # type: (str, Dict[str, str], Any) -> Dict[str, Any]
     return {"settings": settings.read(program, environment, account), "defaults": settings.defaults(program, account)}

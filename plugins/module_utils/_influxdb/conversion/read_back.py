@@ -4,9 +4,12 @@
 
 """Compares what the API of a converted server shows with the metadata of 1.x, by meaning.
 
-A retention policy is a mapping of its names to a bucket with its durations. A user is an active v1 authorization with the same
-rights on all buckets of a database, and no others. The API shows no passwords: the verification compares their hashes in the files.
-A difference is a client's edit only if the bolt file's records of it have changed since the conversion wrote them.
+A retention policy is a mapping of its names to a bucket with its durations, in whole seconds. A user is an active v1
+authorization with the same rights on all buckets of a database, and no others. Each side becomes a text by name.
+
+A difference is excused as a client's edit only if the bolt file's records of it have changed since the conversion wrote
+them. Without the copy of that first file, none is excused.
+The API shows no passwords: the verification compares their hashes in the files.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -26,11 +29,9 @@ from ..v2.api2 import Api2
 from . import conversion, losses
 
 try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
-
-KINDS = (store.BUCKETS, store.MAPPINGS, store.V1_USERS)
 
 
 def of_conversion(params):
@@ -41,28 +42,41 @@ def of_conversion(params):
     if not record:
         raise FleetError("{0} has no record of a conversion".format(path_text(backup_dir)))
     source = meta_file.load(os.path.join(os_path(record["old"]["meta"]), "meta.db"))
-    api = Api2(
-        dict(params["read_back"], token=params["token"], bolt_path=params["bolt_path"], username=None, password=None)
+    connection = dict(
+        params["read_back"], token=params["token"], bolt_path=params["bolt_path"], username=None, password=None
     )
+    api = Api2(connection)
     expected = defined(source)
-    shown = served(*[api.objects(kind) for kind in KINDS])
+    shown = served(api.objects(store.BUCKETS), api.objects(store.MAPPINGS), api.objects(store.V1_USERS))
     names = differing(expected, shown)
     if names:
-        first = losses.first_store(backup_dir, KINDS + (store.DEFAULT_MAPPINGS,))
-        if first:
-            now = store.Store(os_path(params["bolt_path"]))
-            edited = differing(stored(first), stored(now), with_new_defaults=True)
-            names = [name for name in names if name not in edited]
+        edited = _edited_by_clients(os_path(params["bolt_path"]), backup_dir)
+        names = [name for name in names if name not in edited]
     return ["{0}: {1} -> {2}".format(name, expected.get(name, "absent"), shown.get(name, "absent")) for name in names]
+
+
+def _edited_by_clients(bolt_path, backup_dir):
+    # type: (str, str) -> List[str]
+    """Return the names whose meaning in the bolt file has changed since the conversion; none if that is unknown."""
+    first = losses.first_store(backup_dir, (store.BUCKETS, store.MAPPINGS, store.V1_USERS, store.DEFAULT_MAPPINGS))
+    if not first:
+        return []
+    current = store.Store(bolt_path)
+    return differing(stored(first), stored(current), with_new_defaults=True)
 
 
 def differing(expected, shown, with_new_defaults=False):
     # type: (Dict[str, str], Dict[str, str], bool) -> List[str]
-    """Return the names whose meaning differs. 2.x gives a default policy also to a database that had none."""
-    names = set(expected).union(shown)
-    if not with_new_defaults:
-        names = {name for name in names if name in expected or not name.startswith(metastore.DEFAULT.partition("{")[0])}
-    return sorted(name for name in names if expected.get(name) != shown.get(name))
+    """Return the names whose meaning differs. A default policy that only shown has counts if with_new_defaults."""
+    names = []
+    for name in sorted(set(expected).union(shown)):
+        # 2.x gives a default policy also to a database that had none.
+        is_new_default = name not in expected and metastore.is_named_by(metastore.DEFAULT, name)
+        if is_new_default and not with_new_defaults:
+            continue
+        if expected.get(name) != shown.get(name):
+            names.append(name)
+    return names
 
 
 def defined(source):
@@ -73,12 +87,14 @@ def defined(source):
         if database["name"] == INTERNAL:
             continue
         for policy in database["retention_policies"]:
-            durations = _seconds(policy["duration_ns"]), _seconds(policy["shard_group_duration_ns"])
-            meaning[metastore.POLICY.format(database["name"], policy["name"])] = _retention(*durations)
+            retention = _retention(_seconds(policy["duration_ns"]), _seconds(policy["shard_group_duration_ns"]))
+            meaning[metastore.POLICY.format(database["name"], policy["name"])] = retention
             if policy["name"] == database["default_policy"]:
                 meaning[metastore.DEFAULT.format(database["name"])] = policy["name"]
     for user, privileges in metastore.grants(source).items():
-        rights = [(action, database) for database in privileges for action in metastore.ACTIONS[privileges[database]]]
+        rights = []
+        for database_name, privilege in privileges.items():
+            rights += [(action, database_name) for action in metastore.ACTIONS[privilege]]
         if rights:
             meaning[metastore.LOGIN.format(user)] = _rights(rights)
     return meaning
@@ -87,27 +103,32 @@ def defined(source):
 def served(buckets, mappings, authorizations):
     # type: (List[Dict[str, Any]], List[Dict[str, Any]], List[Dict[str, Any]]) -> Dict[str, str]
     """Return the meaning of the lists of the API."""
-    retention = {}
+    retentions = {}
     for bucket in buckets:
-        rule = (bucket.get("retentionRules") or [{}])[0]
-        retention[bucket["id"]] = _retention(rule.get("everySeconds", 0), rule.get("shardGroupDurationSeconds", 0))
+        rules = bucket.get("retentionRules") or [{}]  # without a rule, both durations count as 0
+        rule = rules[0]
+        retentions[bucket["id"]] = _retention(rule.get("everySeconds", 0), rule.get("shardGroupDurationSeconds", 0))
+
     meaning = {}
-    databases = collections.defaultdict(set)  # type: Dict[str, Any]
+    buckets_by_database = collections.defaultdict(set)  # type: Dict[str, Set[str]]
     for mapping in mappings:
-        database, policy = mapping["database"], mapping["retention_policy"]
-        databases[database].add(mapping["bucketID"])
-        meaning[metastore.POLICY.format(database, policy)] = retention.get(mapping["bucketID"], "no bucket")
+        database = mapping["database"]
+        policy = mapping["retention_policy"]
+        buckets_by_database[database].add(mapping["bucketID"])
+        meaning[metastore.POLICY.format(database, policy)] = retentions.get(mapping["bucketID"], "no bucket")
         if mapping.get("default"):
             meaning[metastore.DEFAULT.format(database)] = policy
+
     for authorization in authorizations:
         if authorization.get("status") == "active":
-            meaning[metastore.LOGIN.format(authorization["token"])] = _rights(_granted(authorization, databases))
+            rights = _granted(authorization, buckets_by_database)
+            meaning[metastore.LOGIN.format(authorization["token"])] = _rights(rights)
     return meaning
 
 
 def stored(metadata):
     # type: (store.Store) -> Dict[str, str]
-    """Return the meaning of a bolt file."""
+    """Return the meaning of a bolt file, by giving its records the form that they have in the API."""
     buckets = []
     for key, bucket in metadata.each(store.BUCKETS):
         rule = {
@@ -120,15 +141,18 @@ def stored(metadata):
     return served(buckets, mappings, list(metadata.records(store.V1_USERS).values()))
 
 
-def _granted(authorization, databases):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[Tuple[str, str]]
-    """Return an authorization's actions on whole databases, and by resource those that make up none."""
+def _granted(authorization, buckets_by_database):
+    # type: (Dict[str, Any], Dict[str, Set[str]]) -> List[Tuple[str, str]]
+    """Return (action, database) for each whole database, and (action, resource) for each permission that is left."""
     permissions = set()
     for permission in authorization.get("permissions") or ():
         resource = permission["resource"]
-        permissions.add((permission["action"], resource.get("id") or "all " + resource["type"]))
-    rights, covered = [], set()
-    for database, bucket_ids in databases.items():
+        subject = resource.get("id") or "all " + resource["type"]
+        permissions.add((permission["action"], subject))
+
+    rights = []
+    covered = set()
+    for database, bucket_ids in buckets_by_database.items():
         for action in ("read", "write"):
             needed = {(action, bucket_id) for bucket_id in bucket_ids}
             if needed <= permissions:
@@ -139,6 +163,7 @@ def _granted(authorization, databases):
 
 def _seconds(nanoseconds):
     # type: (int) -> int
+    """Round to the nearest second."""
     return (nanoseconds + BILLION // 2) // BILLION
 
 
@@ -149,4 +174,6 @@ def _retention(duration, shard_duration):
 
 def _rights(rights):
     # type: (List[Tuple[str, str]]) -> str
-    return ", ".join("{0} {1}".format(action, subject) for action, subject in sorted(rights)) or "no rights"
+    if not rights:
+        return "no rights"
+    return ", ".join("{0} {1}".format(action, subject) for action, subject in sorted(rights))

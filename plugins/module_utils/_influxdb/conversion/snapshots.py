@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The snapshots of a swap between InfluxDB 1.x and 2.x: of the files that one version left, in the layout of the one that starts."""
+"""The snapshots of a swap between InfluxDB 1.x and 2.x.
+
+The first start after a conversion, in either direction, gets a snapshot of the files that the other version left, in
+the layout of the version that starts. The verification then compares across the conversion. A later start gets an
+ordinary snapshot, and so does a rollback that has carried no shard back.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -33,47 +38,65 @@ def from_options(parameters, backup_dir, address):
 
 
 class ConvertedSnapshots(SwapSnapshots):
-    """Only the first start after a conversion, in either direction, gets such a snapshot. A later one gets an ordinary one."""
+    """The snapshots of one swap with a conversion. The base class sets _warn when a rollback begins."""
 
     def __init__(self, conversion, backup_dir, address):
         # type: (Conversion, str, Tuple[str, int]) -> None
         super(ConvertedSnapshots, self).__init__(conversion.new, backup_dir, address, conversion)
         self._conversion = conversion
 
-    def _starting(self):
+    def _starting_dirs(self):
         # type: () -> Dict[str, str]
+        """Return the parts of the version that is about to start."""
         return self._conversion.old if self._warn else self._conversion.new
 
     def _new_builder(self):
         # type: () -> snapshot.Builder
         conversion = self._conversion
-        has_started = any(one.is_for(self._starting()) for one in snapshot.finished(self._backup_dir)[-1:])
-        if not self._warn and not (has_started and conversion.has_data()):
-            return snapshot.Builder(conversion.old, self._backup_dir, shards.is_derived)
-        if self._warn and not has_started and conversion.record.get("changed"):
-            moved = conversion.aside()
-            moved.update(
-                (part, os.path.join(moved[part], os.path.basename(conversion.new[part]))) for part in snapshot.FILES
-            )
-            return snapshot.Builder(moved, self._backup_dir, shards.is_derived)
-        return snapshot.Builder(self._starting(), self._backup_dir)
+        is_rollback = bool(self._warn)
+        earlier = snapshot.finished(self._backup_dir)
+        has_started_before = bool(earlier) and earlier[-1].is_for(self._starting_dirs())
+
+        if is_rollback:
+            if not has_started_before and conversion.record.get("changed"):
+                return snapshot.Builder(self._moved_parts_of_2x(), self._backup_dir, shards.is_derived)
+            return snapshot.Builder(conversion.old, self._backup_dir)
+        if has_started_before and conversion.has_data():
+            return snapshot.Builder(conversion.new, self._backup_dir)
+        return snapshot.Builder(conversion.old, self._backup_dir, shards.is_derived)
+
+    def _moved_parts_of_2x(self):
+        # type: () -> Dict[str, str]
+        """Return the parts of 2.x where the rollback has moved them. Each single file is in a directory of its own."""
+        parts = self._conversion.aside()
+        for part in snapshot.FILES:
+            parts[part] = os.path.join(parts[part], os.path.basename(self._conversion.new[part]))
+        return parts
 
     def _finish(self):
         # type: () -> snapshot.Snapshot
-        builder, names = self._building(), self._conversion.names() if self._conversion.record.get("buckets") else {}
+        builder = self._building()
+        # For each policy's directory in the other version, its name in the version that starts
+        names = {}  # type: Dict[str, str]
+        if self._conversion.record.get("buckets"):
+            names = self._conversion.names()
         if self._warn:
             names = {new: old for old, new in names.items()}
-            self._return_first_snapshot(names)
-        return builder.finish(
-            self._purpose(), converted=None if builder.dirs == self._starting() else (self._starting(), names)
-        )
+            self._return_unverified_snapshots(names)
+        if builder.dirs == self._starting_dirs():
+            return builder.finish(self._purpose(), converted=None)
+        return builder.finish(self._purpose(), converted=(self._starting_dirs(), names))
 
-    def _return_first_snapshot(self, names):
+    def _return_unverified_snapshots(self, names):
         # type: (Dict[str, str]) -> None
-        """Until the upgrade is verified, 1.x must also hold what it held before. The capture of the start of 2.x is of no use then."""
-        for one in snapshot.unverified(self._backup_dir):
-            if one.manifest.get("converted") and one.is_for(self._conversion.new):
-                one.convert(self._conversion.old, names)
-                remove_entry(one.activity)
-                make_dir(one.activity)
-                write_json(one.manifest_path, one.manifest)
+        """Give the conversion's snapshot the layout of 1.x again, unless the upgrade was verified.
+
+        Until then, 1.x must also hold what it held before.
+        """
+        for taken in snapshot.unverified(self._backup_dir):
+            if taken.manifest.get("converted") and taken.is_for(self._conversion.new):
+                taken.convert(self._conversion.old, names)
+                # The capture of the start of 2.x is of no use for 1.x.
+                remove_entry(taken.activity)
+                make_dir(taken.activity)
+                write_json(taken.manifest_path, taken.manifest)

@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Queries InfluxDB 2 from its own node. InfluxQL reaches a bucket only through a DBRP mapping in the organization of the token."""
+"""Queries InfluxDB 2 from its own node.
+
+InfluxQL reaches a bucket only through a DBRP mapping in the organization of the token.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -29,25 +32,32 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-PAGE = 100
+Endpoint = collections.namedtuple("Endpoint", ["path", "key", "paging"])
+"""A list of the API. {0} in path stands for an organization. key: where the response has the list."""
+
+# The values of paging: the name of the query parameter
+BY_OFFSET = "offset"
+AFTER_ID = "after"
+UNPAGED = ""
+
+PAGE_SIZE = 100
 LISTS = {
-    store.ORGANIZATIONS: ("/api/v2/orgs?", "orgs", "offset"),
-    store.BUCKETS: ("/api/v2/buckets?orgID={0}&", "buckets", "offset"),
-    store.USERS: ("/api/v2/users?", "users", "offset"),
-    store.TOKENS: ("/api/v2/authorizations?", "authorizations", ""),
-    store.V1_USERS: ("/private/legacy/authorizations?", "authorizations", ""),
-    store.MAPPINGS: ("/api/v2/dbrps?orgID={0}&", "content", ""),
-    store.TASKS: ("/api/v2/tasks?orgID={0}&", "tasks", "after"),
-    store.DASHBOARDS: ("/api/v2/dashboards?orgID={0}&", "dashboards", "offset"),
+    store.ORGANIZATIONS: Endpoint("/api/v2/orgs?", "orgs", BY_OFFSET),
+    store.BUCKETS: Endpoint("/api/v2/buckets?orgID={0}&", "buckets", BY_OFFSET),
+    store.USERS: Endpoint("/api/v2/users?", "users", BY_OFFSET),
+    store.TOKENS: Endpoint("/api/v2/authorizations?", "authorizations", UNPAGED),
+    store.V1_USERS: Endpoint("/private/legacy/authorizations?", "authorizations", UNPAGED),
+    store.MAPPINGS: Endpoint("/api/v2/dbrps?orgID={0}&", "content", UNPAGED),
+    store.TASKS: Endpoint("/api/v2/tasks?orgID={0}&", "tasks", AFTER_ID),
+    store.DASHBOARDS: Endpoint("/api/v2/dashboards?orgID={0}&", "dashboards", BY_OFFSET),
 }
-"""The path, the key in the response and the paging parameter of each list."""
 DETAILS = {
     store.BUCKETS: ("retentionRules",),
     store.MAPPINGS: ("virtual", "bucketID", "retention_policy", "default"),
     store.V1_USERS: ("status", "permissions"),
 }
 """The fields that are kept besides the id and the name."""
-SIZES = {"cache": "storage_cache_inuse_bytes", "files": "storage_tsm_files_disk_bytes"}
+SIZE_METRICS = {"cache": "storage_cache_inuse_bytes", "files": "storage_tsm_files_disk_bytes"}
 EMPTY = "InfluxDB at {0} is empty: it has no organization, and lets anyone set it up"
 
 
@@ -62,7 +72,7 @@ def connect(params):
 
 
 class Api2(Api):
-    """params: those of Api, and bolt_path."""
+    """The client for InfluxDB 2, which also reads the server's bolt file. params: those of Api, and bolt_path."""
 
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
@@ -70,32 +80,38 @@ class Api2(Api):
         self._token = params["token"] or ""
         self._headers["Authorization"] = "Token " + to_native(self._token)
         self._bolt_path = os_path(params["bolt_path"])
-        self._names = None  # type: Optional[Dict[str, Tuple[str, str]]]
-        self._mapped = set()  # type: Set[Tuple[str, str]]
+        # The usable DBRP mappings, as (database, policy). They are read on first use.
+        self._names_by_bucket = None  # type: Optional[Dict[str, Tuple[str, str]]]
+        self._unambiguous_names = set()  # type: Set[Tuple[str, str]]
 
     def get(self, path, key="", fields=()):
         # type: (str, str, Tuple[str, ...]) -> Dict[str, Any]
-        """key names a list in the response, of whose objects only these fields are needed."""
+        """Return the JSON object at a path. Raises QueryFailed if the response is an error, or something else.
+
+        key names a list that the response must have. Of its objects, only these fields are kept.
+        """
+        request = "GET " + path
         try:
             pieces = self._request("GET", path)
-            found = dict(
-                listing.parse(pieces, key, fields) if key else native(json.loads(b"".join(pieces).decode("utf-8")))
-            )
+            if key:
+                response = dict(listing.parse(pieces, key, fields))
+            else:
+                response = dict(native(json.loads(b"".join(pieces).decode("utf-8"))))
         except (ValueError, TypeError):
-            found = {"code": "", "message": "the response is not a JSON object"}
+            raise QueryFailed("the response is not a JSON object", request)
         except FleetError as error:
             if error.facts.get("reason") != "credentials":
                 raise
             raise self._refused("is not accepted")
-        if key and key not in found and "code" not in found:
-            found = {"code": "", "message": "the response has no list " + key}
-        if "code" in found:
-            raise QueryFailed(found.get("message"), "GET " + path)
-        return found
+        if "code" in response:  # an error of the API
+            raise QueryFailed(response.get("message"), request)
+        if key and key not in response:
+            raise QueryFailed("the response has no list " + key, request)
+        return response
 
     def is_empty(self):
         # type: () -> bool
-        """A server that has not found its data passes every health check."""
+        """Return whether the server waits for its setup. One that has not found its data passes every health check."""
         allowed = self.get("/api/v2/setup").get("allowed")
         if not isinstance(allowed, bool):
             raise QueryFailed("the response does not say whether the server is set up", "GET /api/v2/setup")
@@ -106,10 +122,15 @@ class Api2(Api):
         """Raise FleetError unless the server has data, and the token may read all of it."""
         if self.is_empty():
             raise FleetError(EMPTY.format(self._url), reason="empty")
-        self.get("/api/v2/orgs?limit=1")
-        authorization = store.Store(self._bolt_path, only=[store.TOKENS]).authorization(self._token)
+        self.get("/api/v2/orgs?limit=1")  # fails if the token is not accepted
+        authorization = self._own_authorization()
         if authorization and not store.allows(authorization, "read", "authorizations"):
             raise self._refused("is not an operator token")
+
+    def _own_authorization(self):
+        # type: () -> Dict[str, Any]
+        """Return the record of this client's token in the bolt file, or {}."""
+        return store.Store(self._bolt_path, only=[store.TOKENS]).authorization(self._token)
 
     def _refused(self, why):
         # type: (str) -> FleetError
@@ -120,14 +141,13 @@ class Api2(Api):
 
     def shard_sizes(self, name):
         # type: (str) -> Dict[str, int]
+        """Return by shard id the bytes in the "cache" or in TSM "files", or {} if the server shows no metrics."""
         try:
-            text = to_native(b"".join(self._request("GET", "/metrics")))
+            metrics = to_native(b"".join(self._request("GET", "/metrics")))
         except FleetError:  # metrics-disabled
             return {}
-        return {
-            shard: int(float(size))
-            for shard, size in re.findall(r'\n' + SIZES[name] + r'{.*?\bid="(\d+)".*} (\S+)', text)
-        }
+        samples = re.findall(r'\n' + SIZE_METRICS[name] + r'{.*?\bid="(\d+)".*} (\S+)', metrics)
+        return {shard_id: int(float(size)) for shard_id, size in samples}
 
     def started(self):
         # type: () -> List[Any]
@@ -138,41 +158,56 @@ class Api2(Api):
 
     def shards(self):
         # type: () -> List[Dict[str, Any]]
-        """Only a backup of all metadata lists the shards, so they are read from the file."""
+        """Return id, database, policy, start, end and expiry of each shard. The database is the id of its bucket."""
+        # Only a backup of all metadata lists the shards, so they are read from the file.
+        policies = store.Store(self._bolt_path, only=[store.METASTORE]).policies()
         shards = []
-        for bucket, policy in sorted(store.Store(self._bolt_path, only=[store.METASTORE]).policies().items()):
+        for bucket_id, policy in sorted(policies.items()):
             for group in policy["shard_groups"]:
-                described = {
-                    "database": bucket,
+                common = {
+                    "database": bucket_id,
                     "policy": store.POLICY,
                     "start": format_time(group["start_ns"]),
                     "end": format_time(group["end_ns"]),
                     "expiry": format_time(group["end_ns"] + policy["duration_ns"]) if policy["duration_ns"] else None,
                 }
-                shards += [dict(described, id=shard) for shard in group["shards"]]
+                shards += [dict(common, id=shard_id) for shard_id in group["shards"]]
         return shards
 
     def names(self, database, policy):
         # type: (str, str) -> Optional[Tuple[str, str]]
-        """The names of a mapping stand for themselves. Two mappings with the same names cannot be queried."""
-        if self._names is None:
-            self._names = self._read_mappings()
-        if to_native(database) in self._names:
-            return self._names[to_native(database)]
-        return (database, policy) if (database, policy) in self._mapped else None
+        """Return the database and policy by which a query reaches a bucket, or None if none does.
+
+        database is the id of the bucket. The names of a mapping are accepted too, and stand for themselves.
+        """
+        if self._names_by_bucket is None:
+            self._names_by_bucket = self._read_mappings()
+        bucket_id = to_native(database)
+        if bucket_id in self._names_by_bucket:
+            return self._names_by_bucket[bucket_id]
+        if (database, policy) in self._unambiguous_names:
+            return database, policy
+        return None
 
     def _read_mappings(self):
         # type: () -> Dict[str, Tuple[str, str]]
-        """Return by bucket the first unambiguous mapping in the token's organization, and remember all such mappings."""
-        organization = store.Store(self._bolt_path, only=[store.TOKENS]).authorization(self._token).get("orgID")
-        if not organization:
+        """Return by bucket the first unambiguous mapping in the token's organization, and remember all such names."""
+        organization_id = self._own_authorization().get("orgID")
+        if not organization_id:
             return {}
-        pairs = []
-        for mapping in self._list(store.MAPPINGS, organization):
-            pairs.append((mapping["bucketID"], (to_text(mapping["database"]), to_text(mapping["retention_policy"]))))
-        counts = collections.Counter(names for _bucket, names in pairs)
-        self._mapped = {names for names in counts if counts[names] == 1}
-        return {bucket: names for bucket, names in reversed(pairs) if names in self._mapped}
+        mappings = []
+        for mapping in self._list(store.MAPPINGS, organization_id):
+            names = (to_text(mapping["database"]), to_text(mapping["retention_policy"]))
+            mappings.append((mapping["bucketID"], names))
+
+        # Two mappings with the same names cannot be queried.
+        counts = collections.Counter(names for _bucket_id, names in mappings)
+        self._unambiguous_names = {names for names in counts if counts[names] == 1}
+        names_by_bucket = {}  # type: Dict[str, Tuple[str, str]]
+        for bucket_id, names in mappings:
+            if names in self._unambiguous_names:
+                names_by_bucket.setdefault(bucket_id, names)
+        return names_by_bucket
 
     def listed(self):
         # type: () -> Set[str]
@@ -185,8 +220,8 @@ class Api2(Api):
     def objects(self, bucket):
         # type: (bytes) -> List[Dict[str, Any]]
         """Return the stored objects of one kind in all organizations. bucket: that of the bolt file."""
-        path, _key, _paging = LISTS[bucket]
-        if "{0}" in path:
+        is_per_organization = "{0}" in LISTS[bucket].path
+        if is_per_organization:
             records = []  # type: List[Dict[str, Any]]
             for organization in self._list(store.ORGANIZATIONS):
                 records.extend(self._list(bucket, organization["id"]))
@@ -194,20 +229,27 @@ class Api2(Api):
             records = list(self._list(bucket))
         return [record for record in records if not record.get("virtual")]
 
-    def _list(self, bucket, organization=""):
-        # type: (bytes, Any) -> Iterator[Dict[str, Any]]
-        """Yield the objects of a list, page by page."""
-        path, key, paging = LISTS[bucket]
-        fields = ("id", store.TITLES.get(store.LISTED[bucket], "name")) + DETAILS.get(bucket, ())
-        seen, position = set(), ""  # type: Set[str], str
+    def _list(self, bucket, organization_id=""):
+        # type: (bytes, str) -> Iterator[Dict[str, Any]]
+        """Yield the objects of a list, page by page. An object of an earlier page is not repeated."""
+        endpoint = LISTS[bucket]
+        path = endpoint.path.format(organization_id)
+        title_field = store.TITLES.get(store.LISTED[bucket], "name")
+        fields = ("id", title_field) + DETAILS.get(bucket, ())
+        seen_ids = set()  # type: Set[str]
+        position = ""
         while True:
-            query = "limit={0}{1}".format(PAGE, position) if paging else ""
-            page = self.get(path.format(organization) + query, key, fields).get(key) or []
-            new = [record for record in page if record["id"] not in seen]
-            seen.update(record["id"] for record in new)
-            for record in new:
+            query = "" if endpoint.paging == UNPAGED else "limit={0}{1}".format(PAGE_SIZE, position)
+            page = self.get(path + query, endpoint.key, fields).get(endpoint.key) or []
+            new_records = [record for record in page if record["id"] not in seen_ids]
+            seen_ids.update(record["id"] for record in new_records)
+            for record in new_records:
                 yield record
-            # Some versions ignore the paging parameter, so a list ends with a page that has nothing new, or is far too long.
-            if not paging or not new or not PAGE <= len(page) < 2 * PAGE:
+
+            if endpoint.paging == UNPAGED or len(page) < PAGE_SIZE:
                 return
-            position = "&{0}={1}".format(paging, page[-1]["id"] if paging == "after" else len(seen))
+            # Some versions ignore the paging parameter. Their page has nothing new, or is far too long.
+            if not new_records or len(page) >= 2 * PAGE_SIZE:
+                return
+            continue_from = page[-1]["id"] if endpoint.paging == AFTER_ID else len(seen_ids)
+            position = "&{0}={1}".format(endpoint.paging, continue_from)

@@ -2,16 +2,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Makes the metadata that a later 2.x has migrated readable for an earlier one, and keeps what clients have changed since.
+"""Makes the metadata that a later 2.x has migrated readable for an earlier one, and keeps what clients have changed.
 
-influxd downgrade does not reach every version, and leaves hashed tokens unusable. An earlier copy would lack the newer shards, and bring
-back revoked tokens. So the current bolt file gets the earlier schema, and its tokens from that copy.
+influxd downgrade does not reach every version, and leaves hashed tokens unusable. An earlier copy would lack the newer
+shards, and bring back revoked tokens. So the current bolt file gets the earlier schema, and its tokens from that copy.
+
+Two things can be lost, and both are named: a new token of which only the hash is known, and the changes to a migrated
+SQLite file, which returns as a whole. If any other object that store.py knows would change, the bolt file stays as it
+is and the rollback fails. The replaced files are kept. A migration is recognized only by the number of migrations.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import os
 
 from ansible.module_utils.common.text.converters import to_bytes
@@ -26,43 +31,60 @@ from ..storage import field_index
 from . import queues, store
 
 try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 TOKEN_INDEX = b"authorizationindexv1"
 HASH_INDEX = b"authorizationhashedindexv1"
+"""Only a version that reads hashed tokens has this bucket."""
 FIELD_LOG_MIGRATIONS = 8
 """2.5 added both its eighth SQLite migration and the change log of the field index."""
+
+Migrated = collections.namedtuple("Migrated", ["bolt", "sqlite"])
+"""For each file, whether it has had more migrations than its saved copy. The earlier version refuses such a file."""
 
 
 def earlier_store(path):
     # type: (str) -> store.Store
-    """Read the part of a file from which revert() decides."""
+    """Read the part of a bolt file from which revert() decides."""
     return store.Store(path, only=(store.TOKENS, store.MIGRATIONS))
 
 
 def revert(current, saved, token):
     # type: (store.Store, store.Store, str) -> List[str]
-    """Give a store the schema of an earlier one. Return the tokens that this removes: only their hash is known, and it is not of token."""
+    """Give a store the schema of an earlier one, in memory. Return the names of the tokens that this removes.
+
+    token: the operator's token in plain text, or "". It survives even if it is new and stored as a hash.
+    """
     if current.migrations() <= saved.migrations():
         return []
-    lost, schema = [], set(saved.root).union(saved.root.omitted)
+    earlier_buckets = set(saved.root).union(saved.root.omitted)
     plain_tokens = [token] + [record.get("token", "") for _key, record in saved.each(store.TOKENS)]
-    known = {store.hashed(text): text for text in plain_tokens if text}
-    for name in set(current.root) - schema:
-        del current.root[name]
+    tokens_by_hash = {store.hashed(plain): plain for plain in plain_tokens if plain}
+
+    for bucket in set(current.root) - earlier_buckets:
+        del current.root[bucket]
     current.root[store.MIGRATIONS] = saved.root[store.MIGRATIONS]
-    if HASH_INDEX in schema:
+    if HASH_INDEX in earlier_buckets:
         return []
+    return _restore_plain_tokens(current, saved, tokens_by_hash)
+
+
+def _restore_plain_tokens(current, saved, tokens_by_hash):
+    # type: (store.Store, store.Store, Dict[str, str]) -> List[str]
+    """Store and index each token in plain text. Remove the new ones whose text is unknown, and return their names."""
+    lost = []
     current.root[TOKEN_INDEX] = bolt.Bucket()
     for key, record in current.each(store.TOKENS):
         earlier = saved.record(store.TOKENS, key)
-        text = record.get("token") or known.get(record.get("hashedToken", ""))
-        if text:
+        plain = record.get("token") or tokens_by_hash.get(record.get("hashedToken", ""))
+        if plain:
+            # Migrations add permissions, so those of the earlier record count.
+            permissions = earlier["permissions"] if earlier else record["permissions"]
             record.pop("hashedToken", None)
-            current.put(store.TOKENS, key, dict(record, token=text, permissions=(earlier or record)["permissions"]))
-            current.root[TOKEN_INDEX][to_bytes(text)] = to_bytes(key)
+            current.put(store.TOKENS, key, dict(record, token=plain, permissions=permissions))
+            current.root[TOKEN_INDEX][to_bytes(plain)] = to_bytes(key)
         elif not earlier:  # otherwise it was unusable before the upgrade too
             del current.root[store.TOKENS][to_bytes(key)]
             lost.append(store.name_of(store.LISTED[store.TOKENS], key, record))
@@ -71,14 +93,18 @@ def revert(current, saved, token):
 
 def apply_field_logs(data_dir, saved_dir):
     # type: (str, str) -> None
-    """Merge the change log of each shard's field index, unless the version whose metadata is in a directory reads it."""
-    if len(store.tables(os.path.join(saved_dir, "influxd.sqlite")).get("migrations", ())) < FIELD_LOG_MIGRATIONS:
-        for log in matches(data_dir, os.path.join("*", store.POLICY, "*", field_index.LOG)):
-            field_index.apply_log(os.path.dirname(log), data_dir)
+    """Merge each shard's change log into its field index, unless the version saved in saved_dir reads such logs."""
+    if _sqlite_migrations(os.path.join(saved_dir, "influxd.sqlite")) >= FIELD_LOG_MIGRATIONS:
+        return
+    for log in matches(data_dir, os.path.join("*", store.POLICY, "*", field_index.LOG)):
+        field_index.apply_log(os.path.dirname(log), data_dir)
 
 
 class Downgrade(DataChange):
-    """dirs: the server's bolt, sqlite and data. The earlier metadata is saved in BACKUP_DIR/metadata, and so is what undo() replaces."""
+    """Saves the metadata during an upgrade, and gives it the earlier schema in a rollback.
+
+    dirs: the server's bolt, sqlite and data. BACKUP_DIR/metadata holds the saved files, and those that undo() replaces.
+    """
 
     step = "metadata"
     is_reversible = True
@@ -89,61 +115,70 @@ class Downgrade(DataChange):
         self._token = token
         self._directory = os.path.join(backup_dir, "metadata")
         self._saved = {part: os.path.join(self._directory, "influxd." + part) for part in ("bolt", "sqlite")}
-        self._saved_state = None  # type: Any
+        # The result of _file_states() just before before_stop() saved the files. None if it has not.
+        self._states_when_saved = None  # type: Optional[Dict[str, Tuple[int, float]]]
+
+    # Upgrade
 
     def before_install(self):
         # type: () -> None
-        """Once the package is installed, any restart migrates the metadata."""
+        # Once the package is installed, any restart migrates the metadata.
         self._save()
 
     def before_stop(self):
         # type: () -> None
-        state = self._state()
-        self._saved_state = state if self._save() else None
+        states = self._file_states()
+        is_saved = self._save()
+        self._states_when_saved = states if is_saved else None
 
     def perform(self, note):
         # type: (Callable[[str], None]) -> bool
-        """This is downtime. If the old version ran until now, a file that it has changed since before_stop() is only copied."""
-        if not self._saved_state:
+        """Bring the saved files up to date after the stop; return whether any was written."""
+        if not self._states_when_saved:
             return self._save()
-        changed = [part for part, state in sorted(self._state().items()) if state != self._saved_state.get(part)]
-        for part in changed:
+        # This is downtime. The old version ran until now, so a file that it has changed since is only copied.
+        states = sorted(self._file_states().items())
+        changed_parts = [part for part, state in states if state != self._states_when_saved.get(part)]
+        for part in changed_parts:
             files.replace_file(self._dirs[part], self._saved[part], *_private())
-        return bool(changed)
+        return bool(changed_parts)
 
-    def _state(self):
-        # type: () -> Dict[str, Any]
-        found = {part: status(self._dirs[part], True) for part in self._saved}
-        return {part: (info.st_size, info.st_mtime) for part, info in found.items() if info}
+    def _file_states(self):
+        # type: () -> Dict[str, Tuple[int, float]]
+        """Return the size and modification time of the bolt and the SQLite file, if they exist."""
+        states = {}
+        for part in self._saved:
+            info = status(self._dirs[part], True)
+            if info:
+                states[part] = (info.st_size, info.st_mtime)
+        return states
 
     def _save(self):
         # type: () -> bool
-        """The bolt file comes last, and marks the copy as complete."""
-        if os.path.exists(self._saved["bolt"]) and any(self._migrated()):
+        """Copy both files, unless the server has migrated one since the last copy. Return whether they were copied."""
+        if os.path.exists(self._saved["bolt"]) and self.is_migrated():
             return False
         make_dir(self._directory)
         if os.path.exists(self._dirs["sqlite"]):
             files.replace_file(self._dirs["sqlite"], self._saved["sqlite"], *_private())
+        # The bolt file comes last, and marks the copy as complete.
         store.Store(self._dirs["bolt"], whole=True).write(self._saved["bolt"], _private())
         return True
 
-    def _migrated(self):
-        # type: () -> Tuple[bool, bool]
-        """Return for the bolt and the SQLite file whether the earlier version would refuse it."""
-        saved, current = self._sqlite_migrations(self._saved), self._sqlite_migrations(self._dirs)
-        then, now = (
-            store.Store(paths["bolt"], only=[store.MIGRATIONS]).migrations() for paths in (self._saved, self._dirs)
-        )
-        return then < now, saved < current
+    # Rollback
 
-    @staticmethod
-    def _sqlite_migrations(paths):
-        # type: (Dict[str, str]) -> int
-        return len(store.tables(paths["sqlite"]).get("migrations", ()))
+    def _migrated(self):
+        # type: () -> Migrated
+        has_new_sqlite = _sqlite_migrations(self._saved["sqlite"]) < _sqlite_migrations(self._dirs["sqlite"])
+        has_new_bolt = _bolt_migrations(self._saved["bolt"]) < _bolt_migrations(self._dirs["bolt"])
+        return Migrated(bolt=has_new_bolt, sqlite=has_new_sqlite)
 
     def is_migrated(self):
         # type: () -> bool
-        """Return whether the earlier version would refuse the metadata. Raises FleetError if it or its earlier copy cannot be read."""
+        """Return whether the earlier version would refuse the metadata.
+
+        Raises FleetError if the metadata or its saved copy cannot be read.
+        """
         return any(self._migrated())
 
     def needs_undo(self):
@@ -155,13 +190,16 @@ class Downgrade(DataChange):
 
     def losses(self):
         # type: () -> List[str]
-        """Return the objects that undo() would remove or revert. The earlier SQLite file returns as a whole."""
-        found = revert(earlier_store(self._dirs["bolt"]), earlier_store(self._saved["bolt"]), self._token)
-        saved, current = (store.tables(paths["sqlite"]) for paths in (self._saved, self._dirs))
-        if len(saved.get("migrations", ())) < len(current.get("migrations", ())):
-            then, now = store.table_items(saved), store.table_items(current)
-            found += sorted(name for name in set(then).union(now) if then.get(name) != now.get(name))
-        return found
+        """Return the names of the objects that undo() would remove or revert."""
+        lost = revert(earlier_store(self._dirs["bolt"]), earlier_store(self._saved["bolt"]), self._token)
+        saved_tables = store.tables(self._saved["sqlite"])
+        current_tables = store.tables(self._dirs["sqlite"])
+        if len(saved_tables.get("migrations", ())) < len(current_tables.get("migrations", ())):
+            # The earlier SQLite file returns as a whole.
+            saved = store.table_items(saved_tables)
+            current = store.table_items(current_tables)
+            lost += sorted(name for name in set(saved).union(current) if saved.get(name) != current.get(name))
+        return lost
 
     def undo(self, note):
         # type: (Callable[[str], None]) -> bool
@@ -169,48 +207,67 @@ class Downgrade(DataChange):
             apply_field_logs(self._dirs["data"], self._directory)
         if not self.needs_undo():
             return False
-        lost, (has_new_bolt, has_new_sqlite) = self.losses(), self._migrated()
-        if has_new_sqlite:
-            owner = self._set_aside("sqlite")
-            queues.align(self._dirs, self._saved["sqlite"], note)
-            files.remove_file(self._dirs["sqlite"] + "-journal")
-            if os.path.exists(self._saved["sqlite"]):
-                files.replace_file(self._saved["sqlite"], self._dirs["sqlite"], *owner)
-            else:  # 2.0 has none
-                files.remove_file(self._dirs["sqlite"])
-        if has_new_bolt:
+
+        lost = self.losses()
+        migrated = self._migrated()
+        if migrated.sqlite:
+            self._restore_sqlite(note)
+        if migrated.bolt:
             self._revert_bolt()
-        without = "; not carried back: " + name_list(lost, 5) if lost else ""
-        note(
-            "the metadata has its earlier schema again{0}; the replaced files are in {1}".format(
-                without, path_text(self._directory)
-            )
-        )
+
+        lost_text = "; not carried back: " + name_list(lost, 5) if lost else ""
+        message = "the metadata has its earlier schema again{0}; the replaced files are in {1}"
+        note(message.format(lost_text, path_text(self._directory)))
         return True
+
+    def _restore_sqlite(self, note):
+        # type: (Callable[[str], None]) -> None
+        """Put the saved SQLite file in place, with the replication queues that it needs."""
+        owner = self._set_aside("sqlite")
+        queues.align(self._dirs, self._saved["sqlite"], note)
+        files.remove_file(self._dirs["sqlite"] + "-journal")
+        if os.path.exists(self._saved["sqlite"]):
+            files.replace_file(self._saved["sqlite"], self._dirs["sqlite"], *owner)
+        else:  # 2.0 has none
+            files.remove_file(self._dirs["sqlite"])
 
     def _revert_bolt(self):
         # type: () -> None
+        """Give the bolt file the earlier schema. Fail instead if that changes more than the lost tokens."""
         current = store.Store(self._dirs["bolt"], whole=True)
-        expected = dict(current.items())
-        lost = revert(current, earlier_store(self._saved["bolt"]), self._token)
-        found = dict(current.items())
-        changed = sorted(name for name in set(expected).difference(lost) if found.get(name) != expected[name])
+        before = dict(current.items())
+        lost_tokens = revert(current, earlier_store(self._saved["bolt"]), self._token)
+        after = dict(current.items())
+        changed = sorted(name for name in set(before).difference(lost_tokens) if after.get(name) != before[name])
         if changed:
             raise FleetError(
                 "The earlier schema cannot hold " + name_list(changed, 5),
                 remedy="set influxdb_rollback_data to snapshot",
             )
-        current.write(self._dirs["bolt"], self._set_aside("bolt"))
+        owner = self._set_aside("bolt")
+        current.write(self._dirs["bolt"], owner)
 
     def _set_aside(self, part):
-        # type: (str) -> Any
+        # type: (str) -> Tuple[int, int, int]
         """Copy a file that is about to be replaced, and return its uid, gid and mode."""
-        number = len(matches(self._directory, "influxd.{0}.newer-*".format(part))) + 1
-        files.replace_file(self._dirs[part], "{0}.newer-{1}".format(self._saved[part], number), *_private())
+        earlier_copies = matches(self._directory, "influxd.{0}.newer-*".format(part))
+        copy = "{0}.newer-{1}".format(self._saved[part], len(earlier_copies) + 1)
+        files.replace_file(self._dirs[part], copy, *_private())
         owner = files.ownership(self._dirs[part])
         return owner["uid"], owner["gid"], owner["mode"]
 
 
+def _bolt_migrations(path):
+    # type: (str) -> int
+    return store.Store(path, only=[store.MIGRATIONS]).migrations()
+
+
+def _sqlite_migrations(path):
+    # type: (str) -> int
+    return len(store.tables(path).get("migrations", ()))
+
+
 def _private():
     # type: () -> Tuple[int, int, int]
+    """Return the uid, gid and mode of a file that only this process's user can read."""
     return os.geteuid(), os.getegid(), 0o600

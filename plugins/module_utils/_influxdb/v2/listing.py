@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Parses a list of the API of InfluxDB 2 while it arrives. Some lists have no pages, and are larger than the bolt file."""
+"""Parses a list from InfluxDB 2's API while it arrives. Some lists have no pages, and are larger than the bolt file."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -20,35 +20,49 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-_NEXT = re.compile(r"[^\s,]|$")
+_AFTER_SEPARATORS = re.compile(r"[^\s,]|$")
+"""Finds the next character that is neither white space nor a comma, or else the end."""
 
 
 def parse(pieces, key, fields):
     # type: (Iterable[bytes], str, Iterable[str]) -> Any
     """Return a JSON document in which the objects of the list under key have only these fields. Raises ValueError."""
-    opening, head, text, due = re.compile(r'"{0}"\s*:\s*\['.format(key)), u"", u"", 0
+    list_opening = re.compile(r'"{0}"\s*:\s*\['.format(key))
+    head = u""  # the document up to the bracket that opens the list, once that has arrived
+    unparsed = u""
+    retry_length = 0
     objects = []  # type: List[Dict[str, Any]]
+
+    # Only the last piece is empty.
     for piece in itertools.chain(codecs.iterdecode(pieces, "utf-8"), [u""]):
-        text += piece
-        if piece and len(text) < due:
+        unparsed += piece
+        if piece and len(unparsed) < retry_length:
             continue
-        match = None if head else opening.search(text)
-        if match:
-            head, text = text[: match.end()], text[match.end() :]
-        text = _take(text, fields, objects) if head else text
-        due = 2 * len(text)  # a large object is not parsed again for each piece
-    document = native(json.loads(head + text))
-    return dict(document, **{key: objects}) if head else document
+        if not head:
+            opening = list_opening.search(unparsed)
+            if opening:
+                head = unparsed[: opening.end()]
+                unparsed = unparsed[opening.end() :]
+        if head:
+            unparsed = _take_objects(unparsed, fields, objects)
+        retry_length = 2 * len(unparsed)  # a large object is not parsed again for each piece
+
+    # What is left is the document with an empty list.
+    document = native(json.loads(head + unparsed))
+    if not head:
+        return document
+    return dict(document, **{key: objects})
 
 
-def _take(text, fields, objects):
+def _take_objects(text, fields, objects):
     # type: (str, Iterable[str], List[Dict[str, Any]]) -> str
-    """Add the complete objects with which a text begins, and return the rest."""
-    decoder, at = json.JSONDecoder(), 0
+    """Append to objects the complete objects with which a text begins, and return the rest of the text."""
+    decoder = json.JSONDecoder()
+    position = 0
     while True:
-        at = next(_NEXT.finditer(text, at)).start()
+        position = next(_AFTER_SEPARATORS.finditer(text, position)).start()
         try:
-            found, at = decoder.raw_decode(text, at)
-        except ValueError:
-            return text[at:]
-        objects.append({name: native(found[name]) for name in fields if name in found})
+            record, position = decoder.raw_decode(text, position)
+        except ValueError:  # the end of the list, or an incomplete object
+            return text[position:]
+        objects.append({name: native(record[name]) for name in fields if name in record})

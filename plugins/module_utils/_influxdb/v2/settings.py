@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The effective settings of InfluxDB 2, as its own binary prints them."""
+"""The effective settings of InfluxDB 2, as its own binary prints them.
+
+The server takes settings from flags, variables and a file. Here an *environment* holds all three: the variables, each
+flag as the variable of its setting, the path of the configuration in CONFIG_PATH, and the working directory in PWD.
+It configures any influxd like the server. It may hold secrets.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -31,47 +36,58 @@ START_SCRIPT = "influxd-systemd-start.sh"
 PATHS = ("bolt-path", "sqlite-path", "engine-path", "tls-cert", "tls-key")
 SETTING_VARIABLE = re.compile(
     PREFIX
-    + "(ASSETS|BOLT|CONFIG|E2E|ENGINE|FEATURE|FLUX|HARDENING|HTTP|INFLUXQL|INSTANCE|LOG|METRICS|NATS|NO|OVERWRITE|PID|PPROF|QUERY"
-    "|REPORTING|SECRET|SESSION|SQLITE|STORAGE|STORE|STRONG|TEMPLATE|TESTING|TLS|TRACING|UI|USE|VAULT)(_|$)"
+    + "(ASSETS|BOLT|CONFIG|E2E|ENGINE|FEATURE|FLUX|HARDENING|HTTP|INFLUXQL|INSTANCE|LOG|METRICS|NATS|NO|OVERWRITE|PID"
+    "|PPROF|QUERY|REPORTING|SECRET|SESSION|SQLITE|STORAGE|STORE|STRONG|TEMPLATE|TESTING|TLS|TRACING|UI|USE|VAULT)(_|$)"
 )
-"""Matches the variables of settings by their first word, while no binary is at hand. Others, such as INFLUXD_OPTS, have no effect."""
+"""Matches the variables of settings by their first word, while no binary is at hand.
+
+Others, such as INFLUXD_OPTS, have no effect.
+"""
 _LINE = re.compile(r"""([\w-]+): *(?:"(.*)"|'(.*)'|(.*))$""")
+"""A key, and its value in double quotes, in single quotes or in none."""
+_ESCAPES = re.compile(r"(?:\\[ -~][0-9A-F]*)+")
 
 
 def variable(key):
     # type: (str) -> str
+    """Return the variable of a setting: INFLUXD_BOLT_PATH for bolt-path."""
     return PREFIX + key.upper().replace("-", "_")
 
 
 def running_environment(pid):
     # type: (Any) -> Dict[str, str]
-    """Return variables that configure any influxd like a running one. They include its flags, which may hold secrets, and PWD."""
+    """Return the environment of a running influxd."""
     try:
-        found = procfs.inspect(pid, "environ", procfs.variables)
+        variables = procfs.inspect(pid, "environ", procfs.variables)
         directory = procfs.inspect(pid, "cwd", os.readlink)
     except EnvironmentError as error:
         raise FleetError("The environment of influxd cannot be read: {0}".format(error))
-    return _complete(found, procfs.command_line(pid), directory)
+    return _complete(variables, procfs.command_line(pid), directory)
 
 
 def next_environment(service):
     # type: (Dict[str, Any]) -> Dict[str, str]
-    """Return the same for the service's next start. A variable that the unit lacks is gone, unless a custom script may set it."""
+    """Return the environment of the service's next start."""
     command = (service["exec"] or "").split()
-    stated = runtime().next_variables(service["name"], service["environment_files"])
+    unit_variables = runtime().next_variables(service["name"], service["environment_files"])
     if not service["pid"]:
-        return _complete(stated, command, os.sep)
-    now = running_environment(service["pid"])
-    is_direct = command and os.path.basename(command[0]) in ("influxd", START_SCRIPT)
-    return _complete(stated, procfs.command_line(service["pid"]), now["PWD"]) if is_direct else now
+        return _complete(unit_variables, command, os.sep)
+
+    running = running_environment(service["pid"])
+    is_standard_start = bool(command) and os.path.basename(command[0]) in ("influxd", START_SCRIPT)
+    if not is_standard_start:
+        # A custom script may set variables that the unit lacks. Otherwise they are gone after a restart.
+        return running
+    return _complete(unit_variables, procfs.command_line(service["pid"]), running["PWD"])
 
 
 def sandbox_environment(service, sandbox):
     # type: (Dict[str, Any], Any) -> Dict[str, str]
-    """Return the same for the version in a rehearsal.Sandbox. An image has its own variables, flags and configuration file."""
+    """Return the environment with which the version in a rehearsal.Sandbox would start as the service."""
     successor = sandbox.successor
     if not successor:
         return next_environment(service)
+    # An image has its own variables, flags and configuration file.
     environment = _complete(successor.environ, successor.args, successor.directory)
     if successor.config_file:
         copy = sandbox.copy(successor.config_file, os.path.basename(successor.config_file))
@@ -79,70 +95,103 @@ def sandbox_environment(service, sandbox):
     return environment
 
 
-def _complete(environment, arguments, directory):
+def _complete(variables, arguments, directory):
     # type: (Dict[str, str], List[str], str) -> Dict[str, str]
-    found = {
+    """Return the environment for the variables, the command line and the working directory of a process."""
+    environment = {
         name: value
-        for name, value in environment.items()
+        for name, value in variables.items()
         if name.startswith((PREFIX, "VAULT_")) or name in ("HOME", "USER")
     }
+    environment.update(_flag_variables(arguments))
+    environment["PWD"] = directory
+    environment[CONFIG_PATH] = os.path.join(directory, environment.get(CONFIG_PATH, ""))
+    return environment
+
+
+def _flag_variables(arguments):
+    # type: (List[str]) -> Dict[str, str]
+    """Return each --flag of a command line as the variable of its setting. A flag without a value is "true"."""
+    variables = {}
+    # The end of the line counts like another flag.
     for argument, following in zip(arguments, arguments[1:] + ["-"]):
-        key, equals, value = argument.partition("=")
-        if key.startswith("--"):
-            found[variable(key[2:])] = (
-                value if equals else "true" if following.startswith("-") or following == "run" else following
-            )
-    return dict(found, PWD=directory, **{CONFIG_PATH: os.path.join(directory, found.get(CONFIG_PATH, ""))})
+        if not argument.startswith("--"):
+            continue
+        key, equals, value = argument[2:].partition("=")
+        if equals:
+            variables[variable(key)] = value
+        elif following.startswith("-") or following == "run":  # the subcommand
+            variables[variable(key)] = "true"
+        else:
+            variables[variable(key)] = following
+    return variables
 
 
 def config_files(environment):
     # type: (Dict[str, str]) -> List[str]
-    """Return the files that the server looks for, in order. None need exist."""
-    path = environment[CONFIG_PATH]
-    is_file = path.lower().endswith(tuple(os.path.splitext(name)[1] for name in CONFIG_NAMES))
-    return [
-        runtime().layout.host_path(one)
-        for one in ([path] if is_file else [os.path.join(path, name) for name in CONFIG_NAMES])
-    ]
+    """Return the files that the server looks for, in order, as paths on the host. None need exist."""
+    config_path = environment[CONFIG_PATH]
+    extensions = tuple(os.path.splitext(name)[1] for name in CONFIG_NAMES)
+    if config_path.lower().endswith(extensions):
+        candidates = [config_path]
+    else:
+        candidates = [os.path.join(config_path, name) for name in CONFIG_NAMES]
+    return [runtime().layout.host_path(path) for path in candidates]
 
 
 def read(program, environment, account):
     # type: (str, Dict[str, str], Any) -> Dict[str, str]
-    """Return the settings that a binary takes from an environment and the file that it names, with absolute paths."""
+    """Return the settings that a binary takes from an environment and the file that it names, with absolute paths.
+
+    account: an object whose run() runs a command as the server's user.
+    """
     printed = account.run([program, "print-config"], environment)
-    found = parse(to_native(printed.out))
-    if printed.rc or "bolt-path" not in found:
-        # Its message can quote a secret.
-        remedy = "run influxd print-config on the node, with this version's binary, as the service's user and with its environment"
-        raise FleetError("influxd cannot print its settings", remedy=remedy)
-    found["sqlite-path"] = found.get("sqlite-path") or os.path.join(
-        os.path.dirname(found["bolt-path"]), "influxd.sqlite"
-    )
-    return dict(
-        found,
-        **{key: os.path.normpath(os.path.join(environment["PWD"], found[key])) for key in PATHS if found.get(key)}
-    )
+    settings = parse(to_native(printed.out))
+    if printed.rc or "bolt-path" not in settings:
+        # The binary's own message is left out, because it can quote a secret.
+        raise FleetError(
+            "influxd cannot print its settings",
+            remedy="run influxd print-config on the node, with this version's binary, as the service's user and with"
+            " its environment",
+        )
+    if not settings.get("sqlite-path"):
+        settings["sqlite-path"] = os.path.join(os.path.dirname(settings["bolt-path"]), "influxd.sqlite")
+    for key in PATHS:
+        if settings.get(key):
+            settings[key] = os.path.normpath(os.path.join(environment["PWD"], settings[key]))
+    return settings
 
 
 def defaults(program, account):
     # type: (str, Any) -> Dict[str, str]
+    """Return the settings that a binary has without any configuration."""
     return read(program, {CONFIG_PATH: os.path.join(os.sep, "nonexistent"), "PWD": os.sep}, account)
 
 
 def parse(text):
     # type: (str) -> Dict[str, str]
     """Parse the flat YAML that influxd prints. The indented lines of feature-flags join its value."""
-    lines = [_LINE.match(line) for line in re.sub(r"\n +", " ", text).splitlines()]
-    return {one.group(1): _unquoted(*one.groups("")[1:]) for one in lines if one and one.group(1) != "key-name"}
+    settings = {}
+    for line in re.sub(r"\n +", " ", text).splitlines():
+        match = _LINE.match(line)
+        if not match:
+            continue
+        key, double_quoted, single_quoted, plain = match.groups("")
+        if key == "key-name":  # an option of print-config itself
+            continue
+        if double_quoted:
+            settings[key] = _unescape(double_quoted)
+        elif single_quoted:
+            settings[key] = single_quoted.replace("''", "'")
+        else:
+            settings[key] = plain
+    return settings
 
 
-def _unquoted(double, single, plain):
-    # type: (str, str, str) -> str
-    """The escapes of YAML for backslashes, quotation marks and code points are those of Python."""
-    unescaped = re.sub(
-        r"(?:\\[ -~][0-9A-F]*)+", lambda found: to_native(codecs.decode(found.group(), "unicode_escape")), double
-    )
-    return unescaped or single.replace("''", "'") or plain
+def _unescape(text):
+    # type: (str) -> str
+    """Resolve the escapes of YAML. Those for backslashes, quotation marks and code points are the same in Python."""
+    return _ESCAPES.sub(lambda escapes: to_native(codecs.decode(escapes.group(), "unicode_escape")), text)
 
 
 def summary(settings):
@@ -151,7 +200,8 @@ def summary(settings):
     host, _colon, port = settings["http-bind-address"].rpartition(":")
     if not port.isdigit():
         raise FleetError("http-bind-address is {0!r}".format(settings["http-bind-address"]), "a host and a port number")
-    host = "127.0.0.1" if host in ("", "0.0.0.0", "[::]") else host
+    if host in ("", "0.0.0.0", "[::]"):
+        host = "127.0.0.1"
     on_host = runtime().layout.host_path
     return {
         "http": {

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The metadata of InfluxDB 2, read from its bolt and SQLite files. Tokens and password hashes never reach a name or a message."""
+"""The metadata of InfluxDB 2, read from its bolt and SQLite files.
+
+Each object has a name for messages, and a definition. The definition changes when a client edits the object, but not
+when a task makes progress or a known migration rewrites the record. So two readings can be compared across an upgrade.
+Tokens and password hashes never reach a name or a message. Only the kinds of objects in the tables below are compared.
+
+A bolt file groups its keys in "buckets", which are not those of InfluxDB. An argument named bucket is such a group.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -28,21 +35,33 @@ from ..formats import bolt, meta_file
 from ..formats.keys import printable
 
 try:
-    from typing import Any, Collection, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Collection, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-ORGANIZATIONS, BUCKETS, USERS, TASKS, DASHBOARDS = (
-    b"organizationsv1",
-    b"bucketsv1",
-    b"usersv1",
-    b"tasksv1",
-    b"dashboardsv2",
-)
-TOKENS, V1_USERS, V1_PASSWORDS = b"authorizationsv1", b"legacy/authorizationsv1", b"legacy/authorizationPasswordv1"
-MAPPINGS, DEFAULT_MAPPINGS = b"dbrpv1", b"dbrpdefaultv1"
-SCRAPERS, MIGRATIONS, METASTORE, META_DB = b"scraperv2", b"migrationsv1", b"v1_tsm1_metadata", b"meta.db"
-PASSWORDS, MEMBERSHIPS = b"userspasswordv1", b"userresourcemappingsv1"
+# The buckets of the bolt file
+ORGANIZATIONS = b"organizationsv1"
+BUCKETS = b"bucketsv1"
+USERS = b"usersv1"
+PASSWORDS = b"userspasswordv1"
+MEMBERSHIPS = b"userresourcemappingsv1"
+TOKENS = b"authorizationsv1"
+V1_USERS = b"legacy/authorizationsv1"
+V1_PASSWORDS = b"legacy/authorizationPasswordv1"
+MAPPINGS = b"dbrpv1"
+DEFAULT_MAPPINGS = b"dbrpdefaultv1"
+TASKS = b"tasksv1"
+DASHBOARDS = b"dashboardsv2"
+SCRAPERS = b"scraperv2"
+MIGRATIONS = b"migrationsv1"
+METASTORE = b"v1_tsm1_metadata"
+
+META_DB = b"meta.db"
+"""The key of the storage engine's metadata in METASTORE."""
+POLICY = "autogen"
+"""The storage engine holds each bucket as a database, named after its id, with this policy."""
+ID_LENGTH = 16
+
 LISTED = {
     ORGANIZATIONS: "Organization",
     BUCKETS: "Bucket",
@@ -53,9 +72,9 @@ LISTED = {
     TASKS: "Task",
     DASHBOARDS: "Dashboard",
 }
-"""The objects that are also looked up through the API."""
+"""The kinds of objects that are also looked up through the API."""
 TITLES = {LISTED[TOKENS]: "description", LISTED[V1_USERS]: "token", LISTED[MAPPINGS]: "database"}
-"""The field that stands for the name."""
+"""By kind, the field that stands for the name. The token of a v1 authorization is a user name."""
 OTHER_RECORDS = {
     b"dashboardcellviewsv1": "Dashboard cell",
     b"labelsv1": "Label",
@@ -68,12 +87,15 @@ OTHER_RECORDS = {
     b"v1_pkger_stacks": "Stack",
     SCRAPERS: "Scraper",
 }
+"""The other kinds that are stored as JSON objects."""
 OPAQUE = {
     PASSWORDS: "The password of user",
     V1_PASSWORDS: "The password of v1 authorization",
     DEFAULT_MAPPINGS: "The default DBRP mapping",
     b"secretsv1": "Secret",
 }
+"""The kinds that are compared as bytes. Their keys begin with an id."""
+
 VOLATILE = (
     "updatedAt",
     "latestCompleted",
@@ -83,10 +105,14 @@ VOLATILE = (
     "lastRunStatus",
     "lastRunError",
 )
+"""The fields of a record that are no part of its definition."""
 MIGRATED = ("shardGroupDuration", "token", "hashedToken", "permissions")
 """Migrations rewrite these. What they mean is compared instead."""
 ADDED_PERMISSIONS = ("annotations", "notebooks", "remotes", "replications")
 """The migrations of 2.1 and 2.2 grant these to operator and all-access tokens."""
+DIGEST_LENGTH = 30
+
+# The SQLite file
 TABLES = {"notebooks": "Notebook", "annotations": "Annotation", "remotes": "Remote", "replications": "Replication"}
 COLUMNS = (
     "name",
@@ -100,97 +126,126 @@ COLUMNS = (
     "remote_bucket_id",
 )
 """The columns that every version has, and that only clients change."""
-SQLITE_ATTEMPTS, SQLITE_PAUSE = 50, 0.01
-ID_LENGTH = 16
-POLICY = "autogen"
-"""The storage engine holds each bucket as a database, named after its id, with this policy."""
-_shared = getattr(sys, "intern", None) or intern  # type: ignore[name-defined]  # noqa: F821  # pylint: disable=undefined-variable
+SQLITE_ATTEMPTS = 50
+SQLITE_PAUSE = 0.01
+
+_intern = getattr(sys, "intern", None) or intern  # type: ignore[name-defined]  # noqa: F821  # pylint: disable=undefined-variable
 """Several readings of the metadata share their names and digests in memory."""
-_canonical = json.JSONEncoder(sort_keys=True).encode
+_canonical_json = json.JSONEncoder(sort_keys=True).encode
 
 
 def name_of(kind, key, record):
     # type: (str, str, Dict[str, Any]) -> str
-    """Return an object's name in messages, given its stored record or that of the API. The token of a v1 authorization is a user name."""
+    """Return an object's name in messages, given its stored record or that of the API."""
     title = record.get(TITLES.get(kind, "name"))
-    return str(_shared('{0} "{1}" ({2})'.format(kind, title, key) if title else "{0} {1}".format(kind, key)))
+    if title:
+        name = '{0} "{1}" ({2})'.format(kind, title, key)
+    else:
+        name = "{0} {1}".format(kind, key)
+    return str(_intern(name))
 
 
 def hashed(token):
-    # type: (Any) -> str
+    # type: (str) -> str
     """Return a token as 2.8 and later store it."""
-    return "$influxdb2-sha256$" + to_native(base64.urlsafe_b64encode(hashlib.sha256(to_bytes(token)).digest()))
+    checksum = hashlib.sha256(to_bytes(token)).digest()
+    return "$influxdb2-sha256$" + to_native(base64.urlsafe_b64encode(checksum))
 
 
 def token_hash(record):
     # type: (Dict[str, Any]) -> str
-    return hashed(record["token"]) if record.get("token") else str(record.get("hashedToken", ""))
+    """Return the hash of an authorization's token, whether that is stored in plain text or hashed."""
+    if record.get("token"):
+        return hashed(record["token"])
+    return str(record.get("hashedToken", ""))
 
 
-def allows(record, action, kind):
+def allows(record, action, resource_type):
     # type: (Dict[str, Any], str, str) -> bool
-    """Return whether an authorization permits an action on the resources of all organizations."""
-    resources = [one["resource"] for one in record.get("permissions") or () if one["action"] == action]
-    return any(one["type"] == kind and not one.get("id") and not one.get("orgID") for one in resources)
+    """Return whether an authorization permits an action on all resources of a type, in all organizations."""
+    permissions = record.get("permissions") or ()
+    resources = [permission["resource"] for permission in permissions if permission["action"] == action]
+    for resource in resources:
+        is_limited = resource.get("id") or resource.get("orgID")
+        if resource["type"] == resource_type and not is_limited:
+            return True
+    return False
 
 
 class Store(object):
-    """The content of a bolt file. Unless whole, it lacks the indexes and logs, and must not be written. only: the buckets to read."""
+    """The content of a bolt file, in memory. Raises FleetError if the file, or later a record, cannot be read.
+
+    By default it has the buckets that are compared, without indexes and logs. only: read just these buckets.
+    whole: read everything. Only a whole store may be written.
+    """
 
     def __init__(self, path, whole=False, only=()):
         # type: (str, bool, Collection[bytes]) -> None
         self.path = path
-        names = None if whole else only or set(LISTED).union(OTHER_RECORDS, OPAQUE, (MIGRATIONS, METASTORE))
+        if whole:
+            buckets = None  # type: Optional[Collection[bytes]]
+        elif only:
+            buckets = only
+        else:
+            buckets = set(LISTED).union(OTHER_RECORDS, OPAQUE, (MIGRATIONS, METASTORE))
         try:
             with io.open(path, "rb", buffering=0) as stream:
-                self.root, self.transaction = bolt.read(stream, names)
+                self.root, self.transaction = bolt.read(stream, buckets)
         except (EnvironmentError, ValueError) as error:
             raise self._unreadable(getattr(error, "strerror", error))
 
-    def _unreadable(self, why):
-        # type: (Any) -> FleetError
-        return FleetError("{0} cannot be read: {1}".format(path_text(self.path), why), "the bolt file of InfluxDB 2")
+    def _unreadable(self, cause):
+        # type: (object) -> FleetError
+        return FleetError("{0} cannot be read: {1}".format(path_text(self.path), cause), "the bolt file of InfluxDB 2")
 
     def record(self, bucket, key):
         # type: (bytes, str) -> Dict[str, Any]
-        """Return a JSON object, or {}."""
-        return self._decoded(bucket, self.root.get(bucket, {}).get(to_bytes(key), b"{}"))
+        """Return the JSON object under a key, or {}."""
+        value = self.root.get(bucket, {}).get(to_bytes(key), b"{}")
+        return self._decoded(bucket, value)
 
     def each(self, bucket):
         # type: (bytes) -> Iterator[Tuple[str, Dict[str, Any]]]
-        """Yield the keys and JSON objects of a bucket in order. All objects together take several times the size of the file."""
+        """Yield the keys and JSON objects of a bucket, ordered by key."""
+        # One at a time, because all objects together take several times the size of the file.
         for key in sorted(self.root.get(bucket, ())):
             yield printable(key), self._decoded(bucket, self.root[bucket][key])
 
     def records(self, bucket):
         # type: (bytes) -> Dict[str, Dict[str, Any]]
+        """Return all JSON objects of a bucket by key."""
         return dict(self.each(bucket))
 
     def _decoded(self, bucket, value):
         # type: (bytes, bytes) -> Dict[str, Any]
         try:
-            found = json.loads(value.decode("utf-8"))
-            return dict(native(found) if sys.version_info[0] == 2 else found)
+            record = json.loads(value.decode("utf-8"))
+            if sys.version_info[0] == 2:
+                record = native(record)
+            return dict(record)
         except (ValueError, TypeError):
             raise self._unreadable("a record in {0} is damaged".format(to_native(bucket)))
 
     def put(self, bucket, key, record):
         # type: (bytes, str, Dict[str, Any]) -> None
+        """Store a JSON object, in memory only."""
         self.root[bucket][to_bytes(key)] = to_bytes(json.dumps(record, separators=(",", ":")))
 
     def write(self, path, owner):
         # type: (str, Tuple[int, int, int]) -> None
-        """Replace a file that no server has open. owner: uid, gid and mode."""
+        """Replace a file that no server has open, after reading the new one back. owner: uid, gid and mode."""
+        uid, gid, mode = owner
         with links.inside(links.resolve(path)) as safe, files.replacing(safe) as target:
             bolt.write(target, self.root, self.transaction + 1)
             with links.held(safe + files.NEW, follow=False) as written, io.open(written, "rb") as stream:
                 if not bolt.holds(stream, self.root):
                     raise FleetError("The metadata for {0} differs when it is read back".format(path_text(path)))
-            os.fchown(target.fileno(), owner[0], owner[1])
-            os.fchmod(target.fileno(), owner[2])
+            os.fchown(target.fileno(), uid, gid)
+            os.fchmod(target.fileno(), mode)
 
     def migrations(self):
         # type: () -> int
+        """Return the number of schema migrations that the file has had."""
         return len(self.root.get(MIGRATIONS, ()))
 
     def meta_db(self):
@@ -200,44 +255,54 @@ class Store(object):
 
     def metastore(self):
         # type: () -> Dict[str, Any]
+        """Return meta_db(), parsed."""
         return meta_file.parse_metastore(self.meta_db(), "The shard metadata in " + path_text(self.path))
 
     def policies(self):
         # type: () -> Dict[str, Dict[str, Any]]
-        """Return each bucket's retention policy, with the shard groups that are not deleted."""
-        return {
-            database["name"]: dict(
-                policy, shard_groups=[one for one in policy["shard_groups"] if one["deleted_ns"] is None]
-            )
-            for database in self.metastore()["databases"]
-            for policy in database["retention_policies"]
-            if policy["name"] == POLICY
-        }
+        """Return each bucket's retention policy by the bucket's id, with the shard groups that are not deleted."""
+        policies = {}
+        for database in self.metastore()["databases"]:
+            for policy in database["retention_policies"]:
+                if policy["name"] == POLICY:
+                    live_groups = [group for group in policy["shard_groups"] if group["deleted_ns"] is None]
+                    policies[database["name"]] = dict(policy, shard_groups=live_groups)
+        return policies
 
     def authorization(self, token):
         # type: (str) -> Dict[str, Any]
         """Return the record of a token, or {}."""
-        wanted = hashed(token)
-        return next((one for _key, one in self.each(TOKENS) if token_hash(one) == wanted), {})
+        wanted_hash = hashed(token)
+        for _key, record in self.each(TOKENS):
+            if token_hash(record) == wanted_hash:
+                return record
+        return {}
 
     def listed(self):
         # type: () -> List[str]
-        """Return the objects that the API lists: not the tasks of checks, nor what a deleted organization or user has left."""
-        owners = {printable(key) for bucket in (ORGANIZATIONS, USERS) for key in self.root.get(bucket, ())} | {None}
-        return [
-            name_of(kind, key, record)
-            for bucket, kind in LISTED.items()
-            for key, record in self.each(bucket)
-            if owners.issuperset(map(record.get, ("orgID", "userID")))
-            and (bucket != TASKS or record.get("type", "system") == "system")
-        ]
+        """Return the names of the objects that the API lists."""
+        # None stands for a record that names no organization or user.
+        owner_ids = {None}  # type: Set[Optional[str]]
+        for bucket in (ORGANIZATIONS, USERS):
+            owner_ids.update(printable(key) for key in self.root.get(bucket, ()))
+
+        names = []
+        for bucket, kind in LISTED.items():
+            for key, record in self.each(bucket):
+                if record.get("orgID") not in owner_ids or record.get("userID") not in owner_ids:
+                    continue  # left by a deleted organization or user
+                if bucket == TASKS and record.get("type", "system") != "system":
+                    continue  # the task of a check
+                names.append(name_of(kind, key, record))
+        return names
 
     def opaque_items(self):
         # type: () -> Iterator[Tuple[str, str]]
-        """Yield the name and a digest of each value that is no record."""
+        """Yield the name and a digest of each value that is no JSON object."""
         for bucket, kind in OPAQUE.items():
             for key, value in self.root.get(bucket, {}).items():
-                yield " ".join([kind, printable(key[:ID_LENGTH]), printable(key[ID_LENGTH:])]).rstrip(), _digest(value)
+                name = " ".join([kind, printable(key[:ID_LENGTH]), printable(key[ID_LENGTH:])])
+                yield name.rstrip(), _short_digest(value)
 
     def items(self):
         # type: () -> Iterator[Tuple[str, Any]]
@@ -245,38 +310,52 @@ class Store(object):
         for bucket, kind in list(LISTED.items()) + list(OTHER_RECORDS.items()):
             for key, record in self.each(bucket):
                 yield name_of(kind, key, record), digest(record)
-        for name, value in self.opaque_items():
-            yield name, value
-        for key, policy in self.policies().items():
-            name = name_of("bucket", key, self.record(BUCKETS, key))
+        for name, value_digest in self.opaque_items():
+            yield name, value_digest
+        for bucket_id, policy in self.policies().items():
+            name = name_of("bucket", bucket_id, self.record(BUCKETS, bucket_id))
             yield "The retention of " + name, (policy["duration_ns"], policy["shard_group_duration_ns"])
             for group in policy["shard_groups"]:
-                for shard in group["shards"]:
-                    yield "Shard {0}/{1}/{2}".format(key, POLICY, shard), (group["start_ns"], group["end_ns"])
-
-
-def _digest(content):
-    # type: (bytes) -> str
-    return str(_shared(hashlib.sha256(content).hexdigest()[:30]))
+                for shard_id in group["shards"]:
+                    yield "Shard {0}/{1}/{2}".format(bucket_id, POLICY, shard_id), (group["start_ns"], group["end_ns"])
 
 
 def digest(record):
     # type: (Dict[str, Any]) -> str
     """Return a text that changes with what a record defines, but not with a migration or a task's progress."""
-    return _digest(_canonical(_definition(record)).encode("ascii"))
+    if "permissions" in record:
+        definition = _canonical_json(_authorization_definition(record))
+    else:
+        definition = _canonical_json(_definition(record))
+    return _short_digest(definition.encode("ascii"))
+
+
+def _short_digest(content):
+    # type: (bytes) -> str
+    return str(_intern(hashlib.sha256(content).hexdigest()[:DIGEST_LENGTH]))
 
 
 def _definition(record):
-    # type: (Dict[str, Any]) -> Any
-    if "permissions" not in record:
-        return dict({key: record[key] for key in set(record).difference(VOLATILE, MIGRATED)}, token=record.get("token"))
-    granted = [
-        (one["action"], one["resource"])
-        for one in record["permissions"] or ()
-        if one["resource"]["type"] not in ADDED_PERMISSIONS
-    ]
-    permissions = {(action, one["type"], one.get("id") or "", one.get("orgID") or "") for action, one in granted}
-    return [record.get(key) for key in ("status", "orgID", "userID")] + [token_hash(record), sorted(permissions)]
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    """Return the fields that define a record other than an authorization. Its token counts as it is stored."""
+    definition = {field: record[field] for field in set(record).difference(VOLATILE, MIGRATED)}
+    definition["token"] = record.get("token")
+    return definition
+
+
+def _authorization_definition(record):
+    # type: (Dict[str, Any]) -> List[Any]
+    """Return an authorization's status, owners, token hash and permissions, without those that migrations add."""
+    permissions = set()
+    for permission in record["permissions"] or ():
+        resource = permission["resource"]
+        if resource["type"] in ADDED_PERMISSIONS:
+            continue
+        permissions.add((permission["action"], resource["type"], resource.get("id") or "", resource.get("orgID") or ""))
+    return [record.get("status"), record.get("orgID"), record.get("userID"), token_hash(record), sorted(permissions)]
+
+
+# The SQLite file
 
 
 def sqlite_content(path):
@@ -288,10 +367,11 @@ def sqlite_content(path):
     with links.held(path) as safe, io.open(safe, "rb", buffering=0) as stream:
         content = stream.read()
         for _attempt in range(SQLITE_ATTEMPTS):
-            is_written = os.path.exists(os.path.realpath(path) + "-journal")
+            has_journal = os.path.exists(os.path.realpath(path) + "-journal")
+            earlier_content = content
             stream.seek(0)
-            earlier, content = content, stream.read()
-            if content == earlier and not is_written:
+            content = stream.read()
+            if content == earlier_content and not has_journal:
                 break
             time.sleep(SQLITE_PAUSE)
     return content
@@ -299,32 +379,41 @@ def sqlite_content(path):
 
 def tables(path):
     # type: (str) -> Dict[str, List[Dict[str, Any]]]
-    """Return the rows of an SQLite file by table; none if it is missing, as before 2.1. A copy is read, so the server is never blocked."""
+    """Return the rows of "migrations" and of TABLES, by table. Return {} if the file is missing, as before 2.1."""
     if not os.path.exists(path):
         return {}
     try:
         import sqlite3
     except ImportError:
         raise FleetError("The node's Python has no module sqlite3", remedy="install its complete standard library")
+    # A copy is read, so that the server is never blocked.
     with tempfile.NamedTemporaryFile(prefix="dbfleet-") as copy:
         copy.write(sqlite_content(path))
         copy.flush()
         try:
             with contextlib.closing(sqlite3.connect(copy.name)) as database:
                 database.row_factory = sqlite3.Row
-                present = {row[0] for row in database.execute("SELECT name FROM sqlite_master")}
-                rows = {
-                    name: list(database.execute("SELECT * FROM " + name))
-                    for name in ["migrations"] + list(TABLES)
-                    if name in present
-                }
-                return {name: [native(dict(zip(row.keys(), row))) for row in found] for name, found in rows.items()}
+                return _read_tables(database)
         except sqlite3.Error as error:
             raise FleetError("{0} cannot be read: {1}".format(path_text(path), error), "the SQLite file of InfluxDB 2")
 
 
-def table_items(found):
+def _read_tables(database):
+    # type: (Any) -> Dict[str, List[Dict[str, Any]]]
+    existing = {name for (name,) in database.execute("SELECT name FROM sqlite_master")}
+    rows_by_table = {}
+    for table in ["migrations"] + list(TABLES):
+        if table in existing:
+            rows = database.execute("SELECT * FROM " + table)
+            rows_by_table[table] = [native(dict(zip(row.keys(), row))) for row in rows]
+    return rows_by_table
+
+
+def table_items(rows_by_table):
     # type: (Dict[str, List[Dict[str, Any]]]) -> Dict[str, Any]
     """Return the definition of each object by name, given the result of tables()."""
-    rows = [(kind, row) for table, kind in TABLES.items() for row in found.get(table, ())]
-    return {name_of(kind, row["id"], row): [row.get(column) for column in COLUMNS] for kind, row in rows}
+    definitions = {}
+    for table, kind in TABLES.items():
+        for row in rows_by_table.get(table, ()):
+            definitions[name_of(kind, row["id"], row)] = [row.get(column) for column in COLUMNS]
+    return definitions

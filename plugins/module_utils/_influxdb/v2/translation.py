@@ -4,7 +4,13 @@
 
 """Translates the settings of InfluxDB 1.x, named as the service comparison names them, to those of 2.x.
 
-A setting that is not at its default is carried, dropped or unused. One that this file does not know is dropped.
+A setting of 1.x that is not at its default is exactly one of these:
+
+    carried   2.x has a counterpart, or the conversion keeps its effect in another way
+    unused    2.x lacks it, and that needs no decision
+    dropped   2.x lacks it, so the operator must decide
+
+A setting that this file does not know is dropped, unless it is a limit or a log that is turned off.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -37,6 +43,7 @@ COUNTERPARTS = {
     "[shard-precreation] advance-period": "storage-shard-precreator-advance-period",
     "[shard-precreation] check-interval": "storage-shard-precreator-check-interval",
 }
+"""The setting of 2.x that takes the value of a setting of 1.x as it is."""
 STORAGE = (
     "cache-max-memory-size",
     "cache-snapshot-memory-size",
@@ -51,8 +58,10 @@ STORAGE = (
     "validate-keys",
     "wal-fsync-delay",
 )
+"""The settings in [data] whose counterpart has the same name, after "storage-"."""
 COUNTERPARTS.update(("[data] " + key, "storage-" + key) for key in STORAGE)
 NEVER = "876000h0m0s"
+"""An interval of 100 years."""
 SINCE_0_3 = (
     "flux-log-enabled",
     "metrics-disabled",
@@ -64,8 +73,9 @@ SINCE_0_3 = (
 """Prefixes of the settings of 2.x that a conversion by release 0.2.0 may lack."""
 DIRECTORIES = ("[data] dir", "[data] wal-dir", "[meta] dir")
 CARRIED = DIRECTORIES + ("[http] auth-enabled", "[http] pprof-enabled", "[retention] enabled", "[tls] min-version")
-HTTPS = ("[http] https-enabled", "[http] https-certificate", "[http] https-private-key")
 """These keep their effect, although no setting of 2.x takes their value as it is."""
+HTTPS = ("[http] https-enabled", "[http] https-certificate", "[http] https-private-key")
+"""So do these, if HTTPS is enabled."""
 UNUSED = (
     "[[",
     "[continuous_queries] ",
@@ -89,51 +99,60 @@ OFF = ("0", "0s", "false")
 
 def _customized(settings, defaults):
     # type: (Dict[str, str], Dict[str, str]) -> Dict[str, str]
+    """Return the settings that differ from their default, or have none."""
     return {name: value for name, value in settings.items() if name not in defaults or not same(value, defaults[name])}
 
 
 def translate(settings, defaults):
     # type: (Dict[str, str], Dict[str, str]) -> Dict[str, str]
     """Return the settings that make 2.x serve like 1.x, apart from its paths."""
-    found = {
-        COUNTERPARTS[name]: value for name, value in _customized(settings, defaults).items() if name in COUNTERPARTS
-    }
-    found["http-bind-address"] = settings["[http] bind-address"]
+    customized = _customized(settings, defaults)
+    translated = {COUNTERPARTS[name]: value for name, value in customized.items() if name in COUNTERPARTS}
+    translated["http-bind-address"] = settings["[http] bind-address"]
+
     if settings.get("[http] https-enabled") == "true":
-        found["tls-cert"] = settings["[http] https-certificate"]
-        found["tls-key"] = settings.get("[http] https-private-key") or found["tls-cert"]
+        translated["tls-cert"] = settings["[http] https-certificate"]
+        translated["tls-key"] = settings.get("[http] https-private-key") or translated["tls-cert"]
     if settings.get("[tls] min-version"):
-        found["tls-min-version"] = settings["[tls] min-version"].lower().replace("tls", "").replace("ssl3.0", "1.0")
+        min_version = settings["[tls] min-version"].lower()
+        translated["tls-min-version"] = min_version.replace("tls", "").replace("ssl3.0", "1.0")
     if settings.get("reporting-disabled") == "true":  # the default in Debian's builds
-        found["reporting-disabled"] = "true"
+        translated["reporting-disabled"] = "true"
+
+    # 2.x cannot require a login for metrics and profiles, so they are turned off instead.
     if settings.get("[http] ping-auth-enabled") == "true" and settings.get("[http] auth-enabled") != "false":
-        found["metrics-disabled"] = "true"  # 2.x cannot require a login for it
+        translated["metrics-disabled"] = "true"
     if settings.get("[http] pprof-enabled") == "false" or settings.get("[http] pprof-auth-enabled") == "true":
-        found["pprof-disabled"] = "true"  # 2.x cannot require a login for it
+        translated["pprof-disabled"] = "true"
+
     if settings.get("[retention] enabled") == "false":
-        found["storage-retention-check-interval"] = NEVER
-    return found
-
-
-def _not_carried(settings, defaults):
-    # type: (Dict[str, str], Dict[str, str]) -> Set[str]
-    return set(_customized(settings, defaults)).difference(
-        COUNTERPARTS, CARRIED, HTTPS if settings.get(HTTPS[0]) == "true" else ()
-    )
+        translated["storage-retention-check-interval"] = NEVER
+    return translated
 
 
 def unused(settings, defaults):
     # type: (Dict[str, str], Dict[str, str]) -> List[str]
-    """Return the customized settings that 2.x lacks and that need no decision: also limits and logs that are turned off."""
-    names = sorted(_not_carried(settings, defaults))
-    return [
-        name
-        for name in names
-        if name.startswith(UNUSED) or (settings[name] in OFF and ("max-" in name or "log" in name))
-    ]
+    """Return the customized settings that 2.x lacks and that need no decision."""
+    return sorted(name for name in _not_carried(settings, defaults) if _needs_no_decision(name, settings[name]))
 
 
 def dropped(settings, defaults):
     # type: (Dict[str, str], Dict[str, str]) -> List[str]
     """Return the other customized settings that 2.x lacks."""
-    return sorted(_not_carried(settings, defaults).difference(unused(settings, defaults)))
+    return sorted(name for name in _not_carried(settings, defaults) if not _needs_no_decision(name, settings[name]))
+
+
+def _not_carried(settings, defaults):
+    # type: (Dict[str, str], Dict[str, str]) -> Set[str]
+    names = set(_customized(settings, defaults)).difference(COUNTERPARTS, CARRIED)
+    if settings.get("[http] https-enabled") == "true":
+        names.difference_update(HTTPS)
+    return names
+
+
+def _needs_no_decision(name, value):
+    # type: (str, str) -> bool
+    if name.startswith(UNUSED):
+        return True
+    is_limit_or_log = "max-" in name or "log" in name
+    return is_limit_or_log and value in OFF

@@ -18,6 +18,7 @@ import sqlite3
 
 from ansible.module_utils.common.text.converters import to_bytes
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import metadata_conversion
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import bolt, meta_file
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import metastore, store
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.metastore_files import message
@@ -124,7 +125,7 @@ def upgraded(skeleton, path):
         store.BUCKETS,
         store.MAPPINGS,
         store.DEFAULT_MAPPINGS,
-        metastore.DATABASE_INDEX,
+        metadata_conversion.DATABASE_INDEX,
         store.V1_USERS,
         store.V1_PASSWORDS,
     ):
@@ -139,7 +140,7 @@ def upgraded(skeleton, path):
             key,
             {"id": key, "database": name, "retention_policy": rule["name"], "orgID": ORG, "bucketID": bucket},
         )
-        found.root[metastore.DATABASE_INDEX][to_bytes(ORG + name + "/" + key)] = to_bytes(key)
+        found.root[metadata_conversion.DATABASE_INDEX][to_bytes(ORG + name + "/" + key)] = to_bytes(key)
         if rule["name"] == one["default_policy"] or len(ids[name]) == 1:
             found.root[store.DEFAULT_MAPPINGS][to_bytes(ORG + name)] = to_bytes(key)
         databases.append(database(bucket, "autogen", policy("autogen")))

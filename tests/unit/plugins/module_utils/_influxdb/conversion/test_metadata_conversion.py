@@ -11,8 +11,9 @@ import pytest
 from ansible.module_utils.common.text.converters import to_bytes
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import metadata_conversion
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import meta_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import metastore, store
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import store
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._influxdb.v2.stores import (
     DAY,
     ORG,
@@ -41,11 +42,11 @@ def bounds(rule):
 
 @pytest.fixture
 def converted(tmpdir):
-    return upgraded(metastore.skeleton(awkward()), tmpdir / "bolt")
+    return upgraded(metadata_conversion.skeleton(awkward()), tmpdir / "bolt")
 
 
 def test_the_skeleton_has_valid_distinct_names_and_no_shards():
-    found = policies(metastore.skeleton(awkward()))
+    found = policies(metadata_conversion.skeleton(awkward()))
     assert sorted(found) == [
         ("süd", "_raw"),
         ("süd", "autogen"),
@@ -57,7 +58,7 @@ def test_the_skeleton_has_valid_distinct_names_and_no_shards():
 
 
 def test_the_skeleton_gives_administrators_every_grant_and_drops_grants_without_a_bucket():
-    skeleton = metastore.skeleton(awkward())
+    skeleton = metadata_conversion.skeleton(awkward())
     assert {one["name"]: (one["admin"], one["grants"]) for one in meta_file.parse_metastore(skeleton)["users"]} == {
         "root": (False, {"süd": ALL, "v1_own": ALL, "v1_own_": ALL}),
         "jürgen": (False, {"süd": "READ", "v1_own_": ALL}),
@@ -71,11 +72,11 @@ def test_a_new_shard_group_does_not_change_the_skeleton():
         meta_db(database("a", "", policy("b", *[group(1, 0, 7)] * count)), index=count, highest=count)
         for count in (0, 1)
     ]
-    assert metastore.skeleton(later[0]) == metastore.skeleton(later[1])
+    assert metadata_conversion.skeleton(later[0]) == metadata_conversion.skeleton(later[1])
 
 
 def test_the_buckets_get_the_true_bounds_and_the_highest_ids(converted):
-    buckets = metastore.complete(converted, awkward())
+    buckets = metadata_conversion.complete(converted, awkward())
     assert {tuple(buckets[key]): bounds(rule) for key, rule in policies_of(converted).items()} == {
         ("süd", "autogen"): {1: (10, 11), 2: (11, 12)},
         ("süd", "_raw"): {3: (-7, 0)},
@@ -91,9 +92,9 @@ def policies_of(converted):
 
 
 def test_the_mappings_and_their_indexes_get_the_true_names(converted):
-    metastore.complete(converted, awkward())
+    metadata_conversion.complete(converted, awkward())
     mappings = converted.records(store.MAPPINGS)
-    assert set(converted.root[metastore.DATABASE_INDEX]) == {
+    assert set(converted.root[metadata_conversion.DATABASE_INDEX]) == {
         to_bytes(ORG + one["database"] + "/" + key) for key, one in mappings.items()
     }
     default = mappings[converted.root[store.DEFAULT_MAPPINGS][to_bytes(ORG + "_own")].decode()]
@@ -111,7 +112,7 @@ def test_the_mappings_and_their_indexes_get_the_true_names(converted):
 def test_what_the_command_has_dropped_is_an_error(converted, bucket, named):
     converted.root[bucket].clear()
     with pytest.raises(FleetError, match="lacks " + named):
-        metastore.complete(converted, awkward())
+        metadata_conversion.complete(converted, awkward())
 
 
 def test_a_rollback_carries_back_new_shard_groups_and_retention_and_nothing_else():
@@ -119,7 +120,7 @@ def test_a_rollback_carries_back_new_shard_groups_and_retention_and_nothing_else
     newer = meta_db(
         database("b1", "autogen", changed), database("b2", "autogen", policy("autogen", group(12, 0, 7))), highest=12
     )
-    merged = metastore.carried_back(awkward(), newer, {"b1": ["süd", "autogen"], "deleted": ["süd", "_raw"]})
+    merged = metadata_conversion.carried_back(awkward(), newer, {"b1": ["süd", "autogen"], "deleted": ["süd", "_raw"]})
     before, after = policies(awkward()), policies(merged)
     rule = after.pop(("süd", "autogen"))
     assert bounds(rule) == {1: (10, 11), 2: (11, 12), 4: (12, 13), 10: (0, 7)}
@@ -135,7 +136,7 @@ def test_a_rollback_carries_back_new_shard_groups_and_retention_and_nothing_else
 
 
 def test_a_database_stands_for_the_bucket_of_its_default_policy():
-    assert metastore.buckets_by_name(meta_file.parse_metastore(awkward())) == {
+    assert metadata_conversion.buckets_by_name(meta_file.parse_metastore(awkward())) == {
         "süd": "süd/autogen",
         "süd/autogen": "süd/autogen",
         "süd/_raw": "süd/_raw",
