@@ -4,14 +4,19 @@
 
 """Takes a backup with influxd, and verifies that it is readable and complete.
 
-The exit code is not enough: 0.10 writes empty files for b1 and bz1 shards, and a portable restore skips a missing archive. Both
-report success (observed).
+The exit code is not enough: 0.10 writes empty files for b1 and bz1 shards, and a portable restore skips a missing
+archive. Both report success (observed). So every archive is read to its end. The metadata must list each expected
+database and shard, and unless only metadata is backed up, each such shard that is on disk must have an archive.
+
+A marker with the digests of all files is written last. A later run keeps a marked backup, and fails if it has changed.
+Only a directory that is empty, or marked as unfinished, is ever cleared. The TSM files in an archive are not decoded.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import gzip
 import io
 import json
@@ -21,8 +26,6 @@ import struct
 import time
 import zlib
 
-from ansible.module_utils.common.text.converters import to_native
-
 from ..._errors import FleetError
 from ..._host.command import TIMED_OUT
 from ..._host.error_output import failure_text
@@ -30,133 +33,162 @@ from ..._host.files import digest_of
 from ..._host.paths import os_path, path_text
 from ..._host.store import native, replace, write_json
 from ..formats.meta_file import BYTES, content_of, encode, fields, load, only_database, parse_metastore, shards_of
+from . import tar_archive
 
 try:
-    from typing import (  # noqa: F401 (read by type comments)
-        Any,
-        BinaryIO,
-        Callable,
-        Dict,
-        Iterator,
-        List,
-        Optional,
-        Set,
-        Tuple,
-    )
+    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+
+    Shard = Tuple[str, str, int]
+    """Database, policy and shard id."""
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 KINDS = ("metadata", "portable", "legacy", "none")
 MARKER = "verified.json"
-BLOCK = 512
-CHUNK = 1024 * 1024
 UNFINISHED = "unfinished"
-"""Marks a backup in progress. Only directories with this marker are ever cleared."""
-NOTES = (MARKER, MARKER + ".new", UNFINISHED)
+"""Marks a backup in progress."""
+OWN_FILES = (MARKER, MARKER + ".new", UNFINISHED)
+READ_SIZE = 1024 * 1024
 SHARD_FILE = re.compile(r"^(.+)\.(\d{5,})\.(\d\d)$")
+"""The archive of a shard in a legacy backup: DATABASE.POLICY.ID.NN."""
+METASTORE_FIELD = 1
+"""The protobuf field of a portable backup's .meta file that holds the metastore (cmd/influxd/backup_util)."""
 REMEDY = (
     "check that influxd serves backups on that host and port (the top-level bind-address) and that"
     " the binary matches the running version: the backup protocol changed in 1.5"
 )
 
 
+Contents = collections.namedtuple("Contents", ["metastore", "file_counts"])
+"""What a backup holds: its parsed metastore, and for each Shard with an archive the number of files in that."""
+Archive = collections.namedtuple("Archive", ["members", "size"])
+"""The names of the files in a tar archive, and its uncompressed size."""
+
+
+# Taking a backup
+
+
 def backup(params, run_command, clock, check_mode):
     # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float], bool) -> Dict[str, Any]
     """Return the result of influxdb_backup. clock returns seconds since 1970."""
     started = clock()
-    if params.get("only_database") and params["kind"] != "portable":
-        raise FleetError(
-            "only_database is set for a backup of the kind {0}".format(params["kind"]), "kind portable", "correct kind"
-        )
-    if params["kind"] == "none":
-        return _result(params, False, None, started, started)
-    params = dict(params, dest=os_path(params["dest"]), data_dir=params["data_dir"] and os_path(params["data_dir"]))
+    kind = params["kind"]
+    if params.get("only_database") and kind != "portable":
+        problem = "only_database is set for a backup of the kind {0}".format(kind)
+        raise FleetError(problem, "kind portable", "correct kind")
+    if kind == "none":
+        return _result(params, marker=None, changed=False, seconds=0.0)
+
+    dest = os_path(params["dest"])
+    params = dict(params, dest=dest)
+    if params["data_dir"]:
+        params["data_dir"] = os_path(params["data_dir"])
     if params["verify_only"]:
-        return _result(params, False, dict(verify(params, started), taken_at=None), started, clock())
-    kept = read_marker(params["dest"], params["kind"])
-    if kept:
-        return _result(params, False, kept, started, clock())
-    refuse_foreign(params["dest"])
+        verified = dict(verify(params, started), taken_at=None)
+        return _result(params, verified, changed=False, seconds=clock() - started)
+    existing = read_marker(dest, kind)
+    if existing:
+        return _result(params, existing, changed=False, seconds=clock() - started)
+    refuse_foreign(dest)
     if check_mode:
-        return _result(params, True, None, started, clock())
-    make_empty(params["dest"])
+        return _result(params, marker=None, changed=True, seconds=clock() - started)
+
+    make_empty(dest)
     for argv in commands(params):
         execute(argv, params["timeout"], run_command)
     if params.get("only_database"):
-        _reduce_metadata(params["dest"], params["only_database"])
-    kept = dict(verify(params, clock()), kind=params["kind"], taken_at=int(started))
-    write_marker(params["dest"], kept)
-    return _result(params, True, kept, started, clock())
+        _reduce_metadata(dest, params["only_database"])
+    marker = dict(verify(params, clock()), kind=kind, taken_at=int(started))
+    write_marker(dest, marker)
+    return _result(params, marker, changed=True, seconds=clock() - started)
 
 
-def _result(params, changed, kept, started, ended):
-    # type: (Dict[str, Any], bool, Optional[Dict[str, Any]], float, float) -> Dict[str, Any]
-    """kept is the content of the marker, or None if nothing was verified."""
-    found = kept or {"files": {}, "shards": 0, "absent": [], "empty": [], "taken_at": None}
+def _result(params, marker, changed, seconds):
+    # type: (Dict[str, Any], Optional[Dict[str, Any]], bool, float) -> Dict[str, Any]
+    """Return the module's result. marker is None if nothing was verified."""
+    verified = marker or {"files": {}, "shards": 0, "absent": [], "empty": [], "taken_at": None}
     return {
         "changed": changed,
         "kind": params["kind"],
-        "path": params["dest"] and path_text(params["dest"]),
-        "files": len(found["files"]),
-        "bytes": sum(file["bytes"] for file in found["files"].values()),
-        "shards": found["shards"],
-        "absent": found["absent"],
-        "empty": found["empty"],
-        "taken_at": found["taken_at"],
-        "verified": kept is not None,
-        "seconds": round(ended - started, 3),
+        "path": path_text(params["dest"]) if params["dest"] else params["dest"],
+        "files": len(verified["files"]),
+        "bytes": sum(file["bytes"] for file in verified["files"].values()),
+        "shards": verified["shards"],
+        "absent": verified["absent"],
+        "empty": verified["empty"],
+        "taken_at": verified["taken_at"],
+        "verified": marker is not None,
+        "seconds": round(seconds, 3),
     }
 
 
 def commands(params):
     # type: (Dict[str, Any]) -> List[List[str]]
-    """Return the commands to run. Without -database or -portable, influxd backs up only the metastore."""
-    common = [params["program"], "backup"]
-    rest = ["-host", params["host"], params["dest"]]
+    """Return the commands that take a backup of the requested kind."""
+    command = [params["program"], "backup"]
+    host_and_dest = ["-host", params["host"], params["dest"]]
     if params["kind"] == "portable":
-        return [
-            common
-            + ["-portable"]
-            + (["-db", os_path(params["only_database"])] if params.get("only_database") else [])
-            + rest
-        ]
-    databases = params["databases"] if params["kind"] == "legacy" else []
-    return [common + rest] + [common + ["-database", os_path(name)] + rest for name in databases]
+        options = ["-portable"]
+        if params.get("only_database"):
+            options += ["-db", os_path(params["only_database"])]
+        return [command + options + host_and_dest]
+
+    # Without -database or -portable, influxd backs up only the metastore.
+    argvs = [command + host_and_dest]
+    if params["kind"] == "legacy":
+        for database in params["databases"]:
+            argvs.append(command + ["-database", os_path(database)] + host_and_dest)
+    return argvs
 
 
 def _reduce_metadata(dest, database):
     # type: (str, str) -> None
-    """influxd saves the whole metastore, even with -db. Leave in it only what a restore of the data needs."""
+    """Leave in a portable backup's metastore only what a restore of one database's data needs.
+
+    influxd saves the whole metastore, even with -db.
+    """
     manifest = read_manifest(dest, _listed(dest), dict)
     path = os.path.join(dest, os_path(manifest["meta"]["fileName"]))
     unpack_meta(path, manifest["meta"]["size"])  # fails if it is damaged
-    parts = {number: value for number, _kind, value in fields(content_of(path))}
-    parts[1] = only_database(parts[1], database)
-    replace(path, b"".join(encode(*part) for part in sorted(parts.items())))
-    manifest["meta"]["size"] = len(parts[1])
+    values = {number: value for number, _kind, value in fields(content_of(path))}
+    reduced = only_database(values[METASTORE_FIELD], database)
+    values[METASTORE_FIELD] = reduced
+    replace(path, b"".join(encode(number, value) for number, value in sorted(values.items())))
+    manifest["meta"]["size"] = len(reduced)
     write_json(os.path.splitext(path)[0] + ".manifest", manifest)
 
 
 def execute(argv, timeout, run_command, expected="a backup", remedy=REMEDY, stall_timeout=3600):
     # type: (List[str], Optional[int], Callable[..., Any], str, str, int) -> Any
-    """Run a command with a timeout: 1.5 and later retry for four minutes, and a hung server blocks any version indefinitely.
+    """Run a command and return its result. Raises FleetError if it fails or times out.
 
-    timeout limits the total time. If it is None, stall_timeout limits the time without I/O, and timeout(1) only passes the signal on.
+    timeout limits the total seconds. If it is None, stall_timeout limits the seconds without I/O.
     """
+    # 1.5 and later retry for four minutes, and a hung server blocks any version indefinitely.
+    # With a limit of 0, timeout(1) only passes the signal on.
     command = ["timeout", "-k", "10", str(timeout or 0)] + argv
-    result = run_command(command, stall_timeout=stall_timeout) if timeout is None else run_command(command)
+    if timeout is None:
+        result = run_command(command, stall_timeout=stall_timeout)
+        limit = "{0} seconds without progress".format(stall_timeout)
+    else:
+        result = run_command(command)
+        limit = "{0} seconds".format(timeout)
     if result.rc == 0:
         return result
-    waited = "{0} seconds without progress".format(stall_timeout) if timeout is None else "{0} seconds".format(timeout)
-    reason = "timed out after " + waited if result.rc == TIMED_OUT else "exit code {0}".format(result.rc)
-    raise FleetError(
-        "{0} failed ({1}): {2}".format(path_text(" ".join(argv)), reason, failure_text(result)), expected, remedy
-    )
+    reason = "timed out after " + limit if result.rc == TIMED_OUT else "exit code {0}".format(result.rc)
+    problem = "{0} failed ({1}): {2}".format(path_text(" ".join(argv)), reason, failure_text(result))
+    raise FleetError(problem, expected, remedy)
+
+
+# The directory and its markers
 
 
 def refuse_foreign(dest):
     # type: (str) -> None
-    names = os.listdir(dest) if os.path.isdir(dest) else []
+    """Fail if a directory has content, unless that is an unfinished backup."""
+    if not os.path.isdir(dest):
+        return
+    names = os.listdir(dest)
     if names and UNFINISHED not in names:
         raise FleetError(
             "{0} is not empty, and holds no backup of this module".format(path_text(dest)),
@@ -193,15 +225,16 @@ def read_marker(dest, kind):
     try:
         with open(path) as stream:
             content = native(json.load(stream))
-        found, files = content["kind"], sorted(content["files"].items())
+        marked_kind = content["kind"]
+        marked_files = sorted(content["files"].items())
     except (ValueError, KeyError, TypeError, AttributeError) as error:
         raise broken(path, "it cannot be understood ({0})".format(error))
-    if found != kind:
-        raise broken(dest, "it holds a backup of the kind {0}".format(found))
-    for name, known in files:
-        file = os.path.join(dest, os_path(name))
-        if digest(file) != known:
-            raise broken(file, "it has changed since the backup was verified")
+    if marked_kind != kind:
+        raise broken(dest, "it holds a backup of the kind {0}".format(marked_kind))
+    for name, marked_digest in marked_files:
+        file_path = os.path.join(dest, os_path(name))
+        if digest(file_path) != marked_digest:
+            raise broken(file_path, "it has changed since the backup was verified")
     return content
 
 
@@ -213,50 +246,66 @@ def digest(path):
     return {"bytes": os.path.getsize(path), "sha256": digest_of(path)}
 
 
-def broken(path, what):
+def broken(path, cause):
     # type: (str, str) -> FleetError
+    """Return the error for an invalid backup, or one of its files."""
     return FleetError(
-        "{0} is not a valid backup: {1}".format(path_text(path), what),
+        "{0} is not a valid backup: {1}".format(path_text(path), cause),
         "a complete and readable backup",
         "take and verify a new backup in another directory",
     )
 
 
+# Verification
+
+
 def verify(params, now):
     # type: (Dict[str, Any], float) -> Dict[str, Any]
-    """Read the whole backup. Return files (size and digest by name), shards (a count), and the ids of absent and empty shards."""
-    dest, kind = params["dest"], params["kind"]
-    names = sorted(name for name in _listed(dest) if name not in NOTES)
+    """Read the whole backup, and raise FleetError unless it is complete.
+
+    Return files (size and digest by name), shards (a count), and the ids of absent and of empty shards.
+    """
+    dest = params["dest"]
+    kind = params["kind"]
+    names = sorted(name for name in _listed(dest) if name not in OWN_FILES)
     for name in names:
         if name.endswith(".pending"):
             raise broken(os.path.join(dest, name), "influxd did not finish it")
     if kind == "portable":
-        metastore, archives = read_portable(dest, names)
+        contents = read_portable(dest, names)
     else:
-        metastore, archives = read_legacy(dest, names, kind == "legacy")
+        contents = read_legacy(dest, names, with_shards=kind == "legacy")
+
     expected = expected_shards(params["shards"], now)
-    check_known(dest, metastore, expected, params["databases"])
-    absent = check_complete(dest, set(archives), expected, params["data_dir"]) if kind != "metadata" else []
+    check_known(dest, contents.metastore, expected, params["databases"])
+    absent_ids = []  # type: List[int]
+    if kind != "metadata":
+        absent_ids = check_complete(dest, set(contents.file_counts), expected, params["data_dir"])
+    empty_ids = [shard_id for (_database, _policy, shard_id), count in contents.file_counts.items() if count == 0]
     return {
         "files": {path_text(name): digest(os.path.join(dest, name)) for name in names},
-        "shards": len(archives),
-        "absent": absent,
-        "empty": sorted(shard[2] for shard, members in archives.items() if not members),
+        "shards": len(contents.file_counts),
+        "absent": absent_ids,
+        "empty": sorted(empty_ids),
     }
 
 
 def expected_shards(shards, now):
-    # type: (List[Dict[str, Any]], float) -> Set[Tuple[str, str, int]]
-    """Return (database, policy, id) of the required shards. Expired shards are optional."""
-    moment = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(now))
+    # type: (List[Dict[str, Any]], float) -> Set[Shard]
+    """Return the shards that a backup must have. Those of _internal and expired ones are optional."""
+    # Times in this format compare like their texts.
+    now_text = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(now))
+    expected = set()
     try:
-        return {
-            (shard["database"], shard["policy"], int(shard["id"]))
-            for shard in shards
-            if shard["database"] != "_internal" and (shard.get("expiry") or "9") > moment
-        }
+        for shard in shards:
+            if shard["database"] == "_internal":
+                continue
+            if shard.get("expiry") and shard["expiry"] <= now_text:
+                continue
+            expected.add((shard["database"], shard["policy"], int(shard["id"])))
     except KeyError as error:
         raise FleetError("A shard has no {0}".format(error), "database, policy and id of each", "correct shards")
+    return expected
 
 
 def _listed(dest):
@@ -268,78 +317,97 @@ def _listed(dest):
 
 
 def check_known(dest, metastore, expected, databases):
-    # type: (str, Dict[str, Any], Set[Tuple[str, str, int]], List[str]) -> None
-    """Reject stale metadata, which reuses shard ids after a restore and mixes up databases (observed)."""
-    known = {database["name"] for database in metastore["databases"]}
-    for name in sorted(set(databases) | {shard[0] for shard in expected}):
-        if name not in known:
+    # type: (str, Dict[str, Any], Set[Shard], List[str]) -> None
+    """Fail unless the backup's metadata lists these databases and shards.
+
+    Stale metadata reuses shard ids after a restore, and mixes up databases (observed).
+    """
+    listed_databases = {database["name"] for database in metastore["databases"]}
+    expected_databases = set(databases).union(database for database, _policy, _shard_id in expected)
+    for name in sorted(expected_databases):
+        if name not in listed_databases:
             raise broken(dest, "its metadata does not list the database {0!r}".format(name))
-    for name, policy, number in sorted(expected - shards_of(metastore))[:1]:
-        raise broken(dest, "its metadata does not list shard {0} of {1!r}, policy {2!r}".format(number, name, policy))
+    unlisted_shards = expected - shards_of(metastore)
+    if unlisted_shards:
+        name, policy, shard_id = min(unlisted_shards)
+        raise broken(dest, "its metadata does not list shard {0} of {1!r}, policy {2!r}".format(shard_id, name, policy))
 
 
-def check_complete(dest, found, expected, data_dir):
-    # type: (str, Set[Tuple[str, str, int]], Set[Tuple[str, str, int]], Optional[str]) -> List[int]
-    """Require an archive for each shard, except precreated shards that have no directory yet (observed)."""
+def check_complete(dest, archived, expected, data_dir):
+    # type: (str, Set[Shard], Set[Shard], Optional[str]) -> List[int]
+    """Fail unless each expected shard has an archive, or is known not to be on disk. Return the ids of the latter."""
     if data_dir and not os.path.isdir(data_dir):
-        raise FleetError(
-            "There is no directory {0}".format(data_dir), "the server's data directory", "correct data_dir"
-        )
-    absent = sorted(expected - found)
-    for database, policy, number in absent:
-        if not data_dir or os.path.exists(os.path.join(data_dir, os_path(database), os_path(policy), str(number))):
-            raise broken(dest, "shard {0} of {1!r}, policy {2!r} is missing".format(number, database, policy))
-    return sorted(shard[2] for shard in absent)
+        problem = "There is no directory {0}".format(data_dir)
+        raise FleetError(problem, "the server's data directory", "correct data_dir")
+    absent_ids = []
+    for database, policy, shard_id in sorted(expected - archived):
+        # A precreated shard has no directory yet, and gets no archive (observed). Without data_dir, none is excused.
+        if not data_dir or os.path.exists(os.path.join(data_dir, os_path(database), os_path(policy), str(shard_id))):
+            raise broken(dest, "shard {0} of {1!r}, policy {2!r} is missing".format(shard_id, database, policy))
+        absent_ids.append(shard_id)
+    return sorted(absent_ids)
+
+
+# The two formats
 
 
 def read_legacy(dest, names, with_shards):
-    # type: (str, List[str], bool) -> Tuple[Dict[str, Any], Dict[Tuple[str, str, int], int]]
-    """Read the metastore and archives of a legacy backup. influxd restores the last meta.NN."""
-    metas = [name for name in names if re.match(r"^meta\.\d\d$", name)]
-    if not metas:
+    # type: (str, List[str], bool) -> Contents
+    """Read the metastore of a legacy backup, and if with_shards its archives. names: its files, sorted."""
+    meta_names = [name for name in names if re.match(r"^meta\.\d\d$", name)]
+    if not meta_names:
         raise broken(dest, "it has no meta.00")
-    metastore = [load(os.path.join(dest, name)) for name in metas][-1]
-    archives = {}
-    for name in names if with_shards else []:
-        found = SHARD_FILE.match(name)
-        if found:
+    # All must be readable. influxd restores the last one.
+    metastores = [load(os.path.join(dest, name)) for name in meta_names]
+    if not with_shards:
+        return Contents(metastores[-1], {})
+
+    file_counts = {}
+    for name in names:
+        match = SHARD_FILE.match(name)
+        if match:
             path = os.path.join(dest, name)
-            members, _size = read_tar(path, open)
-            archives[shard_of(path, path_text(found.group(1)), int(found.group(2)), members)] = len(members)
-    return metastore, archives
+            members = read_tar(path, open).members
+            shard = shard_of(path, path_text(match.group(1)), int(match.group(2)), members)
+            file_counts[shard] = len(members)
+    return Contents(metastores[-1], file_counts)
 
 
-def shard_of(path, prefix, number, members):
-    # type: (str, str, int, List[str]) -> Tuple[str, str, int]
-    """Identify an archive's shard. Names may contain dots, so use the paths inside, or the last dot if it is empty."""
-    if members:
-        database, policy, inside = (members[0].split("/") + ["", ""])[:3]
-        if (prefix, str(number)) != ("{0}.{1}".format(database, policy), inside):
-            raise broken(path, "it holds {0}".format(members[0]))
-        return database, policy, number
-    database, _dot, policy = prefix.rpartition(".")
-    return database, policy, number
+def shard_of(path, prefix, shard_id, members):
+    # type: (str, str, int, List[str]) -> Shard
+    """Return the shard of a legacy archive. prefix (DATABASE.POLICY) and shard_id are from the archive's name."""
+    # Names may contain dots, so only the paths inside tell the database from the policy. Otherwise the last dot does.
+    if not members:
+        database, _dot, policy = prefix.rpartition(".")
+        return database, policy, shard_id
+    first_member = members[0]  # DATABASE/POLICY/ID/FILE
+    database, _slash, below_database = first_member.partition("/")
+    policy, _slash, below_policy = below_database.partition("/")
+    member_id, _slash, _file_name = below_policy.partition("/")
+    if prefix != "{0}.{1}".format(database, policy) or member_id != str(shard_id):
+        raise broken(path, "it holds {0}".format(first_member))
+    return database, policy, shard_id
 
 
 def read_portable(dest, names):
-    # type: (str, List[str]) -> Tuple[Dict[str, Any], Dict[Tuple[str, str, int], int]]
+    # type: (str, List[str]) -> Contents
     """Read the metastore and archives that the manifest of a portable backup lists."""
-    return read_manifest(dest, names, lambda manifest: _portable(dest, manifest))
+    return read_manifest(dest, names, lambda manifest: _portable_contents(dest, manifest))
 
 
-def _portable(dest, manifest):
-    # type: (str, Dict[str, Any]) -> Tuple[Dict[str, Any], Dict[Tuple[str, str, int], int]]
+def _portable_contents(dest, manifest):
+    # type: (str, Dict[str, Any]) -> Contents
     metastore = unpack_meta(os.path.join(dest, os_path(manifest["meta"]["fileName"])), manifest["meta"]["size"])
-    archives = {}
+    file_counts = {}
     for entry in manifest["files"] or []:
         shard = (entry["database"], entry["policy"], entry["shardID"])
-        archives[shard] = read_archive(os.path.join(dest, os_path(entry["fileName"])), entry["size"])
-    return metastore, archives
+        file_counts[shard] = read_archive(os.path.join(dest, os_path(entry["fileName"])), entry["size"])
+    return Contents(metastore, file_counts)
 
 
 def read_manifest(dest, names, understand):
     # type: (str, List[str], Callable[[Dict[str, Any]], Any]) -> Any
-    """Find the only manifest and return understand(manifest)."""
+    """Find the only manifest and return understand(manifest). A key that it misses makes the manifest invalid."""
     manifests = [name for name in names if name.endswith(".manifest")]
     if len(manifests) != 1:
         raise broken(dest, "it has {0} manifests".format(len(manifests)))
@@ -353,90 +421,45 @@ def read_manifest(dest, names, understand):
 
 def unpack_meta(path, size):
     # type: (str, int) -> Dict[str, Any]
-    """Extract the metastore from field 1 of a .meta file (cmd/influxd/backup_util)."""
+    """Return the parsed metastore in a .meta file. size: the bytes that it must have."""
     if not os.path.isfile(path):
         raise broken(path, "it is missing")
     with open(path, "rb") as stream:
         content = stream.read()
     try:
-        metastore = [value for number, kind, value in fields(content) if (number, kind) == (1, BYTES)]
+        metastores = [value for number, kind, value in fields(content) if number == METASTORE_FIELD and kind == BYTES]
     except ValueError as error:
         raise broken(path, str(error))
-    if len(metastore) != 1 or len(metastore[0]) != size:
+    if len(metastores) != 1 or len(metastores[0]) != size:
         raise broken(path, "it does not hold {0} bytes of metadata, as the manifest says".format(size))
-    return parse_metastore(metastore[0], path_text(path))
+    return parse_metastore(metastores[0], path_text(path))
 
 
 def read_archive(path, size):
     # type: (str, int) -> int
-    """Check an archive's uncompressed size and return its number of files."""
+    """Check a compressed archive's uncompressed size, and return its number of files."""
     if not os.path.isfile(path):
         raise broken(path, "it is missing")
-    members, unpacked = read_tar(path, gzip.open)
-    if unpacked != size:
-        raise broken(path, "it unpacks to {0} bytes, the manifest says {1}".format(unpacked, size))
-    return len(members)
+    archive = read_tar(path, gzip.open)
+    if archive.size != size:
+        raise broken(path, "it unpacks to {0} bytes, the manifest says {1}".format(archive.size, size))
+    return len(archive.members)
 
 
 def read_tar(path, opener):
-    # type: (str, Callable[[str, str], Any]) -> Tuple[List[str], int]
-    """Return the names and size of a tar archive. Unlike tarfile, this detects truncation between two members."""
+    # type: (str, Callable[[str, str], Any]) -> Archive
+    """Read a tar archive to its end. Raises FleetError if it is empty, truncated or damaged."""
     if not os.path.getsize(path):
         raise broken(path, "it is empty. Backups omit b1 and bz1 shards; convert them with influx_tsm")
     try:
         stream = opener(path, "rb")
         try:
-            members = list(tar_members(stream))
-            while stream.read(CHUNK):
+            members = list(tar_archive.file_names(stream))
+            # gzip verifies its checksum only at the end of the stream.
+            while stream.read(READ_SIZE):
                 pass
-            return members, stream.tell()
+            return Archive(members, stream.tell())
         finally:
             stream.close()
     except (EnvironmentError, EOFError, ValueError, zlib.error, struct.error) as error:
         raise broken(path, "it cannot be read completely ({0})".format(error))
-
-
-def tar_members(stream):
-    # type: (BinaryIO) -> Iterator[str]
-    """List the member names, including long and non-ASCII ones from pax headers."""
-    long_name = None
-    while True:
-        header = _block(stream)
-        if not header.strip(b"\0"):
-            break
-        size, kind = _tar_size(header), header[156:157]
-        padded = -(-size // BLOCK) * BLOCK
-        if kind == b"x":
-            found = re.search(br"^\d+ path=([^\n]*)\n", stream.read(padded)[:size], re.MULTILINE)
-            long_name = found.group(1) if found else None
-            continue
-        if kind in (b"0", b"\0"):
-            yield to_native(long_name or _tar_name(header))
-        long_name = None
-        stream.seek(padded, 1)
-    if _block(stream).strip(b"\0"):
-        raise ValueError("no end-of-archive marker")
-
-
-def _tar_size(header):
-    # type: (bytes) -> int
-    total = sum(bytearray(header[:148] + b" " * 8 + header[156:]))
-    if total != int(header[148:156].strip(b"\0 ") or b"0", 8):
-        raise ValueError("a damaged header")
-    return int(header[124:136].strip(b"\0 ") or b"0", 8)
-
-
-def _block(stream):
-    # type: (BinaryIO) -> bytes
-    block = stream.read(BLOCK)
-    if len(block) != BLOCK:
-        raise ValueError("it is truncated")
-    return block
-
-
-def _tar_name(header):
-    # type: (bytes) -> bytes
-    name, prefix = header[:100].rstrip(b"\0"), b""
-    if header[257:263] == b"ustar\0":
-        prefix = header[345:500].rstrip(b"\0")
-    return prefix + b"/" + name if prefix else name

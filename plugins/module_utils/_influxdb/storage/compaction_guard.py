@@ -2,13 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Keep the start scripts of InfluxDB 1.11 and later from compacting the series files.
+"""Keeps the start scripts of InfluxDB 1.11 and later from compacting the series files.
 
-Both packaged scripts run "influx_inspect buildtsi -compact-series-file" before every start. Compaction forgets dropped series, so the
-server reuses their IDs while tsi1 indexes still list them under the old tags.
+Both packaged scripts run "influx_inspect buildtsi -compact-series-file" before every start. Compaction forgets dropped
+series, so the server reuses their IDs while tsi1 indexes still list them under the old tags.
 
-An edit to the scripts or the unit would be lost at the next package update, and overriding ExecStart would bypass a user's wrapper.
-So bash loads functions that skip this one command: through BASH_ENV under systemd, and through the defaults file otherwise.
+An edit to the scripts or the unit would be lost at the next package update, and overriding ExecStart would bypass a
+user's wrapper. So bash loads functions that skip this one command: through BASH_ENV under systemd, and through the
+defaults file otherwise. A script that another shell runs is not guarded.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -48,15 +49,19 @@ class CompactionGuard(object):
         # type: (str, str) -> None
         name = service[: -len(".service")] if service.endswith(".service") else service
         self.functions = "{0}/etc/default/{1}.dbfleet".format(root, name)
-        self._systemd = os.path.isdir(root + "/run/systemd/system")
-        loader = "{0}/etc/systemd/system/{1}.service.d/dbfleet-series.conf" if self._systemd else "{0}/etc/default/{1}"
-        self.loader = loader.format(root, name)
-        self._text = (DROP_IN if self._systemd else SOURCE_LINE).format(self.functions).encode("utf-8")
+        self._has_systemd = os.path.isdir(root + "/run/systemd/system")
+        if self._has_systemd:
+            self.loader = "{0}/etc/systemd/system/{1}.service.d/dbfleet-series.conf".format(root, name)
+            template = DROP_IN
+        else:
+            self.loader = "{0}/etc/default/{1}".format(root, name)
+            template = SOURCE_LINE
+        self._loading_text = template.format(self.functions).encode("utf-8")
 
     def is_loaded_by(self, path):
         # type: (str) -> bool
         """Return whether path, the loader or a copy of it, loads the functions."""
-        return self._text in _read(path)
+        return self._loading_text in _read(path)
 
     def install(self):
         # type: () -> bool
@@ -64,25 +69,29 @@ class CompactionGuard(object):
         changed = _write(self.functions, FUNCTIONS)
         if self.is_loaded_by(self.loader):
             return changed
-        text = _read(self.loader)
-        return _write(self.loader, text + (b"\n" if text and not text.endswith(b"\n") else b"") + self._text)
+        content = _read(self.loader)
+        if content and not content.endswith(b"\n"):
+            content += b"\n"
+        return _write(self.loader, content + self._loading_text)
 
     def remove(self):
         # type: () -> bool
         """Remove the guard; return whether anything changed."""
-        changed = self.is_loaded_by(self.loader) or os.path.exists(self.functions)
-        if self._systemd:
+        was_installed = self.is_loaded_by(self.loader) or os.path.exists(self.functions)
+        if self._has_systemd:
             files.remove_file(self.loader)
-            if changed and not list_dir(os.path.dirname(self.loader)) and os.path.isdir(os.path.dirname(self.loader)):
-                os.rmdir(os.path.dirname(self.loader))
+            drop_in_dir = os.path.dirname(self.loader)
+            if was_installed and not list_dir(drop_in_dir) and os.path.isdir(drop_in_dir):
+                os.rmdir(drop_in_dir)
         else:
-            _write(self.loader, _read(self.loader).replace(self._text, b""))
+            _write(self.loader, _read(self.loader).replace(self._loading_text, b""))
         files.remove_file(self.functions)
-        return changed
+        return was_installed
 
 
 def _read(path):
     # type: (str) -> bytes
+    """Return a file's content. A missing file counts as empty."""
     if not os.path.exists(path):
         return b""
     with open(path, "rb") as stream:
@@ -91,10 +100,13 @@ def _read(path):
 
 def _write(path, content):
     # type: (str, bytes) -> bool
-    """Replace a file atomically if its content differs, keeping its owner and mode. The service user can read a new file."""
+    """Replace a file atomically if its content differs, keeping its owner and mode. Return whether it differed."""
     if _read(path) == content:
         return False
     links.make_dirs(os.path.dirname(path), 0o755)
-    owner = files.ownership(path) if os.path.exists(path) else {"uid": -1, "gid": -1, "mode": 0o644}
+    if os.path.exists(path):
+        owner = files.ownership(path)
+    else:  # this process owns a new file, and the service's user can read it
+        owner = {"uid": -1, "gid": -1, "mode": 0o644}
     files.write_file(io.BytesIO(content), path, (owner["uid"], owner["gid"], owner["mode"]))
     return True

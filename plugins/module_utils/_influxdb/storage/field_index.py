@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Prepare a shard's field index for versions before 1.11, which do not read its change log fields.idxl.
+"""Prepares a shard's field index for versions before 1.11, which do not read its change log fields.idxl.
 
-Without fields.idx they rebuild it from every key, which takes long and fails if a field is stored in two types. So the log is applied
-to the index, as a newer server does when it stops cleanly (MeasurementFieldSet in tsdb/shard.go).
+Without fields.idx they rebuild it from every key, which takes long and fails if a field is stored in two types. So the
+log is applied to the index, as a newer server does when it stops cleanly (MeasurementFieldSet in tsdb/shard.go).
 """
 
 from __future__ import absolute_import, division, print_function
@@ -26,75 +26,109 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 LOG_SINCE = (1, 11)
-INDEX, LOG = "fields.idx", "fields.idxl"
+INDEX = "fields.idx"
+LOG = "fields.idxl"
 MAGIC = b"\0\6\1\3"
-LENGTH = struct.Struct("<Q")
+ENTRY_LENGTH = struct.Struct("<Q")
+
+# The protobuf field numbers (tsdb/internal/fieldsindex.proto)
+MEASUREMENTS = 1  # of the index
+NAME = 1  # of a measurement and of a field. In a change, that of the measurement.
+FIELD = 2  # of a measurement and of a change
+CHANGE_TYPE = 3
+
 DELETE_MEASUREMENT = 1
+"""A type of change. The other one adds a field."""
+LENGTH_DELIMITED = 2
+"""The protobuf wire type of bytes and messages."""
 
 
 def apply_log(shard, data_dir):
     # type: (str, str) -> bool
-    """Return whether the shard had a log. If either file is unreadable, both are moved aside. Safe to repeat."""
-    index, log = os.path.join(shard, INDEX), os.path.join(shard, LOG)
-    if not os.path.exists(log):
+    """Merge a shard's log into its index, and move the log aside. Return whether it had one. Safe to repeat.
+
+    If either file cannot be parsed, both are moved aside.
+    """
+    index_path = os.path.join(shard, INDEX)
+    log_path = os.path.join(shard, LOG)
+    if not os.path.exists(log_path):
         return False
     try:
-        measurements = _read_index(content_of(index) if os.path.exists(index) else MAGIC)
-        for change in _changes(content_of(log)):
-            if change.get(3) == DELETE_MEASUREMENT:
-                measurements.pop(change[1], None)
-            else:
-                measurements.setdefault(change[1], {}).setdefault(_message(change[2])[1], change[2])
-        _write(index, measurements, files.ownership(log))
+        measurements = _read_index(index_path)
+        for change in _changes(content_of(log_path)):
+            _apply_change(change, measurements)
+        _write_index(index_path, measurements, files.ownership(log_path))
     except (ValueError, LookupError, TypeError):
-        if os.path.exists(index):
-            move_aside(index, data_dir)
-    move_aside(log, data_dir)
+        if os.path.exists(index_path):
+            move_aside(index_path, data_dir)
+    move_aside(log_path, data_dir)
     return True
 
 
-def _message(content):
+def _apply_change(change, measurements):
+    # type: (Dict[int, Any], Dict[bytes, Dict[bytes, bytes]]) -> None
+    """Delete a measurement, or add a field. A field that exists keeps its type."""
+    if change.get(CHANGE_TYPE) == DELETE_MEASUREMENT:
+        measurements.pop(change[NAME], None)
+        return
+    known_fields = measurements.setdefault(change[NAME], {})
+    field = change[FIELD]
+    known_fields.setdefault(_decoded(field)[NAME], field)
+
+
+def _decoded(message):
     # type: (bytes) -> Dict[int, Any]
-    return {number: value for number, _kind, value in fields(content)}
+    """Return the last value of each protobuf field, by number."""
+    return {number: value for number, _kind, value in fields(message)}
 
 
-def _read_index(content):
-    # type: (bytes) -> Dict[bytes, Dict[bytes, bytes]]
-    """Return the encoded fields by measurement and name."""
+def _read_index(path):
+    # type: (str) -> Dict[bytes, Dict[bytes, bytes]]
+    """Return the encoded fields by measurement and name. A missing index has none."""
+    if not os.path.exists(path):
+        return {}
+    content = content_of(path)
     if not content.startswith(MAGIC):
         raise ValueError("it is not a field index")
-    return {
-        _message(measurement)[1]: {
-            _message(field)[1]: field for number, _kind, field in fields(measurement) if number == 2
-        }
-        for _number, _kind, measurement in fields(content[len(MAGIC) :])
-    }
+    measurements = {}
+    for _number, _kind, measurement in fields(content[len(MAGIC) :]):
+        encoded_fields = [value for number, _wire_type, value in fields(measurement) if number == FIELD]
+        measurements[_decoded(measurement)[NAME]] = {_decoded(field)[NAME]: field for field in encoded_fields}
+    return measurements
 
 
 def _changes(content):
     # type: (bytes) -> Iterator[Dict[int, Any]]
-    """Like the server, ignore an incomplete last entry."""
-    at = 0
-    while at + LENGTH.size <= len(content):
-        start = at + LENGTH.size
-        at = start + LENGTH.unpack_from(content, at)[0]
-        for _number, _kind, change in fields(content[start:at] if at <= len(content) else b""):
-            yield _message(change)
+    """Yield the decoded changes of a log. Each of its entries is a length, and a list of changes."""
+    position = 0
+    while position + ENTRY_LENGTH.size <= len(content):
+        (length,) = ENTRY_LENGTH.unpack_from(content, position)
+        start = position + ENTRY_LENGTH.size
+        end = start + length
+        if end > len(content):  # like the server, ignore an incomplete last entry
+            return
+        for _number, _kind, change in fields(content[start:end]):
+            yield _decoded(change)
+        position = end
 
 
-def _write(path, measurements, owner):
+def _write_index(path, measurements, owner):
     # type: (str, Dict[bytes, Dict[bytes, bytes]], Dict[str, Any]) -> None
-    content = MAGIC + b"".join(
-        _encoded(1, _encoded(1, name) + b"".join(_encoded(2, own[field]) for field in sorted(own)))
-        for name, own in sorted(measurements.items())
-    )
-    files.write_file(io.BytesIO(content), path, (owner["uid"], owner["gid"], owner["mode"]))
+    parts = [MAGIC]
+    for name, known_fields in sorted(measurements.items()):
+        encoded_fields = [_encoded(FIELD, known_fields[field_name]) for field_name in sorted(known_fields)]
+        parts.append(_encoded(MEASUREMENTS, _encoded(NAME, name) + b"".join(encoded_fields)))
+    files.write_file(io.BytesIO(b"".join(parts)), path, (owner["uid"], owner["gid"], owner["mode"]))
 
 
 def _encoded(number, value):
     # type: (int, bytes) -> bytes
-    header, length = bytearray([number << 3 | 2]), len(value)
+    """Encode a protobuf field that holds bytes. Raises TypeError for a number, which a damaged file can have there."""
+    header = bytearray([number << 3 | LENGTH_DELIMITED])
+    # The length is a varint: seven bits a byte, the lowest first. The eighth bit says that more follow.
+    length = len(value)
     while length > 127:
         header.append(length & 127 | 128)
         length >>= 7
-    return bytes(header + bytearray([length])) + value
+    header.append(length)
+    return bytes(header) + value

@@ -2,11 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Give the old version indexes that it can read after a rollback, without changing their type.
+"""Gives the old version indexes that it can read after a rollback, of the same type where that is possible.
 
-From 1.5, a shard with an index directory is a tsi1 shard, and a shard without fields.idx has all keys of its TSM files and WAL added to
-its index at startup (NewIndex and LoadMetadataIndex in tsdb). So the old server rebuilds an emptied index itself, and writes fields.idx
-when it is done. 1.4 needs its influx_inspect for that, and 1.3 cannot do it at all.
+A database's indexes are reset if the new version has compacted its series file, or writes another tsi1 format.
+The replaced files are moved aside. TSM and WAL files are never touched, and every step can be repeated after a kill.
+
+From 1.5, a shard with an index directory is a tsi1 shard, and a shard without fields.idx has all keys of its TSM files
+and WAL added to its index at startup (NewIndex and LoadMetadataIndex in tsdb). So the old server rebuilds an emptied
+index itself, and writes fields.idx when it is done. 1.4 needs its influx_inspect for that, and 1.3 cannot do it at all.
+Where tsi1 cannot be rebuilt, the database gets inmem.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -41,67 +45,75 @@ def tsi_format_changes(old, new):
 
 
 class Reindex(object):
-    """The indexes of one stopped server. params: the storage option of node_swap. Safe to repeat after an interruption."""
+    """The indexes of one stopped server. params: the storage option of node_swap. old: the version that will start."""
 
     def __init__(self, params, old, new, run_command):
         # type: (Dict[str, Any], Tuple[int, ...], Tuple[int, ...], Callable[..., Any]) -> None
         self.data = os_path(params["data_dir"])
         self.wal = os_path(params["wal_dir"])
-        self.configured = params["index_version"]
+        self.configured_type = params["index_version"]
         self.old = old
         self.new = new
         self.run_command = run_command
 
     def run(self, note):
         # type: (Callable[[str], None]) -> bool
-        """Reset the index of every database that needs it; return whether any did."""
-        results = {}  # type: Dict[str, List[str]]
+        """Reset or convert the indexes of every database that needs it; return whether any did."""
+        databases_by_outcome = {}  # type: Dict[str, List[str]]
         for database in _directories(self.data):
-            result = self._database(database)
-            if result:
-                results.setdefault(result, []).append(path_text(os.path.basename(database)))
-        for result, names in sorted(results.items()):
-            note(
-                "{0}: {1}; the replaced files are in {2}.dbfleet-aside".format(
-                    ", ".join(names), result, path_text(self.data).rstrip("/")
-                )
-            )
-        return bool(results)
+            outcome = self._reindex_database(database)
+            if outcome:
+                databases_by_outcome.setdefault(outcome, []).append(path_text(os.path.basename(database)))
+        for outcome, names in sorted(databases_by_outcome.items()):
+            message = "{0}: {1}; the replaced files are in {2}.dbfleet-aside"
+            note(message.format(", ".join(names), outcome, path_text(self.data).rstrip("/")))
+        return bool(databases_by_outcome)
 
-    def _database(self, database):
+    def _reindex_database(self, database):
         # type: (str) -> str
-        """Reset one database if necessary, and describe the result."""
+        """Make one database's indexes readable. Return what was done, or "" if nothing was needed."""
         shards = _shards(database)
-        on_disk = [os.path.isdir(os.path.join(shard, INDEX)) for shard in shards]
-        compacted = self.new >= COMPACTS_SINCE and is_compacted(database)
-        if not compacted and not (any(on_disk) and tsi_format_changes(self.old, self.new)):
-            return self._apply_field_logs(shards)
-        self._apply_field_logs(shards)
-        tsi1 = any(on_disk) and (all(on_disk) or self.configured == "tsi1")
-        result = self._to_tsi1(shards) if tsi1 else self._to_inmem(shards)
-        if not compacted:
-            return result
+        tsi1_shards = [shard for shard in shards if os.path.isdir(os.path.join(shard, INDEX))]
+        has_compacted_series = self.new >= COMPACTS_SINCE and is_compacted(database)
+        has_newer_format = bool(tsi1_shards) and tsi_format_changes(self.old, self.new)
+
+        had_field_logs = self._apply_field_logs(shards)
+        if not has_compacted_series and not has_newer_format:
+            return "field index converted" if had_field_logs else ""
+
+        if not tsi1_shards:
+            outcome = self._to_inmem(shards)
+        elif tsi1_shards == shards or self.configured_type == "tsi1":
+            outcome = self._to_tsi1(shards)
+        else:  # shards of both types, on a server that is configured for inmem
+            outcome = self._to_inmem(shards)
+        if not has_compacted_series:
+            return outcome
         # Last, because the series file is what tells a resumed rollback that the indexes are unreliable.
         move_aside(os.path.join(database, SERIES), self.data)
-        return "compacted series file replaced, " + result
+        return "compacted series file replaced, " + outcome
 
     def _apply_field_logs(self, shards):
-        # type: (List[str]) -> str
-        applied = [
-            shard
-            for shard in shards
-            if self.old < field_index.LOG_SINCE <= self.new and field_index.apply_log(shard, self.data)
-        ]
-        return "field index converted" if applied else ""
+        # type: (List[str]) -> bool
+        """Apply the change logs of the field indexes if only the new version reads them. Return whether any existed."""
+        if not self.old < field_index.LOG_SINCE <= self.new:
+            return False
+        had_log = False
+        for shard in shards:
+            if field_index.apply_log(shard, self.data):
+                had_log = True
+        return had_log
 
     def _to_inmem(self, shards):
         # type: (List[str]) -> str
+        """Remove the tsi1 indexes, and return the outcome."""
         for shard in shards:
             remove_index(shard, self.data)
         return "index rebuilt as inmem"
 
     def _to_tsi1(self, shards):
         # type: (List[str]) -> str
+        """Have the tsi1 indexes rebuilt, or else fall back to inmem for all shards. Return the outcome."""
         if self.old < INMEM2TSI_SINCE:
             return self._to_inmem(shards) + " (this version cannot build tsi1 from existing data)"
         for shard in shards:
@@ -115,26 +127,30 @@ class Reindex(object):
 
     def _inmem2tsi(self, shard):
         # type: (str) -> str
-        """Build the index with the tool of 1.4; return its error, if any."""
+        """Build the index with the tool of 1.4. Return its error, or ""."""
         remove_index(shard, self.data)
-        wal = os.path.join(self.wal, os.path.relpath(shard, self.data))
-        # The tool requires an existing WAL directory, and reads only the *.wal files in it.
-        result = self.run_command(
-            ["influx_inspect", "inmem2tsi", "-datadir", shard, "-waldir", wal if os.path.isdir(wal) else shard]
-        )
+        wal_dir = os.path.join(self.wal, os.path.relpath(shard, self.data))
+        if not os.path.isdir(wal_dir):
+            # The tool requires an existing WAL directory, and reads only the *.wal files in it.
+            wal_dir = shard
+        result = self.run_command(["influx_inspect", "inmem2tsi", "-datadir", shard, "-waldir", wal_dir])
         files.remove_entry(os.path.join(shard, ".index"))
         _own_index(shard)
-        return failure_text(result) if result.rc != 0 or not os.path.isdir(os.path.join(shard, INDEX)) else ""
+        if result.rc == 0 and os.path.isdir(os.path.join(shard, INDEX)):
+            return ""
+        return failure_text(result)
 
 
 def remove_index(shard, data_dir):
     # type: (str, str) -> None
+    """Move a shard's tsi1 index aside, if it has one."""
     if os.path.lexists(os.path.join(shard, INDEX)):
         move_aside(os.path.join(shard, INDEX), data_dir)
 
 
 def remove_field_index(shard, data_dir):
     # type: (str, str) -> None
+    """Move aside fields.idx, and the files whose names begin like it, such as its change log."""
     for name in list_dir(shard):
         if name.startswith(field_index.INDEX):
             move_aside(os.path.join(shard, name), data_dir)
@@ -142,7 +158,8 @@ def remove_field_index(shard, data_dir):
 
 def empty_index(shard, data_dir):
     # type: (str, str) -> None
-    """The field index goes first: next to it, an empty index would hide the shard's data. The directory stays, as it sets the type."""
+    """Give a shard an empty tsi1 index, which the server fills. The directory stays, because it sets the type."""
+    # The field index goes first: next to it, an empty index would hide the shard's data.
     remove_field_index(shard, data_dir)
     index = os.path.join(shard, INDEX)
     for name in list_dir(index):
@@ -153,15 +170,21 @@ def empty_index(shard, data_dir):
 
 def _own_index(shard):
     # type: (str) -> None
+    """Give the index the owner and mode of its shard."""
     files.restore_owner(dict(files.ownership(shard), path=os.path.join(shard, INDEX), below=True))
 
 
 def _directories(parent):
     # type: (str) -> List[str]
-    return [path for path in (os.path.join(parent, name) for name in list_dir(parent)) if os.path.isdir(path)]
+    paths = [os.path.join(parent, name) for name in list_dir(parent)]
+    return [path for path in paths if os.path.isdir(path)]
 
 
 def _shards(database):
     # type: (str) -> List[str]
-    policies = [path for path in _directories(database) if os.path.basename(path) != SERIES]
-    return [path for policy in policies for path in _directories(policy) if os.path.basename(path).isdigit()]
+    """Return the directories of a database's shards."""
+    shards = []
+    for policy in _directories(database):
+        if os.path.basename(policy) != SERIES:
+            shards += [path for path in _directories(policy) if os.path.basename(path).isdigit()]
+    return shards

@@ -4,9 +4,13 @@
 
 """Converts the b1 and bz1 shards of a stopped server to tsm1 with influx_tsm, reversibly.
 
-influx_tsm writes ID.tsm, removes the file ID and renames ID.tsm to ID. It never modifies the file, so a hard link preserves it.
-The links (or copies) are in DATA.dbfleet-b1/DATABASE/POLICY/ID, beside the data directory to stay on its file system.
-DATA.dbfleet-b1/converted.json lists the verified conversions and their contents.
+influx_tsm writes ID.tsm, removes the file ID and renames ID.tsm to ID. It never modifies the file, so a hard link
+preserves it. The links (or copies) are in DATA.dbfleet-b1/DATABASE/POLICY/ID, beside the data directory to stay on its
+file system. DATA.dbfleet-b1/converted.json lists the verified conversions and their contents.
+
+A conversion that fails or is killed is undone, at the latest by the next call. A rollback restores the original file of
+each shard, except of one that has had writes or deletes since: that stays tsm1. "Verified" means that the summary of
+influx_tsm accounts for every point, and that each shard is a directory now. No value is compared here.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -42,7 +46,12 @@ SUMMARY = re.compile(
 STORED = (".tsm", ".tombstone")
 """Suffixes of the files that hold a tsm1 shard's writes and deletes. The others can be rebuilt."""
 
-SPARE = 16 * 1024 * 1024
+MEBIBYTE = 1024 * 1024
+SPARE = 16 * MEBIBYTE
+KILL_ATTEMPTS = 100
+KILL_PAUSE = 0.1
+COPY_ATTEMPTS = 5
+COPY_PAUSE = 0.5
 REMEDY = (
     "use the influx_tsm of 0.10 or of 0.12 to 1.8.6 (influxdb_tsm_program in the role influxdb); that of 0.11 is broken"
 )
@@ -60,7 +69,7 @@ class Conversion(object):
         self.wal = links.resolve(os_path(params["wal_dir"]))
         self.program = params["program"]
         self.kept = self.data + KEPT
-        self._note = os.path.join(self.kept, "converted.json")
+        self._record_path = os.path.join(self.kept, "converted.json")
         self._run_command = run_command
 
     # Inspection
@@ -68,8 +77,8 @@ class Conversion(object):
     def due(self):
         # type: () -> List[str]
         """Return the unconverted shards, sorted by id."""
-        found = [shard_path for shard_path in shard_paths(self.data) if _is_shard_file(self._path(shard_path))]
-        return sorted(found, key=lambda shard_path: int(os.path.basename(shard_path)))
+        unconverted = [shard_path for shard_path in shard_paths(self.data) if _is_shard_file(self._path(shard_path))]
+        return sorted(unconverted, key=lambda shard_path: int(os.path.basename(shard_path)))
 
     def leftovers(self):
         # type: () -> List[str]
@@ -83,7 +92,7 @@ class Conversion(object):
     def undoable(self):
         # type: () -> List[str]
         """Return the converted shards that have had no writes or deletes since."""
-        return [shard_path for shard_path in self._kept_shards() if not self._is_in_use(shard_path)]
+        return [shard_path for shard_path in self._kept_shards() if not self._has_changed(shard_path)]
 
     def kept_any(self):
         # type: () -> bool
@@ -99,7 +108,8 @@ class Conversion(object):
         # type: () -> List[int]
         """Return the influx_tsm processes that use the data directory."""
         name = os.path.basename(self.program or "influx_tsm")
-        return [one["pid"] for one in procfs.find(name) if os.path.realpath(one["args"][-1]) == self.data]
+        # The data directory is the last argument.
+        return [process["pid"] for process in procfs.find(name) if os.path.realpath(process["args"][-1]) == self.data]
 
     def _path(self, shard_path):
         # type: (str) -> str
@@ -111,24 +121,34 @@ class Conversion(object):
 
     def _verified(self):
         # type: () -> Dict[str, Any]
-        found = read_json(self._note).get("shards", {})  # type: Dict[str, Any]
-        return {os_path(shard_path): content for shard_path, content in found.items()}
+        """Return for each verified shard what _content() returned right after its conversion."""
+        recorded = read_json(self._record_path).get("shards", {})  # type: Dict[str, Any]
+        return {os_path(shard_path): content for shard_path, content in recorded.items()}
 
-    def _is_in_use(self, shard_path):
+    def _record_verified(self, contents):
+        # type: (Dict[str, Any]) -> None
+        recorded = {path_text(shard_path): content for shard_path, content in contents.items()}
+        write_json(self._record_path, {"shards": recorded}, durable=True)
+
+    def _has_changed(self, shard_path):
         # type: (str) -> bool
+        """Return whether a shard's files have changed since its conversion was verified."""
         verified = self._verified()
-        return (
-            shard_path in verified
-            and os.path.isdir(self._path(shard_path))
-            and self._content(shard_path) != verified[shard_path]
-        )
+        if shard_path not in verified or not os.path.isdir(self._path(shard_path)):
+            return False
+        return self._content(shard_path) != verified[shard_path]
+
+    def _wal_files(self, shard_path):
+        # type: (str) -> List[str]
+        """Return the files of a shard's WAL that are not empty."""
+        return [path for path in files_below(os.path.join(self.wal, shard_path)) if os.path.getsize(path)]
 
     def _content(self, shard_path):
         # type: (str) -> List[List[Any]]
         """Return the names, sizes and times of a tsm1 shard's files, including its WAL."""
         stored = [path for path in files_below(self._path(shard_path)) if path.endswith(STORED)]
-        logged = [path for path in files_below(os.path.join(self.wal, shard_path)) if os.path.getsize(path)]
-        return sorted([path_text(path), os.path.getsize(path), int(os.path.getmtime(path))] for path in stored + logged)
+        paths = stored + self._wal_files(shard_path)
+        return sorted([path_text(path), os.path.getsize(path), int(os.path.getmtime(path))] for path in paths)
 
     # Conversion
 
@@ -138,6 +158,7 @@ class Conversion(object):
         due = self.due()
         if not due:
             return
+        # The process of an interrupted conversion is no obstacle, because undo() kills it.
         if self.running() and not self.is_unverified():
             raise FleetError(
                 "influx_tsm is running on {0}: process {1}".format(path_text(self.data), self.running()[0]),
@@ -152,39 +173,47 @@ class Conversion(object):
             free = free_space(directory)["free"]
             if free < needed + SPARE:
                 raise FleetError(
-                    "{0} has {1} MiB free".format(path_text(directory), free >> 20),
-                    "{0} MiB for the converted shards, beside the original files".format((needed + SPARE) >> 20),
+                    "{0} has {1} MiB free".format(path_text(directory), free // MEBIBYTE),
+                    "{0} MiB for the converted shards, beside the original files".format((needed + SPARE) // MEBIBYTE),
                     "free disk space there",
                 )
 
     def _space_needed(self, due):
         # type: (List[str]) -> Dict[str, int]
-        """Return the bytes needed per file system. A converted shard is smaller than its original, which is linked if possible."""
-        beside = os.path.dirname(self.kept)
-        disks = {}  # type: Dict[int, str]
-        needs = {}  # type: Dict[str, int]
+        """Return the bytes needed on each file system, by one of its directories."""
+        kept_parent = os.path.dirname(self.kept)
+        kept_device = os.stat(kept_parent).st_dev
+        directory_by_device = {}  # type: Dict[int, str]
+        needed = {}  # type: Dict[str, int]
+
+        def add(size, device, directory):
+            # type: (int, int, str) -> None
+            first_directory = directory_by_device.setdefault(device, directory)
+            needed[first_directory] = needed.get(first_directory, 0) + size
+
         for shard_path in due:
             path = self._path(shard_path)
-            found = os.stat(path)
-            present = disks.setdefault(found.st_dev, os.path.dirname(path))
-            needs[present] = needs.get(present, 0) + found.st_size
-            if found.st_dev != os.stat(beside).st_dev:
-                here = disks.setdefault(os.stat(beside).st_dev, beside)
-                needs[here] = needs.get(here, 0) + found.st_size
-        return needs
+            original = os.stat(path)
+            # A converted shard is smaller than its original.
+            add(original.st_size, original.st_dev, os.path.dirname(path))
+            if original.st_dev != kept_device:  # the original cannot be linked, so it is copied
+                add(original.st_size, kept_device, kept_parent)
+        return needed
 
     def convert(self):
         # type: () -> Dict[str, Any]
         """Convert the shards. Return shards, points, filtered, bytes and notes, or {} if there is nothing to do.
 
-        On a FleetError all shards are unchanged. The reason shards-unflushed means that a WAL has points, which influx_tsm would
-        miss.
+        On a FleetError all shards are unchanged. The reason shards-unflushed means that a WAL has points, which
+        influx_tsm would miss.
         """
         self.undo(only_unverified=True)
         notes = self._handle_leftovers()
         due = self.due()
+        if not due and not notes:
+            return {}
         if not due:
-            return {"shards": [], "points": 0, "filtered": 0, "bytes": 0, "notes": notes} if notes else {}
+            return {"shards": [], "points": 0, "filtered": 0, "bytes": 0, "notes": notes}
         self.refuse()
         self._refuse_unflushed(due)
         try:
@@ -195,29 +224,25 @@ class Conversion(object):
 
     def _handle_leftovers(self):
         # type: () -> List[str]
-        """Adopt or move aside the leftovers of an interrupted conversion. ID.tsm is complete if the original file is gone."""
+        """Adopt or move aside the leftovers of an interrupted conversion, and return a note for each."""
         notes = []
         for shard_path in self.leftovers():
-            directory, shard = self._path(shard_path), self._path(shard_path)[: -len(TEMPORARY)]
-            if os.path.lexists(shard):
-                moved = move_aside(directory, self.data)
-                notes.append(
-                    "{0}, left by an interrupted conversion, was moved to {1}".format(path_text(directory), moved)
-                )
-            else:
-                like = os.stat(os.path.dirname(directory))
-                links.chown_tree(directory, like.st_uid, like.st_gid)
-                os.rename(directory, shard)
-                notes.append("the interrupted conversion of {0} was finished".format(path_text(shard)))
+            leftover = self._path(shard_path)
+            original = leftover[: -len(TEMPORARY)]
+            if os.path.lexists(original):
+                moved = move_aside(leftover, self.data)
+                message = "{0}, left by an interrupted conversion, was moved to {1}"
+                notes.append(message.format(path_text(leftover), moved))
+            else:  # influx_tsm removes the original only when ID.tsm is complete
+                parent = os.stat(os.path.dirname(leftover))
+                links.chown_tree(leftover, parent.st_uid, parent.st_gid)
+                os.rename(leftover, original)
+                notes.append("the interrupted conversion of {0} was finished".format(path_text(original)))
         return notes
 
     def _refuse_unflushed(self, due):
         # type: (List[str]) -> None
-        unflushed = [
-            shard_path
-            for shard_path in due
-            if any(os.path.getsize(path) for path in files_below(os.path.join(self.wal, shard_path)))
-        ]
+        unflushed = [shard_path for shard_path in due if self._wal_files(shard_path)]
         if unflushed:
             raise FleetError(
                 "Points of {0} of the shards are only in the WAL, including {1}".format(
@@ -230,25 +255,25 @@ class Conversion(object):
 
     def _perform(self, due):
         # type: (List[str]) -> Dict[str, Any]
-        before = [os.stat(self._path(shard_path)) for shard_path in due]
+        """Keep the originals, convert, verify and record that. Return points, filtered, shards and bytes."""
+        originals = [os.stat(self._path(shard_path)) for shard_path in due]
         for shard_path in due:
             self._keep(shard_path)
         reported = convert_all(self.program, self.data, len(due), self._run_command)
-        for shard_path, was in zip(due, before):
-            self._verify(shard_path, was)
-        shards = dict(self._verified())
-        shards.update((shard_path, self._content(shard_path)) for shard_path in due)
-        write_json(
-            self._note,
-            {"shards": {path_text(shard_path): content for shard_path, content in shards.items()}},
-            durable=True,
-        )
-        return dict(
-            reported, shards=[path_text(shard_path) for shard_path in due], bytes=sum(was.st_size for was in before)
-        )
+        for shard_path, original in zip(due, originals):
+            self._verify(shard_path, original)
+
+        contents = self._verified()
+        for shard_path in due:
+            contents[shard_path] = self._content(shard_path)
+        self._record_verified(contents)
+
+        original_bytes = sum(original.st_size for original in originals)
+        return dict(reported, shards=[path_text(shard_path) for shard_path in due], bytes=original_bytes)
 
     def _keep(self, shard_path):
         # type: (str) -> None
+        """Link or copy a shard's original file into the directory of kept files."""
         kept = os.path.join(self.kept, shard_path)
         make_dir(self.kept)
         make_dir(os.path.dirname(kept))
@@ -260,51 +285,56 @@ class Conversion(object):
             )
         link(self._path(shard_path), kept)
 
-    def _verify(self, shard_path, was):
+    def _verify(self, shard_path, original):
         # type: (str, os.stat_result) -> None
-        path, kept = self._path(shard_path), os.stat(os.path.join(self.kept, shard_path))
+        """Check that a shard is converted and its kept file unchanged. Then give it the original's owner, and sync."""
+        path = self._path(shard_path)
+        kept = os.stat(os.path.join(self.kept, shard_path))
         if not os.path.isdir(path) or os.path.lexists(path + TEMPORARY):
             raise FleetError("{0} was not converted".format(path_text(path)), "a directory in place of the file")
-        if (kept.st_size, int(kept.st_mtime)) != (was.st_size, int(was.st_mtime)):
+        if kept.st_size != original.st_size or int(kept.st_mtime) != int(original.st_mtime):
             raise FleetError(
                 "The original file of {0} was changed by its conversion".format(path_text(path)),
                 "that influx_tsm only reads it",
             )
-        links.chown_tree(path, was.st_uid, was.st_gid)  # influx_tsm creates it as root
+        links.chown_tree(path, original.st_uid, original.st_gid)  # influx_tsm creates it as root
         tools.sync_tree(path)
 
     # Rollback
 
     def undo(self, only_unverified=False):
         # type: (bool) -> List[str]
-        """Restore the original files. Return the shards that stay tsm1 because they changed since; 0.10 reads those too."""
+        """Restore the original files. Return the shards that stay tsm1 because they have changed; 0.10 reads those too.
+
+        only_unverified: undo just an interrupted conversion, and return [].
+        """
         if self.is_unverified():
             self._kill_orphans()
         verified = self._verified()
-        back = [shard_path for shard_path in self.undoable() if not (only_unverified and shard_path in verified)]
-        for shard_path in back:
+        for shard_path in self.undoable():
+            if only_unverified and shard_path in verified:
+                continue
             self._restore(shard_path)
-        kept = self._kept_shards()
-        left = {shard_path: content for shard_path, content in verified.items() if shard_path in kept}
-        if not kept:
+
+        still_kept = self._kept_shards()
+        still_converted = {shard_path: content for shard_path, content in verified.items() if shard_path in still_kept}
+        if not still_kept:
             tools.remove_entry(self.kept)
-        elif left != verified:
-            write_json(
-                self._note,
-                {"shards": {path_text(shard_path): content for shard_path, content in left.items()}},
-                durable=True,
-            )
-        return [] if only_unverified else sorted(left)
+        elif still_converted != verified:
+            self._record_verified(still_converted)
+        if only_unverified:
+            return []
+        return sorted(still_converted)
 
     def _kill_orphans(self):
         # type: () -> None
         """Kill an influx_tsm that outlived an interrupted run of this module."""
-        for _attempt in range(100):
+        for _attempt in range(KILL_ATTEMPTS):
             if not self.running():
                 return
             for pid in self.running():
                 os.kill(pid, signal.SIGKILL)
-            time.sleep(0.1)
+            time.sleep(KILL_PAUSE)
         raise FleetError(
             "influx_tsm does not exit: process {0}".format(self.running()[:1]), "that SIGKILL ends it", "check the disk"
         )
@@ -312,7 +342,8 @@ class Conversion(object):
     def _restore(self, shard_path):
         # type: (str) -> None
         """Restore one shard. This is resumable, because the kept file is removed last."""
-        path, kept = self._path(shard_path), os.path.join(self.kept, shard_path)
+        path = self._path(shard_path)
+        kept = os.path.join(self.kept, shard_path)
         if not is_same_file(path, kept):
             tools.remove_entry(path + TEMPORARY)
             if os.path.lexists(path):
@@ -330,40 +361,45 @@ def rehearse(params, run_command, sleep):
 
     params are those of Conversion, plus scratch, a temporary directory.
     """
-    work = Conversion(params, run_command)
-    work.refuse()
-    scratch = os.path.join(params["scratch"], "data")
+    conversion = Conversion(params, run_command)
+    conversion.refuse()
+    scratch_data = os.path.join(params["scratch"], "data")
     tools.remove_entry(params["scratch"])
-    tried = {}  # type: Dict[str, str]
-    size = 0
+    copied_by_format = {}  # type: Dict[str, str]
+    copied_bytes = 0
+    points = 0
     try:
-        for shard_path in sorted(
-            work.due(), key=lambda shard_path: os.path.getsize(os.path.join(work.data, shard_path))
-        ):
-            path = os.path.join(work.data, shard_path)
-            kind = file_format(path)
-            if kind not in tried and copy_if_stable(path, os.path.join(scratch, shard_path), sleep):
-                tried[kind] = shard_path
-                size += os.path.getsize(path)
-        if work.due() and not tried:
+        smallest_first = conversion.due()
+        smallest_first.sort(key=lambda shard_path: os.path.getsize(os.path.join(conversion.data, shard_path)))
+        for shard_path in smallest_first:
+            path = os.path.join(conversion.data, shard_path)
+            shard_format = file_format(path)
+            if shard_format in copied_by_format:
+                continue
+            if copy_if_stable(path, os.path.join(scratch_data, shard_path), sleep):
+                copied_by_format[shard_format] = shard_path
+                copied_bytes += os.path.getsize(path)
+        if conversion.due() and not copied_by_format:
             raise FleetError(
                 "Every shard was changed while it was copied, so that no conversion could be rehearsed",
                 "a shard that is not written to",
                 "stop the writes",
             )
-        points = convert_all(work.program, scratch, len(tried), run_command)["points"] if tried else 0
+        if copied_by_format:
+            points = convert_all(conversion.program, scratch_data, len(copied_by_format), run_command)["points"]
     finally:
         tools.remove_entry(params["scratch"])
-    return {"shards": sorted(path_text(shard_path) for shard_path in tried.values()), "points": points, "bytes": size}
+    copied = sorted(path_text(shard_path) for shard_path in copied_by_format.values())
+    return {"shards": copied, "points": points, "bytes": copied_bytes}
 
 
 def copy_if_stable(path, target, sleep):
     # type: (str, str, Callable[[float], None]) -> bool
     """Copy a file that the server may be writing to. Return False if it changed during every attempt."""
     make_dir(os.path.dirname(target))
-    for attempt in range(5):
-        if attempt:
-            sleep(0.5)
+    for attempt in range(COPY_ATTEMPTS):
+        if attempt > 0:
+            sleep(COPY_PAUSE)
         before = os.stat(path)
         tools.remove_file(target)
         tools.copy_entry(path, target)
@@ -374,74 +410,77 @@ def copy_if_stable(path, target, sleep):
     return False
 
 
-def convert_all(program, data, number, run_command):
+def convert_all(program, data_dir, shard_count, run_command):
     # type: (str, str, int, Callable[..., Any]) -> Dict[str, int]
-    """Run influx_tsm on a data directory, and check in its summary that every point was written.
+    """Run influx_tsm on a data directory. Return the points that it wrote, and those it filtered as NaN or infinite.
 
-    Its own backup would copy whole databases, so it is disabled. 0.10 always prompts, so stdin confirms.
+    Raises FleetError unless its summary accounts for every shard and every point.
     """
     with execution.runnable(program) as command:
-        result = run_command([command, "-nobackup", data], data="y\n")
+        # Its own backup would copy whole databases. 0.10 always prompts, so stdin confirms.
+        result = run_command([command, "-nobackup", data_dir], data="y\n")
     if result.rc:
         raise FleetError(
             "{0} failed (exit code {1}): {2}".format(program, result.rc, failure_text(result)),
-            plural(number, "converted shard"),
+            plural(shard_count, "converted shard"),
             REMEDY,
         )
-    reported = {name: int(count) for name, count in SUMMARY.findall(result.out)}
+    summary = {name: int(count) for name, count in SUMMARY.findall(result.out)}
     try:
-        filtered = reported["NaN filtered"] + reported["Inf filtered"]
-        whole = (
-            reported["Shards converted"] == number and reported["Points read"] == reported["Points written"] + filtered
-        )
-    except KeyError:
-        whole = False
-    if not whole:
-        raise FleetError(
-            "{0} reports {1}".format(
-                program, ", ".join("{0}: {1}".format(*item) for item in sorted(reported.items())) or "nothing"
-            ),
-            "{0} converted, and as many points written as read".format(plural(number, "shard")),
-            "inspect these shards before you retry; nothing was changed",
-        )
-    return {"points": reported["Points written"], "filtered": filtered}
+        filtered = summary["NaN filtered"] + summary["Inf filtered"]
+        has_all_shards = summary["Shards converted"] == shard_count
+        has_all_points = summary["Points read"] == summary["Points written"] + filtered
+        if has_all_shards and has_all_points:
+            return {"points": summary["Points written"], "filtered": filtered}
+    except KeyError:  # an incomplete summary is reported like a wrong one
+        pass
+    counts = ", ".join("{0}: {1}".format(name, count) for name, count in sorted(summary.items()))
+    raise FleetError(
+        "{0} reports {1}".format(program, counts or "nothing"),
+        "{0} converted, and as many points written as read".format(plural(shard_count, "shard")),
+        "inspect these shards before you retry; nothing was changed",
+    )
 
 
-def shard_paths(data):
+def shard_paths(data_dir):
     # type: (str) -> List[str]
     """Return DATABASE/POLICY/NAME of every entry at the level of shards."""
-    return [
-        os.path.join(database, policy, name)
-        for database in subdirectories(data)
-        for policy in subdirectories(os.path.join(data, database))
-        for name in list_dir(os.path.join(data, database, policy))
-    ]
+    paths = []
+    for database in subdirectories(data_dir):
+        for policy in subdirectories(os.path.join(data_dir, database)):
+            for name in list_dir(os.path.join(data_dir, database, policy)):
+                paths.append(os.path.join(database, policy, name))
+    return paths
 
 
 def _is_shard_file(path):
     # type: (str) -> bool
+    """Return whether a path is a b1 or bz1 shard. Those are single files, and a tsm1 shard is a directory."""
     return os.path.basename(path).isdigit() and os.path.isfile(path)
 
 
 def files_below(path):
     # type: (str) -> List[str]
-    return [os.path.join(directory, name) for directory, _directories, names in os.walk(path) for name in names]
+    paths = []
+    for directory, _subdirectories, names in os.walk(path):
+        paths += [os.path.join(directory, name) for name in names]
+    return paths
 
 
-def is_same_file(one, other):
+def is_same_file(first, second):
     # type: (str, str) -> bool
     """Return whether two paths are links to one file, or copies."""
-    if not os.path.isfile(one) or not os.path.isfile(other):
+    if not os.path.isfile(first) or not os.path.isfile(second):
         return False
-    return os.path.samefile(one, other) or tools.digest_of(one) == tools.digest_of(other)
+    return os.path.samefile(first, second) or tools.digest_of(first) == tools.digest_of(second)
 
 
 def link(path, target):
     # type: (str, str) -> None
     """Hard-link a file, or else copy it with its owner, mode and times."""
-    found = os.stat(path)
+    info = os.stat(path)
     try:
         with links.inside(path) as source, links.inside(target) as safe:
             os.link(source, safe)
     except OSError:
-        tools.replace_file(path, target, found.st_uid, found.st_gid, stat.S_IMODE(found.st_mode), found.st_mtime)
+        tools.replace_file(path, target, info.st_uid, info.st_gid, stat.S_IMODE(info.st_mode), info.st_mtime)

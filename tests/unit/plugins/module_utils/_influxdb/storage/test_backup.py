@@ -14,6 +14,7 @@ import stat
 import tarfile
 
 import pytest
+from ansible.module_utils.common.text.converters import to_native
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
@@ -25,7 +26,7 @@ from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils.recordi
 METASTORE = os.path.join(FIXTURES, "metastore")
 PORTABLE = os.path.join(FIXTURES, "influxdb", "portable-1.8.10")
 STAMP = "20261121T012513Z"
-ODD = influxdb_backup.to_native(u'odd name"q \xe9.x')
+ODD = to_native(u'odd name"q \xe9.x')
 
 
 def clock():
