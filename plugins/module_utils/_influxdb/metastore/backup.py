@@ -4,8 +4,12 @@
 
 """Backs up the metastore of a running 0.10 or 0.11, and verifies that the backup is complete and current.
 
-Only metadata changes modify raft.db; writes, backups and a clean stop do not (observed with 0.11.1). A backup is therefore
-current while the digest of raft.db is unchanged.
+Only metadata changes modify raft.db; writes, backups and a clean stop do not (observed with 0.11.1). A backup is
+therefore current while the digest of raft.db is unchanged, and an attempt during which it changes is repeated.
+
+A backup is recorded only if it can be parsed and lists every shard on disk. It is compared with the server's metadata
+and shards only if the options expect and shards are set. An attempt that fails is removed. The recorded backup is used
+again while it is current, and verified each time. The server's own files are only read.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -25,11 +29,14 @@ from ..storage.backup import MARKER, execute, expected_shards
 from .completeness import differences, named_on_disk, shards_on_disk, unknown_on_disk, unknown_to_backup
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-RAFT, META_DB = "raft.db", "meta.db"
+RAFT = "raft.db"
+"""The metastore of 0.10 and 0.11."""
+META_DB = "meta.db"
+"""The metastore of 0.12 and later."""
 ATTEMPT = re.compile(r"^attempt-(\d+)$")
 LOST = ", or restore the directory from a backup. No other file holds the users, durations and queries"
 NOT_SERVING = (
@@ -40,34 +47,38 @@ NOTHING_WRITTEN = (
 )
 MAX_LISTED = 5
 """The most differences that a message lists. The result has all of them."""
+EMPTY_RESULT = {"path": None, "sha256": None, "raft_sha256": None, "taken_at": None, "attempts": 0, "counts": None}
+"""The result fields if there is no backup."""
 
 
 def backup(params, run_command, clock, check_mode):
     # type: (Dict[str, Any], Callable[[List[str]], Any], Callable[[], float], bool) -> Dict[str, Any]
     """Return the result of influxdb_metastore_backup. clock returns seconds since 1970."""
-    work = Backup(params, run_command, clock)
-    if is_migrated(os_path(params["meta_dir"]), work.directories):
-        result = dict(work.recorded(), changed=False, migrated=True)
+    destination = Backup(params, run_command, clock)
+    if is_migrated(os_path(params["meta_dir"]), destination.shard_dirs):
+        result = dict(destination.recorded(), changed=False, migrated=True)
         if not result["path"]:
             result["warnings"] = [NOTHING_WRITTEN]
         return result
-    kept = work.kept()
-    if kept or check_mode:
-        return dict(kept or EMPTY_RESULT, changed=not kept, migrated=False)
-    return dict(work.take(), changed=True, migrated=False)
+    current = destination.current()
+    if current:
+        return dict(current, changed=False, migrated=False)
+    if check_mode:
+        return dict(EMPTY_RESULT, changed=True, migrated=False)
+    return dict(destination.take(), changed=True, migrated=False)
 
 
-def is_migrated(meta, directories=()):
-    # type: (str, Any) -> bool
-    """Return whether meta.db has replaced raft.db. A server that starts without either creates one that knows none of its data."""
-    if os.path.exists(os.path.join(meta, RAFT)) or not os.path.isfile(os.path.join(meta, META_DB)):
+def is_migrated(meta_dir, shard_dirs=()):
+    # type: (str, Sequence[str]) -> bool
+    """Return whether meta.db has replaced raft.db. If shard_dirs hold shards, it must know at least one of them."""
+    meta_db = os.path.join(meta_dir, META_DB)
+    if os.path.exists(os.path.join(meta_dir, RAFT)) or not os.path.isfile(meta_db):
         return False
-    on_disk = shards_on_disk(directories)
-    return not on_disk or bool(on_disk & shards_of(load(os.path.join(meta, META_DB)), deleted=True))
-
-
-EMPTY_RESULT = {"path": None, "sha256": None, "raft_sha256": None, "taken_at": None, "attempts": 0, "counts": None}
-"""The result fields for a backup that check mode did not take."""
+    on_disk = shards_on_disk(shard_dirs)
+    if not on_disk:
+        return True
+    # A server that starts without either file creates a meta.db that knows none of its data.
+    return not on_disk.isdisjoint(shards_of(load(meta_db), deleted=True))
 
 
 class Backup(object):
@@ -80,38 +91,44 @@ class Backup(object):
         self.clock = clock
         self.dest = os_path(params["dest"])
         self.raft = os.path.join(os_path(params["meta_dir"]), RAFT)
-        self.directories = [os_path(params["data_dir"]), os_path(params["wal_dir"])]
+        self.data_dir = os_path(params["data_dir"])
+        self.shard_dirs = [self.data_dir, os_path(params["wal_dir"])]
+        self._record_path = os.path.join(self.dest, MARKER)
 
     def recorded(self):
         # type: () -> Dict[str, Any]
         """Describe the existing backup, if any, without comparing it with the server."""
-        note = read_json(os.path.join(self.dest, MARKER))
-        path = os.path.join(self.dest, note["attempt"], note["file"]) if note else ""
-        return self._result(note, parse(content_of(path), path_text(path))) if note else EMPTY_RESULT
+        record = read_json(self._record_path)
+        if not record:
+            return EMPTY_RESULT
+        path = self._backup_path(record)
+        return self._result(record, parse(content_of(path), path_text(path)))
 
-    def kept(self):
+    def current(self):
         # type: () -> Optional[Dict[str, Any]]
-        """Verify and return the existing backup if raft.db is unchanged."""
-        now = self._raft_digest()
-        note = read_json(os.path.join(self.dest, MARKER))
-        if note.get("raft_sha256") != now:
+        """Verify and describe the existing backup. Return None if there is none, or if raft.db has changed since."""
+        raft_digest = self._raft_digest()
+        record = read_json(self._record_path)
+        if record.get("raft_sha256") != raft_digest:
             return None
-        path = os.path.join(self.dest, note["attempt"], note["file"])
+        path = self._backup_path(record)
         content = content_of(path)
-        if hashlib.sha256(content).hexdigest() != note["sha256"]:
+        if hashlib.sha256(content).hexdigest() != record["sha256"]:
             raise FleetError(
                 "{0} has changed since it was verified".format(path_text(path)),
-                "sha256 " + note["sha256"],
+                "sha256 " + record["sha256"],
                 "move {0} away and run again to take a new backup".format(path_text(self.dest)),
             )
-        return self._result(note, self._verified(path, content, shards_on_disk(self.directories)))
+        metastore = self._verified(path, content, shards_on_disk(self.shard_dirs))
+        return self._result(record, metastore)
 
     def take(self):
         # type: () -> Dict[str, Any]
+        """Take, verify and describe a new backup."""
         for attempt in range(1, self.params["attempts"] + 1):
-            found = self._attempt(attempt)
-            if found:
-                return found
+            result = self._attempt(attempt)
+            if result:
+                return result
         raise FleetError(
             "The metadata changed during every backup (attempts: {0})".format(self.params["attempts"]),
             "a moment without new databases, users or shards",
@@ -120,57 +137,60 @@ class Backup(object):
 
     def _attempt(self, attempt):
         # type: (int) -> Optional[Dict[str, Any]]
-        """Take one backup in a new directory. Return None if the metadata changed meanwhile. An unverified backup is removed."""
+        """Take one backup in a new directory, and describe it. Return None if the metadata changed meanwhile."""
         started = self.clock()
-        before = self._raft_digest()
+        raft_digest = self._raft_digest()
         directory = self._new_directory()
         try:
-            execute(self._command(directory), self.params["timeout"], self.run_command, remedy=NOT_SERVING)
+            # Without -database, influxd backs up the metastore alone.
+            argv = [self.params["program"], "backup", "-host", self.params["host"], directory]
+            execute(argv, self.params["timeout"], self.run_command, remedy=NOT_SERVING)
             path = single_backup(directory)
-            content, on_disk = content_of(path), shards_on_disk(self.directories)
-            if self._raft_digest() != before:
+            content = content_of(path)
+            on_disk = shards_on_disk(self.shard_dirs)
+            if self._raft_digest() != raft_digest:
                 remove_entry(directory)
                 return None
             metastore = self._verified(path, content, on_disk)
         except Exception:  # never leave files that could pass for a backup
             remove_entry(directory)
             raise
-        note = {
+        record = {
             "attempt": os.path.basename(directory),
             "file": os.path.basename(path),
             "sha256": hashlib.sha256(content).hexdigest(),
-            "raft_sha256": before,
+            "raft_sha256": raft_digest,
             "taken_at": int(started),
             "attempts": attempt,
         }
         sync_tree(directory)
-        write_json(os.path.join(self.dest, MARKER), note, durable=True)
-        return self._result(note, metastore)
-
-    def _command(self, directory):
-        # type: (str) -> List[str]
-        """Without -database, influxd backs up the metastore alone."""
-        return [self.params["program"], "backup", "-host", self.params["host"], directory]
+        write_json(self._record_path, record, durable=True)
+        return self._result(record, metastore)
 
     def _new_directory(self):
         # type: () -> str
-        """Use a new directory, because a restore would pick up the files of an interrupted attempt."""
+        """Create the next attempt's directory. In a used one, a restore would pick up an interrupted attempt."""
         make_dir(self.dest)
-        taken = [int(found.group(1)) for found in map(ATTEMPT.match, os.listdir(self.dest)) if found]
-        directory = os.path.join(self.dest, "attempt-{0}".format(max(taken + [0]) + 1))
+        highest = 0
+        for name in os.listdir(self.dest):
+            match = ATTEMPT.match(name)
+            if match:
+                highest = max(highest, int(match.group(1)))
+        directory = os.path.join(self.dest, "attempt-{0}".format(highest + 1))
         os.mkdir(directory, 0o700)
         return directory
 
     def _raft_digest(self):
         # type: () -> str
-        if not os.path.isdir(self.directories[0]):
+        """Return the digest of raft.db. Raises FleetError if it or the data directory is missing."""
+        if not os.path.isdir(self.data_dir):
             raise FleetError(
-                "There is no directory {0}".format(path_text(self.directories[0])),
+                "There is no directory {0}".format(path_text(self.data_dir)),
                 "the server's data directory",
                 "correct data_dir",
             )
         if not os.path.isfile(self.raft):
-            raise no_raft(self.raft, self.directories)
+            raise no_raft(self.raft, self.shard_dirs)
         return digest_of(self.raft)
 
     def _verified(self, path, content, on_disk):
@@ -178,53 +198,61 @@ class Backup(object):
         """Parse the backup and check it against the server's metadata and the shards on disk."""
         metastore = parse(content, path_text(path))
         expected = expected_shards(self.params["shards"] or [], self.clock())
-        wrong = [] if self.params["expect"] is None else differences(self.params["expect"], metastore)
-        wrong += unknown_to_backup(expected, metastore) + unknown_on_disk(on_disk, metastore)
-        if wrong:
+        problems = []  # type: List[str]
+        if self.params["expect"] is not None:
+            problems += differences(self.params["expect"], metastore)
+        problems += unknown_to_backup(expected, metastore)
+        problems += unknown_on_disk(on_disk, metastore)
+        if problems:
+            listed = "; ".join(problems[:MAX_LISTED])
             raise FleetError(
-                "{0} is not the metadata of this server: {1}".format(path_text(path), "; ".join(wrong[:MAX_LISTED])),
+                "{0} is not the metadata of this server: {1}".format(path_text(path), listed),
                 "exactly the server's metadata, including every shard on disk",
-                "check that host, data_dir and wal_dir belong to one server, and run again, because its metadata may have changed."
-                " Move shards away only if SHOW SHARDS does not list them",
-                differences=wrong,
+                "check that host, data_dir and wal_dir belong to one server, and run again, because its metadata may"
+                " have changed. Move shards away only if SHOW SHARDS does not list them",
+                differences=problems,
             )
         return metastore
 
-    def _result(self, note, metastore):
+    def _backup_path(self, record):
+        # type: (Dict[str, Any]) -> str
+        return os.path.join(self.dest, record["attempt"], record["file"])
+
+    def _result(self, record, metastore):
         # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
-        result = {key: note[key] for key in ("sha256", "raft_sha256", "taken_at", "attempts")}
-        return dict(
-            result, path=path_text(os.path.join(self.dest, note["attempt"], note["file"])), counts=counts(metastore)
-        )
+        result = {key: record[key] for key in ("sha256", "raft_sha256", "taken_at", "attempts")}
+        return dict(result, path=path_text(self._backup_path(record)), counts=counts(metastore))
 
 
 def single_backup(directory):
     # type: (str) -> str
-    """Return the only meta.NN in a directory. A restore takes the last meta.*, complete or not (restore.go, unpackMeta)."""
-    names = (
-        sorted(name for name in os.listdir(directory) if name.startswith("meta.")) if os.path.isdir(directory) else []
-    )
+    """Return the only meta.NN in a directory. Raises FleetError if there is none, or any other meta.*."""
+    # A restore takes the last meta.*, complete or not (restore.go, unpackMeta).
+    names = []  # type: List[str]
+    if os.path.isdir(directory):
+        names = sorted(name for name in os.listdir(directory) if name.startswith("meta."))
     if len(names) == 1 and re.match(r"^meta\.\d\d$", names[0]):
         return os.path.join(directory, names[0])
+    listed = ", ".join(path_text(name) for name in names)
     raise FleetError(
-        "{0} holds {1}".format(
-            path_text(directory), ", ".join(path_text(name) for name in names) or "no backup of the metastore"
-        ),
+        "{0} holds {1}".format(path_text(directory), listed or "no backup of the metastore"),
         "exactly one meta.NN, because a restore takes the last meta.* even if it is incomplete",
         "take a new backup into an empty directory",
     )
 
 
-def no_raft(raft, directories):
+def no_raft(raft, shard_dirs):
     # type: (str, List[str]) -> FleetError
-    """Report a missing raft.db. The startup error of newer versions suggests deleting it."""
-    named = sorted(named_on_disk(directories).items())
-    reported = "; ".join("{0} ({1})".format(name, ", ".join(policies)) for name, policies in named)
+    """Return the error for a missing raft.db. The startup error of newer versions suggests deleting that file."""
+    on_disk = sorted(named_on_disk(shard_dirs).items())
+    listed = "; ".join("{0} ({1})".format(database, ", ".join(policies)) for database, policies in on_disk)
+    problem = "There is no {0}, so there is no metastore of 0.10 or 0.11 to back up. Databases (policies) on disk: {1}"
+    remedy = "correct meta_dir"
+    if os.path.exists(os.path.join(os.path.dirname(raft), META_DB)):  # a newer version has started without it
+        remedy += LOST
     return FleetError(
-        "There is no {0}, so there is no metastore of 0.10 or 0.11 to back up. Databases (policies) on disk: {1}".format(
-            path_text(raft), reported or "none"
-        ),
+        problem.format(path_text(raft), listed or "none"),
         "the metastore of the running server",
-        "correct meta_dir" + (LOST if os.path.exists(os.path.join(os.path.dirname(raft), META_DB)) else ""),
-        on_disk=dict(named),
+        remedy,
+        on_disk=dict(on_disk),
     )

@@ -4,8 +4,12 @@
 
 """Checks a metastore against the server's metadata and the shards on disk.
 
-Every version accepts a stale metastore. New shards then reuse ids that exist on disk, and one database serves the points of
-another (observed with 1.4.3).
+Every version accepts a stale metastore. New shards then reuse ids that exist on disk, and one database serves the
+points of another (observed with 1.4.3).
+
+So both sides become facts: the properties of each database, policy, continuous query, subscription, user and grant.
+Each difference is one sentence. The database _internal may be in the metastore alone, and its shards are ignored.
+Passwords are not compared, nor the secrets in a subscription's URLs, nor a property that the server does not report.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -24,7 +28,7 @@ from ..formats.meta_file import shards_of
 from ..formats.shards import subdirectories
 
 try:
-    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
 
     Shard = Tuple[str, str, int]
     """Database, policy and shard id."""
@@ -39,7 +43,7 @@ DURATION_PART = re.compile(r"(\d+)(?:\.(\d+))?(h|ms|m|s|us|\xb5s|ns)")
 NANOSECONDS = {"h": 3600 * 10**9, "m": 60 * 10**9, "s": 10**9, "ms": 10**6, "us": 10**3, u"\xb5s": 10**3, "ns": 1}
 
 
-def differences(shown, found):
+def differences(shown, metastore):
     # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
     """List the differences between the metadata from influxdb_info and a metastore."""
     try:
@@ -50,53 +54,73 @@ def differences(shown, found):
             "the metadata result of influxdb_info",
             "pass that result unchanged",
         )
-    backup = metastore_facts(container_to_text(found))
-    # The server creates this database by itself, which may happen after its metadata was read.
-    own = {key for key in backup if key[0] in ("database", "policy") and key[1] == INTERNAL}
-    return (
-        ["{0} is missing".format(_named(key)) for key in sorted(set(server) - set(backup))]
-        + ["{0} is not on the server".format(_named(key)) for key in sorted(set(backup) - set(server) - own)]
-        + [
-            text
-            for key in sorted(set(server) & set(backup))
-            for text in _unequal(_named(key), server[key], backup[key])
-        ]
-    )
+    backup = metastore_facts(container_to_text(metastore))
+
+    sentences = []
+    for key in sorted(set(server) - set(backup)):
+        sentences.append("{0} is missing".format(_name_of(key)))
+    for key in sorted(set(backup) - set(server)):
+        # The server creates _internal by itself, which may happen after its metadata was read.
+        if not _is_internal(key):
+            sentences.append("{0} is not on the server".format(_name_of(key)))
+    for key in sorted(set(server) & set(backup)):
+        sentences.extend(_different_properties(_name_of(key), server[key], backup[key]))
+    return sentences
 
 
-def _named(key):
+def _is_internal(key):
+    # type: (Tuple[str, ...]) -> bool
+    """Return whether a key of the facts is that of the database _internal, or of one of its policies."""
+    kind, database = key[:2]
+    return kind in ("database", "policy") and database == INTERNAL
+
+
+def _name_of(key):
     # type: (Tuple[str, ...]) -> str
-    return to_native(u"{0} {1}".format(key[0], u".".join(u'"{0}"'.format(name) for name in key[1:])))
+    """Return an object's name in messages, such as: policy "telegraf"."autogen"."""
+    kind = key[0]
+    quoted_names = [u'"{0}"'.format(name) for name in key[1:]]
+    return to_native(u"{0} {1}".format(kind, u".".join(quoted_names)))
 
 
-def _unequal(name, server, backup):
+def _different_properties(name, server, backup):
     # type: (str, Dict[str, Any], Dict[str, Any]) -> Iterator[str]
-    """Properties that the server does not report are None, such as the shard group duration before 0.12."""
-    for key in sorted(server):
-        if server[key] is not None and server[key] != backup[key]:
-            pair = [to_native(u"{0}".format(side[key])) for side in (server, backup)]
-            yield "{0} has a different {1}: the server shows {2}, the backup {3}".format(name, key, *pair)
+    """Yield a sentence for each property of one object that differs."""
+    for label in sorted(server):
+        if server[label] is None:  # not reported, such as the shard group duration before 0.12
+            continue
+        if server[label] != backup[label]:
+            shown = to_native(u"{0}".format(server[label]))
+            stored = to_native(u"{0}".format(backup[label]))
+            yield "{0} has a different {1}: the server shows {2}, the backup {3}".format(name, label, shown, stored)
 
 
 def server_facts(metadata):
     # type: (Dict[str, Any]) -> Facts
+    """Return the facts of the metadata from influxdb_info."""
     facts = {}  # type: Facts
     for database in metadata["databases"]:
         _add_database(facts, database)
         for policy in database["retention_policies"]:
+            duration = nanoseconds(policy["duration"])
+            shard_group_duration = policy["shard_group_duration"]
+            if shard_group_duration:
+                shard_group_duration = nanoseconds(shard_group_duration)
             facts["policy", database["name"], policy["name"]] = {
-                "duration": nanoseconds(policy["duration"]),
-                "shard group duration": policy["shard_group_duration"] and nanoseconds(policy["shard_group_duration"]),
+                "duration": duration,
+                "shard group duration": shard_group_duration,
                 "number of replicas": policy["replica_n"],
                 "default flag": policy["default"],
             }
-        for one in database["subscriptions"]:
-            _add_subscription(facts, database["name"], one["policy"], one)
-    return _add_users(facts, metadata["users"])
+        for subscription in database["subscriptions"]:
+            _add_subscription(facts, database["name"], subscription["policy"], subscription)
+    _add_users(facts, metadata["users"])
+    return facts
 
 
 def metastore_facts(metastore):
     # type: (Dict[str, Any]) -> Facts
+    """Return the facts of a parsed metastore."""
     facts = {}  # type: Facts
     for database in metastore["databases"]:
         _add_database(facts, database)
@@ -107,33 +131,35 @@ def metastore_facts(metastore):
                 "number of replicas": policy["replica_n"],
                 "default flag": policy["name"] == database["default_policy"],
             }
-            for one in policy["subscriptions"]:
-                _add_subscription(facts, database["name"], policy["name"], one)
-    return _add_users(facts, metastore["users"])
+            for subscription in policy["subscriptions"]:
+                _add_subscription(facts, database["name"], policy["name"], subscription)
+    _add_users(facts, metastore["users"])
+    return facts
 
 
 def _add_database(facts, database):
     # type: (Facts, Dict[str, Any]) -> None
+    """Add a database and its continuous queries."""
     facts["database", database["name"]] = {}
-    for one in database["continuous_queries"]:
-        facts["continuous query", database["name"], one["name"]] = {"query": one["query"]}
+    for query in database["continuous_queries"]:
+        facts["continuous query", database["name"], query["name"]] = {"query": query["query"]}
 
 
-def _add_subscription(facts, database, policy, one):
+def _add_subscription(facts, database, policy, subscription):
     # type: (Facts, str, str, Dict[str, Any]) -> None
-    facts["subscription", database, policy, one["name"]] = {
-        "mode": one["mode"],
-        "list of destinations": u", ".join(masked_destinations(one["destinations"])),
+    facts["subscription", database, policy, subscription["name"]] = {
+        "mode": subscription["mode"],
+        "list of destinations": u", ".join(masked_destinations(subscription["destinations"])),
     }
 
 
 def _add_users(facts, users):
-    # type: (Facts, List[Dict[str, Any]]) -> Facts
+    # type: (Facts, List[Dict[str, Any]]) -> None
+    """Add the users and their grants."""
     for user in users:
         facts["user", user["name"]] = {"admin flag": user["admin"]}
         for database, privilege in user["grants"].items():
             facts["grant", user["name"], database] = {"privilege": privilege}
-    return facts
 
 
 def nanoseconds(text):
@@ -142,9 +168,11 @@ def nanoseconds(text):
     if not DURATION.match(text):
         raise FleetError("The duration {0} cannot be understood".format(to_native(text)), "a duration such as 168h0m0s")
     total = 0
-    for whole, part, unit in DURATION_PART.findall(text):
-        size = NANOSECONDS[unit]
-        total += int(whole) * size + int(part or 0) * size // 10 ** len(part)
+    for whole, decimals, unit in DURATION_PART.findall(text):
+        unit_ns = NANOSECONDS[unit]
+        total += int(whole) * unit_ns
+        if decimals:
+            total += int(decimals) * unit_ns // 10 ** len(decimals)
     return -total if text.startswith("-") else total
 
 
@@ -152,28 +180,27 @@ def nanoseconds(text):
 
 
 def shards_on_disk(directories):
-    # type: (List[str]) -> Set[Shard]
-    """List the shards of any format in the data and WAL directories."""
-    return {
-        (path_text(database), path_text(policy), int(number))
-        for directory in directories
-        for database in subdirectories(directory)
-        for policy in subdirectories(os.path.join(directory, database))
-        for number in list_dir(os.path.join(directory, database, policy))
-        if number.isdigit() and database != INTERNAL
-    }
+    # type: (Sequence[str]) -> Set[Shard]
+    """List the shards of any format in the data and WAL directories, except those of _internal."""
+    shards = set()
+    for directory in directories:
+        for database in subdirectories(directory):
+            for policy in subdirectories(os.path.join(directory, database)):
+                for name in list_dir(os.path.join(directory, database, policy)):
+                    if name.isdigit() and database != INTERNAL:
+                        shards.add((path_text(database), path_text(policy), int(name)))
+    return shards
 
 
 def named_on_disk(directories):
     # type: (List[str]) -> Dict[str, List[str]]
-    """Derive the databases and policies from directory names."""
-    found = {}  # type: Dict[str, Set[str]]
+    """Return the policies of each database except _internal, from the names of their directories."""
+    policies_by_database = {}  # type: Dict[str, Set[str]]
     for directory in directories:
         for database in subdirectories(directory):
-            found.setdefault(path_text(database), set()).update(
-                path_text(name) for name in subdirectories(os.path.join(directory, database))
-            )
-    return {database: sorted(policies) for database, policies in found.items() if database != INTERNAL}
+            policies = policies_by_database.setdefault(path_text(database), set())
+            policies.update(path_text(policy) for policy in subdirectories(os.path.join(directory, database)))
+    return {database: sorted(names) for database, names in policies_by_database.items() if database != INTERNAL}
 
 
 def unknown_on_disk(on_disk, metastore):

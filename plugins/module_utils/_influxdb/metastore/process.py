@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Detects an influxd that uses a meta directory. A process counts unless it certainly uses another one."""
+"""Detects an influxd that uses a meta directory.
+
+A process counts unless its environment, or the configuration file on its command line, names another directory. A lock
+on raft.db counts too, whoever holds it. A server that starts after the check goes unnoticed.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -29,15 +33,17 @@ SETTING = re.compile(r"^\s*dir\s*=\s*(?:\"([^\"]*)\"|'([^']*)')", re.MULTILINE)
 
 def refuse_running(meta, raft, proc="/proc"):
     # type: (str, str, str) -> None
-    """Fail if a server uses the directory. A running 0.10 or 0.11 holds a flock on raft.db."""
-    running = users_of(meta, proc)
-    if not running and Lock(raft).is_free():
+    """Fail if a server uses the directory meta. raft: the path of raft.db in it."""
+    processes = users_of(meta, proc)
+    if processes:
+        described = ["{0} ({1})".format(process["pid"], " ".join(process["args"])) for process in processes]
+        evidence = "process " + ", ".join(described)
+    elif not Lock(raft).is_free():  # a running 0.10 or 0.11 holds a flock on it
+        evidence = "its raft.db is locked"
+    else:
         return
-    named = ", ".join("{0} ({1})".format(process["pid"], " ".join(process["args"])) for process in running)
     raise FleetError(
-        "influxd is running on {0}: {1}".format(
-            path_text(meta), "process " + named if named else "its raft.db is locked"
-        ),
+        "influxd is running on {0}: {1}".format(path_text(meta), evidence),
         "a stopped server",
         "stop the service, and make sure that nothing restarts it",
         reason="running",
@@ -52,19 +58,22 @@ def users_of(meta, proc="/proc"):
 
 def may_use(process, meta, proc="/proc"):
     # type: (Dict[str, Any], str, str) -> bool
-    """Resolve paths as the process sees them, because it may run in a container."""
+    """Return whether a process is configured for a meta directory, or its own is unknown."""
+    # Paths are resolved as the process sees them, because it may run in a container.
     root = "{0}/{1}/root".format(proc, process["pid"])
-    root = root if os.path.isdir(root) else ""
+    if not os.path.isdir(root):
+        root = ""
     environ = procfs.environment(process["pid"], VARIABLE, proc) or {}
-    directory = environ.get(VARIABLE) or meta_dir_in(procfs.read_text(root + config_in(process["args"])))
-    return directory is None or _is_same(root + directory, meta)
-
-
-def _is_same(path, meta):
-    # type: (str, str) -> bool
+    directory = environ.get(VARIABLE)
+    if not directory:
+        config = procfs.read_text(root + config_in(process["args"]))
+        directory = meta_dir_in(config)
+    if directory is None:
+        return True
     try:
-        return os.path.samefile(path, meta)
+        return os.path.samefile(root + directory, meta)
     except OSError as error:
+        # Only a path that does not exist is certainly another one.
         return error.errno != errno.ENOENT
 
 
@@ -78,9 +87,14 @@ def config_in(args):
     return ""
 
 
-def meta_dir_in(text):
+def meta_dir_in(config):
     # type: (str) -> Optional[str]
-    """Return [meta] dir from a configuration."""
-    section = SECTION.search(text)
-    setting = SETTING.search(section.group(1)) if section else None
-    return (setting.group(1) or setting.group(2)) if setting else None
+    """Return [meta] dir from the text of a configuration, or None."""
+    section = SECTION.search(config)
+    if not section:
+        return None
+    setting = SETTING.search(section.group(1))
+    if not setting:
+        return None
+    double_quoted, single_quoted = setting.groups()
+    return double_quoted or single_quoted

@@ -4,6 +4,10 @@
 
 """Restores a verified metastore backup with the new binary while the server is stopped.
 
+It is refused if a server uses the meta directory, if that has a meta.db already, or if raft.db has changed since the
+backup. Afterwards meta.db must equal the backup, including the passwords. After a failure the original directory is put
+back, and after a kill the next call does that first. Shards are neither read nor changed.
+
 The keep directory serves one restore. former/ is the original meta directory; it appears atomically and never changes.
 restore.json holds the step: "changing" means that former/ must be put back first, and "restored" records the result.
 """
@@ -18,8 +22,7 @@ import pwd
 import stat
 
 from ..._errors import FleetError
-from ..._host import files as tools
-from ..._host import links
+from ..._host import files, links
 from ..._host.error_output import failure_text
 from ..._host.files import digest_of
 from ..._host.paths import os_path, path_text
@@ -34,6 +37,8 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 NODE_JSON = "node.json"
+CHANGING = "changing"
+RESTORED = "restored"
 RESTORED_PARTS = ("cluster_id", "databases", "users", "max_shard_id", "max_shard_group_id")
 """The parts that must be equal in meta.db and its backup."""
 
@@ -45,28 +50,27 @@ class OriginalCopy(object):
         # type: (str) -> None
         self.directory = directory
         self.former = os.path.join(directory, "former")
-        self._note = os.path.join(directory, "restore.json")
+        self._progress_path = os.path.join(directory, "restore.json")
 
-    def note(self):
+    def progress(self):
         # type: () -> Dict[str, Any]
-        return read_json(self._note)
+        """Return the content of restore.json, or {}."""
+        return read_json(self._progress_path)
 
-    def write_note(self, **note):
+    def save_progress(self, **progress):
         # type: (**Any) -> None
-        write_json(self._note, note, durable=True)
+        write_json(self._progress_path, progress, durable=True)
 
     def is_interrupted(self):
         # type: () -> bool
-        return self.note().get("step") == "changing"
+        return self.progress().get("step") == CHANGING
 
     def refuse_other(self, meta):
         # type: (str) -> None
         """Fail if an existing copy differs from the current directory. The copy is never replaced."""
-        if (
-            os.path.isdir(self.former)
-            and not self.is_interrupted()
-            and tools.tree_listing(self.former) != tools.tree_listing(meta)
-        ):
+        if not os.path.isdir(self.former) or self.is_interrupted():
+            return
+        if files.tree_listing(self.former) != files.tree_listing(meta):
             raise FleetError(
                 "{0} is a copy of an earlier state of {1}".format(path_text(self.former), path_text(meta)),
                 "a new directory, or a copy of the current state",
@@ -75,31 +79,32 @@ class OriginalCopy(object):
 
     def take(self, meta):
         # type: (str) -> None
+        """Copy the meta directory and verify the copy, unless one exists."""
         if os.path.isdir(self.former):
             return
         make_dir(self.directory)
         partial = self.former + ".partial"
-        tools.remove_entry(partial)
-        tools.copy_entry(meta, partial)
+        files.remove_entry(partial)
+        files.copy_entry(meta, partial)
         copy_times(meta, partial)
-        if tools.tree_listing(partial) != tools.tree_listing(meta):
+        if files.tree_listing(partial) != files.tree_listing(meta):
             raise FleetError(
                 "The copy {0} differs from {1}".format(path_text(partial), path_text(meta)),
                 "an equal copy",
                 "check both disks",
             )
-        tools.sync_tree(partial)
+        files.sync_tree(partial)
         os.rename(partial, self.former)
 
     def put_back(self, meta):
         # type: (str) -> None
         """Restore the copy. This is resumable, because the progress file is removed last."""
-        if self.note():
-            self.write_note(step="changing")
-        tools.mirror_entry(self.former, meta)
+        if self.progress():
+            self.save_progress(step=CHANGING)
+        files.mirror_entry(self.former, meta)
         copy_times(self.former, meta)
-        tools.sync_tree(meta)
-        tools.remove_file(self._note)
+        files.sync_tree(meta)
+        files.remove_file(self._progress_path)
 
 
 class Restore(object):
@@ -113,7 +118,7 @@ class Restore(object):
         self.meta = links.resolve(os_path(params["meta_dir"]))
         self.raft = os.path.join(self.meta, RAFT)
         self.meta_db = os.path.join(self.meta, META_DB)
-        self.kept = OriginalCopy(os.path.realpath(os_path(params["keep"])))
+        self.original = OriginalCopy(os.path.realpath(os_path(params["keep"])))
         self.owner = owner_of(params["owner"], params["group"])
         self.content = expected_backup(os_path(params["backup"]), params["sha256"])
         self.metastore = parse(self.content, path_text(params["backup"]))
@@ -121,41 +126,45 @@ class Restore(object):
     def is_restored(self):
         # type: () -> bool
         """Return whether meta.db came from this backup. Its index may have grown since."""
-        note = self.kept.note()
-        if note.get("step") != "restored" or note["backup"] != self.params["sha256"]:
+        progress = self.original.progress()
+        if progress.get("step") != RESTORED or progress["backup"] != self.params["sha256"]:
             return False
         if os.path.exists(self.raft) or not os.path.exists(self.meta_db):
             return False
-        found = load(self.meta_db)
-        return found["cluster_id"] == self.metastore["cluster_id"] and found["index"] >= note["index"]
+        current = load(self.meta_db)
+        return current["cluster_id"] == self.metastore["cluster_id"] and current["index"] >= progress["index"]
 
     def refuse(self, proc):
         # type: (str) -> None
-        """Check the preconditions."""
-        refuse_nested(self.meta, self.kept.directory)
+        """Raise FleetError unless the restore is safe. proc: the path of /proc."""
+        # influxd does not check for a running server or existing metadata (cmd/influxd/restore/restore.go).
+        refuse_nested(self.meta, self.original.directory)
         refuse_running(self.meta, self.raft, proc)
-        state = self.kept.former if self.kept.is_interrupted() else self.meta
-        refuse_meta_db(os.path.join(state, META_DB))
-        refuse_stale(os.path.join(state, RAFT), self.params["raft_sha256"])
-        self.kept.refuse_other(self.meta)
+        # After an interruption, the restore begins from the copy.
+        starting_dir = self.original.former if self.original.is_interrupted() else self.meta
+        refuse_meta_db(os.path.join(starting_dir, META_DB))
+        refuse_stale(os.path.join(starting_dir, RAFT), self.params["raft_sha256"])
+        self.original.refuse_other(self.meta)
 
     def perform(self):
         # type: () -> None
-        if self.kept.is_interrupted():
-            self.kept.put_back(self.meta)
-        self.kept.take(self.meta)
-        self.kept.write_note(step="changing", backup=self.params["sha256"])
+        """Copy the meta directory, restore the backup into it, and verify the result."""
+        if self.original.is_interrupted():
+            self.original.put_back(self.meta)
+        self.original.take(self.meta)
+        backup_digest = self.params["sha256"]
+        self.original.save_progress(step=CHANGING, backup=backup_digest)
         try:
-            self._run()
+            self._run_influxd()
             index = self._verify()
+            self._prepare_for_start()
         except Exception as error:  # after any failure, the old version must be able to start
             self._undo(error)
             raise
-        self.kept.write_note(step="restored", backup=self.params["sha256"], index=index, restored_at=int(self.clock()))
+        self.original.save_progress(step=RESTORED, backup=backup_digest, index=index, restored_at=int(self.clock()))
 
-    def _run(self):
+    def _run_influxd(self):
         # type: () -> None
-        """influxd does not check for a running server or existing metadata (cmd/influxd/restore/restore.go)."""
         directory = os.path.dirname(os_path(self.params["backup"]))
         argv = [self.params["program"], "restore", "-metadir=" + self.meta, directory]
         result = self.run_command(["timeout", "-k", "10", str(self.params["timeout"])] + argv)
@@ -176,44 +185,47 @@ class Restore(object):
                 "that the restore removes it, as that of 0.12 and later does",
                 "install the new version first; the meta directory is unchanged",
             )
-        found = load(self.meta_db)
-        wrong = [part for part in RESTORED_PARTS if found[part] != self.metastore[part]]
+        restored = load(self.meta_db)
+        differing = [part for part in RESTORED_PARTS if restored[part] != self.metastore[part]]
         if not same_passwords(metastore_in(self.content), content_of(self.meta_db)):
-            wrong.append("passwords")
-        if wrong:
+            differing.append("passwords")
+        if differing:
             raise FleetError(
-                "{0} differs from the backup in {1}".format(path_text(self.meta_db), ", ".join(wrong)),
+                "{0} differs from the backup in {1}".format(path_text(self.meta_db), ", ".join(differing)),
                 "what {0} holds".format(path_text(self.params["backup"])),
                 "check that no other process uses the meta directory, which is unchanged",
             )
+        return int(restored["index"])
+
+    def _prepare_for_start(self):
+        # type: () -> None
+        """Remove node.json, give the directory to the service's user, and sync it."""
         # influxd restore only removes this if raft.db existed.
-        tools.remove_file(os.path.join(self.meta, NODE_JSON))
+        files.remove_file(os.path.join(self.meta, NODE_JSON))
         links.chown_tree(self.meta, *self.owner)
-        tools.sync_tree(self.meta)
-        return int(found["index"])
+        files.sync_tree(self.meta)
 
     def _undo(self, error):
         # type: (Exception) -> None
+        """Put the original directory back after an error. If that fails too, raise a FleetError that names both."""
         try:
-            self.kept.put_back(self.meta)
-        except EnvironmentError as second:
-            raise FleetError(
-                "{0} The meta directory could not be restored: {1}".format(error, second),
-                remedy="run again, which restores it first, or copy {0} to {1}".format(
-                    path_text(self.kept.former), path_text(self.meta)
-                ),
-            )
+            self.original.put_back(self.meta)
+        except EnvironmentError as undo_error:
+            problem = "{0} The meta directory could not be restored: {1}".format(error, undo_error)
+            remedy = "run again, which restores it first, or copy {0} to {1}"
+            raise FleetError(problem, remedy=remedy.format(path_text(self.original.former), path_text(self.meta)))
 
     def result(self, changed, started):
         # type: (bool, float) -> Dict[str, Any]
-        restored = self.is_restored()
+        """Return the module's result. started: when the module began, by the clock."""
+        is_restored = self.is_restored()
         return {
             "changed": changed,
             "path": path_text(self.meta_db),
-            "sha256": digest_of(self.meta_db) if restored else None,
-            "kept": path_text(self.kept.former),
+            "sha256": digest_of(self.meta_db) if is_restored else None,
+            "kept": path_text(self.original.former),
             "counts": counts(self.metastore),
-            "restored_at": self.kept.note()["restored_at"] if restored else None,
+            "restored_at": self.original.progress()["restored_at"] if is_restored else None,
             "seconds": round(self.clock() - started, 3),
         }
 
@@ -239,6 +251,7 @@ def expected_backup(path, digest):
 
 def refuse_nested(meta, keep):
     # type: (str, str) -> None
+    """Fail if the two directories are the same, or one is inside the other."""
     if (keep + os.sep).startswith(meta + os.sep) or (meta + os.sep).startswith(keep + os.sep):
         raise FleetError(
             "{0} and {1} overlap".format(path_text(keep), path_text(meta)),
@@ -266,12 +279,11 @@ def refuse_stale(raft, digest):
             "the metastore of 0.10 or 0.11, which the backup was taken from",
             "correct meta_dir",
         )
-    found = digest_of(raft)
-    if found != digest:
+    current_digest = digest_of(raft)
+    if current_digest != digest:
+        problem = "The metadata has changed since the backup was taken: {0} has the SHA-256 {1}"
         raise FleetError(
-            "The metadata has changed since the backup was taken: {0} has the SHA-256 {1}".format(
-                path_text(raft), found
-            ),
+            problem.format(path_text(raft), current_digest),
             digest,
             "start the old version and take a new backup. Restoring a stale one mixes up databases",
             reason="metastore-stale",
@@ -302,8 +314,9 @@ def copy_times(source, target):
     info = os.lstat(source)
     if stat.S_ISLNK(info.st_mode) or not os.path.lexists(target):
         return
-    for name in os.listdir(source) if stat.S_ISDIR(info.st_mode) else []:
-        copy_times(os.path.join(source, name), os.path.join(target, name))
+    if stat.S_ISDIR(info.st_mode):
+        for name in os.listdir(source):
+            copy_times(os.path.join(source, name), os.path.join(target, name))
     if hasattr(info, "st_mtime_ns"):
         os.utime(target, ns=(info.st_atime_ns, info.st_mtime_ns))
     else:

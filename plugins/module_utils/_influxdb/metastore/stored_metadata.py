@@ -19,10 +19,10 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def to_api_metadata(stored):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    """Return what metadata.read_metadata would, from the result of metastore.load."""
+    """Return what api.metadata.read_metadata() would, from the result of meta_file.load()."""
     return {
         "databases": [_database(database) for database in stored["databases"]],
-        "users": [{key: user[key] for key in ("name", "admin", "grants")} for user in stored["users"]],
+        "users": [{"name": user["name"], "admin": user["admin"], "grants": user["grants"]} for user in stored["users"]],
     }
 
 
@@ -48,17 +48,23 @@ def masked_subscriptions(policy):
     ]
 
 
-def _policy(policy, default):
+def _policy(policy, default_name):
     # type: (Dict[str, Any], str) -> Dict[str, Any]
-    names = [name for name in ["duration", "shard_group_duration"] + list(WRITE_LIMITS) if name + "_ns" in policy]
-    durations = {name: _duration(policy[name + "_ns"]) for name in names}
-    return dict(durations, name=policy["name"], replica_n=policy["replica_n"], default=policy["name"] == default)
+    durations = {}
+    for name in ["duration", "shard_group_duration"] + list(WRITE_LIMITS):
+        if name + "_ns" in policy:  # a write limit is there only if it is set
+            durations[name] = _duration(policy[name + "_ns"])
+    is_default = policy["name"] == default_name
+    return dict(durations, name=policy["name"], replica_n=policy["replica_n"], default=is_default)
 
 
 def _duration(nanoseconds):
     # type: (int) -> str
+    """Format a duration such as 168h0m0s, or 0s."""
+    if not nanoseconds:
+        return "0s"
     seconds, fraction = divmod(nanoseconds, BILLION)
+    minutes, seconds = divmod(seconds, 60)
+    hours, minutes = divmod(minutes, 60)
     decimals = ".{0:09d}".format(fraction).rstrip("0") if fraction else ""
-    return (
-        "{0}h{1}m{2}{3}s".format(seconds // 3600, seconds // 60 % 60, seconds % 60, decimals) if nanoseconds else "0s"
-    )
+    return "{0}h{1}m{2}{3}s".format(hours, minutes, seconds, decimals)
