@@ -34,6 +34,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+OLDEST_LIBRARY = (5, 3)
 ARGUMENTS = connection.arguments(8086)
 CLUSTER_ARGUMENTS = dict(
     {name: option for name, option in ARGUMENTS.items() if name != "host"},
@@ -45,16 +46,19 @@ def connect(params):
     # type: (Dict[str, Any]) -> Client
     """Build a client from the module's parameters, without sending a request."""
     _check_library()
-    return Client(
-        _transport(params, params["username"]), connection.base_url(params), _transport(params, None), params["timeout"]
-    )
+    transport = _transport(params, params["username"])
+    url = connection.base_url(params)
+    anonymous = _transport(params, username=None)
+    return Client(transport, url, anonymous, patience=params["timeout"])
 
 
 def _check_library():
     # type: () -> None
+    """Fail if the library is missing or too old."""
     if IMPORT_ERROR:
         raise FleetError(missing_required_lib("influxdb"), exception=IMPORT_ERROR, reason="library")
-    if tuple(int(number) for number in LIBRARY_VERSION.split(".")[:2]) < (5, 3):
+    major_and_minor = tuple(int(number) for number in LIBRARY_VERSION.split(".")[:2])
+    if major_and_minor < OLDEST_LIBRARY:
         raise FleetError(
             "The Python library influxdb is too old ({0})".format(LIBRARY_VERSION),
             "5.3.0 or newer, which can ignore the environment's proxies and credentials",
@@ -92,22 +96,22 @@ class Client(query.QueryReader):
 
     def ping(self):
         # type: () -> Dict[str, Optional[str]]
-        """Version and build of the server."""
+        """Return the version and the build of the server."""
         with _library_errors(self.url):
             response = self._ping()
-        found = response.headers.get("X-Influxdb-Version")
-        if not found:
+        version = response.headers.get("X-Influxdb-Version")
+        if not version:
             raise FleetError(
                 "{0} responds, but does not report a version".format(self.url),
                 "an InfluxDB server",
                 "check host and port",
                 reason="server",
             )
-        return {"version": canonical(found), "build": response.headers.get("X-Influxdb-Build")}
+        return {"version": canonical(version), "build": response.headers.get("X-Influxdb-Build")}
 
     def _ping(self):
         # type: () -> Any
-        """With ping-auth-enabled the 401 still names the version. Only a proxy's 401 does not, and needs the credentials."""
+        """Return the response to /ping. Credentials are sent only if a refusal does not name the version."""
         try:
             return self._anonymous.request("ping", expected_response_code=204)
         except InfluxDBClientError as error:
@@ -115,6 +119,7 @@ class Client(query.QueryReader):
                 raise
             # The library's exception has no headers.
             refusal = self._anonymous.request("ping", expected_response_code=error.code)
+        # With ping-auth-enabled the 401 still names the version. Only a proxy's 401 does not.
         if refusal.headers.get("X-Influxdb-Version"):
             return refusal
         return self._transport.request("ping", expected_response_code=204)
@@ -153,18 +158,24 @@ class Client(query.QueryReader):
         # type: (int) -> Dict[str, int]
         """Count HTTP writes for some seconds, by "user:address" or address. Needs 1.3 or later."""
         with _library_errors(self.url):
-            found = self._transport.request("debug/requests", params={"seconds": seconds}).json()
-            return {name: found[name]["writes"] for name in found if found[name]["writes"]}
+            by_client = self._transport.request("debug/requests", params={"seconds": seconds}).json()
+            return {name: by_client[name]["writes"] for name in by_client if by_client[name]["writes"]}
 
     def execute(self, text, shown):
         # type: (str, str) -> None
-        """Execute a statement that may contain a password. It is sent in the body, and errors quote ``shown`` instead."""
+        """Execute a statement that may contain a password. It is sent in the body, and errors quote ``shown``."""
         request = {
             "method": "POST",
             "data": query.encode_form({"q": text}),
             "headers": dict(query.FORM, Accept="application/json"),
         }
-        query.retried(lambda: list(query.parse_series(self._request(**request), shown)), self._patience)
+
+        def send():
+            # type: () -> None
+            # The request is only sent, and an error only raised, as the response is read.
+            list(query.parse_series(self._request(**request), shown))
+
+        query.retried(send, self._patience)
 
     def tables(self, text, database, **options):
         # type: (str, str, str) -> Iterator[Dict[str, Any]]
@@ -177,8 +188,10 @@ class Client(query.QueryReader):
 
     def _request(self, **request):
         # type: (Any) -> Iterator[bytes]
+        """Send a request to /query, and yield the body in pieces."""
         with _library_errors(self.url):
-            for piece in self._transport.request("query", **request).iter_content(query.READ_SIZE):
+            response = self._transport.request("query", **request)
+            for piece in response.iter_content(query.READ_SIZE):
                 yield piece
 
 
@@ -209,6 +222,7 @@ def _library_errors(url):
 
 def _status_error(url, code, text):
     # type: (str, Optional[int], str) -> FleetError
+    """Return the error for a response with an unexpected status."""
     if code in (401, 403):
         return query.credentials_error(text)
     if query.SYNTAX in text:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Queries the databases, users and shards of InfluxDB 0.10 to 1.x. Columns are read by name, because versions differ."""
+"""Queries the databases, users and shards of InfluxDB 0.10 to 1.x. Columns are read by name, as versions differ."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -41,17 +41,22 @@ def read_info(client, gather, has_user):
     """Return the result of influxdb_info for the parts in gather."""
     info = client.ping()  # type: Dict[str, Any]
     try:
-        return _complete(info, client, gather, has_user)
+        _add_server_info(info, client, gather, has_user)
     except FleetError as error:
         error.facts["running"] = info["version"]
         raise
+    return info
 
 
-def _complete(info, client, gather, has_user):
-    # type: (Dict[str, Any], Any, List[str], bool) -> Dict[str, Any]
+def _add_server_info(info, client, gather, has_user):
+    # type: (Dict[str, Any], Any, List[str], bool) -> None
+    """Add to the result of a ping whether the server requires and accepts credentials, and the parts in gather."""
     info["version_tuple"] = version_tuple(info["version"])
     info["auth_enabled"] = client.requires_authentication()
-    info["authenticated"] = (has_user and _accepted(client)) if info["auth_enabled"] else None
+    if info["auth_enabled"]:
+        info["authenticated"] = has_user and _is_administrator(client)
+    else:
+        info["authenticated"] = None
     if "metadata" in gather:
         info["metadata"] = read_metadata(client)
     if "shards" in gather:
@@ -62,16 +67,22 @@ def _complete(info, client, gather, has_user):
         except FleetError as error:
             info["members_error"] = problem_of(error)
     if "measurements" in gather:
-        names = [row["name"] for row in client.query(u"SHOW DATABASES") if row["name"] != INTERNAL]
-        info["measurements"] = {
-            name: [row["name"] for row in client.query(u"SHOW MEASUREMENTS", database=name)] for name in names
-        }
-    return info
+        info["measurements"] = _read_measurements(client)
+
+
+def _read_measurements(client):
+    # type: (Any) -> Dict[str, List[str]]
+    """Return the names of the measurements in each database except _internal."""
+    databases = [row["name"] for row in client.query(u"SHOW DATABASES") if row["name"] != INTERNAL]
+    measurements = {}
+    for database in databases:
+        measurements[database] = [row["name"] for row in client.query(u"SHOW MEASUREMENTS", database=database)]
+    return measurements
 
 
 def read_members(client):
     # type: (Any) -> Dict[str, List[str]]
-    """Return the addresses of the data_nodes and the meta_nodes of 0.10 or 0.11. A standalone server lists itself as both."""
+    """Return the addresses of the data_nodes and the meta_nodes of 0.10 or 0.11. A standalone server is both."""
     rows = client.query(u"SHOW SERVERS")
     members = {}
     for kind in ("data_nodes", "meta_nodes"):
@@ -81,7 +92,7 @@ def read_members(client):
     return members
 
 
-def _accepted(client):
+def _is_administrator(client):
     # type: (Any) -> bool
     try:
         client.query(u"SHOW USERS")
@@ -95,16 +106,16 @@ def _accepted(client):
 def version_tuple(version):
     # type: (str) -> List[int]
     """Return the numbers of a version such as 1.8.10-c1.8.10 or 1.4.3~rc1, or []."""
-    found = re.match(r"v?(\d+)\.(\d+)(?:\.(\d+))?", version)
-    return [int(number or 0) for number in found.groups()] if found else []
+    match = re.match(r"v?(\d+)\.(\d+)(?:\.(\d+))?", version)
+    if not match:
+        return []
+    return [int(number or 0) for number in match.groups()]
 
 
 def read_metadata(client):
     # type: (Any) -> Dict[str, Any]
-    """Return the databases and users, sorted by name.
-
-    SHOW USERS comes first, because it fails for a non-administrator, whereas SHOW DATABASES silently omits databases.
-    """
+    """Return the databases and users, sorted by name. Raises FleetError unless the user is an administrator."""
+    # SHOW USERS comes first, because it fails for other users, whereas SHOW DATABASES silently omits databases.
     users = client.query(u"SHOW USERS")
     continuous_queries = client.query(u"SHOW CONTINUOUS QUERIES")
     subscriptions = client.query(u"SHOW SUBSCRIPTIONS")
@@ -115,25 +126,23 @@ def read_metadata(client):
     }
 
 
-def _name(item):
+def _name(named):
     # type: (Dict[str, Any]) -> str
-    return item["name"]
+    return named["name"]
 
 
-def _database(client, name, continuous_queries, subscriptions):
+def _database(client, name, query_rows, subscription_rows):
     # type: (Any, str, List[Dict[str, Any]], List[Dict[str, Any]]) -> Dict[str, Any]
-    policies = client.query(u"SHOW RETENTION POLICIES ON {0}".format(quote(name)), database=name)
+    """Describe one database. The rows of continuous queries and of subscriptions are those of all databases."""
+    policy_rows = client.query(u"SHOW RETENTION POLICIES ON {0}".format(quote(name)), database=name)
+    policies = [_policy(row) for row in policy_rows]
+    queries = [{"name": row["name"], "query": row["query"]} for row in query_rows if row["_name"] == name]
+    subscriptions = [_subscription(row) for row in subscription_rows if row["_name"] == name]
     return {
         "name": name,
-        "retention_policies": sorted((_policy(row) for row in policies), key=_name),
-        "continuous_queries": sorted(
-            ({"name": row["name"], "query": row["query"]} for row in continuous_queries if row["_name"] == name),
-            key=_name,
-        ),
-        "subscriptions": sorted(
-            (_subscription(row) for row in subscriptions if row["_name"] == name),
-            key=lambda item: (item["policy"], item["name"]),
-        ),
+        "retention_policies": sorted(policies, key=_name),
+        "continuous_queries": sorted(queries, key=_name),
+        "subscriptions": sorted(subscriptions, key=lambda subscription: (subscription["policy"], subscription["name"])),
     }
 
 
@@ -147,7 +156,9 @@ def _policy(row):
         "replica_n": row["replicaN"],
         "default": row["default"],
     }
-    policy.update((key, row[column]) for key, column in WRITE_LIMITS.items() if column in row)
+    for key, column in WRITE_LIMITS.items():
+        if column in row:
+            policy[key] = row[column]
     return policy
 
 
@@ -163,7 +174,7 @@ def _subscription(row):
 
 def masked_destinations(urls):
     # type: (Iterable[str]) -> List[str]
-    """Return a subscription's URLs, sorted and without secrets: the password, a token in the user's place, and the query."""
+    """Return a subscription's URLs, sorted and without the password, a token in the user's place, and the query."""
     return sorted(masked_url(url) for url in urls)
 
 
@@ -181,12 +192,13 @@ def read_shards(client):
     # type: (Any) -> List[Dict[str, Any]]
     """Return the shards, sorted by id. expiry is None for infinite retention."""
     client.query(u"SHOW USERS")  # needs an administrator, as in read_metadata
-    return sorted((_shard(row) for row in client.query(u"SHOW SHARDS")), key=lambda shard: shard["id"])
+    shards = [_shard(row) for row in client.query(u"SHOW SHARDS")]
+    return sorted(shards, key=lambda shard: shard["id"])
 
 
 def _shard(row):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    """An infinite policy is shown as an expiry equal to the end, as its duration is 0 (coordinator/statement_executor.go)."""
+    # An infinite policy has the duration 0, so its expiry is shown as the end (coordinator/statement_executor.go).
     expiry = row["expiry_time"]
     return {
         "id": int(row["id"]),

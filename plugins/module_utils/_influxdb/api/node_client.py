@@ -45,10 +45,16 @@ SIZES = {
     "files": ("tsm1_filestore", "diskBytes"),
     "series": ("shard", "seriesCreate"),
 }
+"""The module and the column of SHOW STATS for each size of a shard."""
+ASSUMED_VERSION = (1, 8, 0)
+"""For a server whose version cannot be parsed."""
 
 
 class Api(QueryReader):
-    """With HTTPS the server must present the certificate that its configuration names."""
+    """The client for the server on this node. Creating it pings the server, and raises FleetError if that fails.
+
+    params: ARGUMENTS. With HTTPS the server must present the certificate that its configuration names.
+    """
 
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
@@ -67,7 +73,7 @@ class Api(QueryReader):
             raise FleetError("At {0}, {1}".format(self._url, ping.error), remedy=remedy, reason="api-tls")
         if not self._probe.passes(ping):
             raise self._unreachable(describe(ping))
-        self.version = version_tuple(ping.version) or [1, 8, 0]
+        self.version = version_tuple(ping.version) or list(ASSUMED_VERSION)
 
     def shards(self):
         # type: () -> List[Dict[str, Any]]
@@ -76,24 +82,28 @@ class Api(QueryReader):
 
     def shard_sizes(self, name):
         # type: (str) -> Dict[str, int]
-        """Return by shard id the bytes in the "cache" or in the open TSM "files", or the number of "series" in the index.
+        """Return by shard id the bytes in the "cache" or in open TSM "files", or the number of "series" in the index.
 
-        The result is empty if the server does not say.
+        The result is empty if the server does not report them.
         """
         module, column = SIZES[name]
+        if self.version < [1, 0]:
+            return {}
         try:
-            rows = self.query(u"SHOW STATS FOR '{0}'".format(module)) if self.version >= [1, 0] else []
+            rows = self.query(u"SHOW STATS FOR '{0}'".format(module))
         except QueryFailed:
             return {}
-        return {
-            to_native((row["_tags"] or {}).get("path", "")).rpartition("/")[2]: row[column]
-            for row in rows
-            if column in row
-        }
+        sizes = {}
+        for row in rows:
+            if column in row:
+                tags = row["_tags"] or {}
+                _policy_dir, _slash, shard_id = to_native(tags.get("path", "")).rpartition("/")
+                sizes[shard_id] = row[column]
+        return sizes
 
     def started(self):
         # type: () -> List[Any]
-        """Return when the server started, or nothing if it does not say."""
+        """Return a list with the time at which the server started, or [] if it does not report that."""
         try:
             return [row.get("started") for row in self.query(u"SHOW DIAGNOSTICS FOR 'system'")]
         except QueryFailed:
@@ -101,15 +111,14 @@ class Api(QueryReader):
 
     def _response(self, params):
         # type: (Dict[str, str]) -> Iterator[bytes]
-        """Versions before 0.13 accept only GET."""
         form = encode_form(params)
-        method, path, body = (
-            ("GET", "/query?" + to_native(form), None) if self.version < [0, 13] else ("POST", "/query", form)
-        )
-        return self._request(method, path, body)
+        if self.version < [0, 13]:  # these accept only GET
+            return self._request("GET", "/query?" + to_native(form), None)
+        return self._request("POST", "/query", form)
 
     def _request(self, method, path, body=None):
         # type: (str, str, Optional[bytes]) -> Iterator[bytes]
+        """Send a request over a new connection, and yield the body in pieces."""
         try:
             with contextlib.closing(self._probe.connection(self._timeout)) as connection:
                 connection.request(method, path, body, self._headers)

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Queries InfluxDB 0.10 to 2.x over any transport: parsing, limits, retries, splitting and quoting. Standard library only."""
+"""Queries InfluxDB 0.10 to 2.x over any transport: parsing, limits, retries, splitting and quoting.
+
+An error in a response raises FleetError, and so does a body that is not JSON. For SHOW and SELECT, so does a body
+without results, which therefore never passes for "no rows". A query that the server rejects because it is busy is
+repeated, but never after its first row.
+
+The server cuts an unchunked response off at max-row-limit, and that is not detected. Needs only the standard library.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -41,6 +48,8 @@ except ImportError:  # Python 2.7 on the node has no typing
 SERVER = "an InfluxDB server"
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 READ_SIZE = 1 << 16
+QUOTED_LENGTH = 200
+"""The most characters of a statement, or of the server's error, that a message quotes."""
 
 LIMIT = re.compile(r"limit exceed|max.select|timeout|timed out|too large|query interrupted", re.IGNORECASE)
 BUSY = re.compile(r"max.concurrent.queries")
@@ -50,26 +59,35 @@ DENIED = re.compile(
 UNQUOTABLE = re.compile(u"[\r\0\ufffd]")
 """What InfluxQL cannot express: its scanner changes the first two, and the third stands for invalid UTF-8."""
 LISTING = re.compile(r"SHOW |SELECT ")
+"""Matches the statements whose response must have results."""
 SYNTAX = "error parsing query: "
 NOT_A_STATEMENT = u"dbfleet_end"
 """Nothing in a request that ends with it is executed."""
 
 PAUSES = (0.5, 1.0, 2.0, 4.0, 8.0, 15.0)
 """Backoff in seconds. The last value repeats."""
+SHORTEST_BUSY_PAUSE = 0.05
 ATTEMPTS = 5
 
 
 class QueryFailed(FleetError):
-    """is_limit: the cause is a limit of the server, not the data. is_busy: that limit is max-concurrent-queries."""
+    """A statement that the server rejected, or whose response is unusable.
+
+    is_limit: the cause is a limit of the server, not the data. is_busy: that limit is max-concurrent-queries.
+    """
 
     def __init__(self, error, statement="a query"):
         # type: (Any, str) -> None
-        self.error = to_native(error)[:200]
+        self.error = to_native(error)[:QUOTED_LENGTH]
         self.is_busy = bool(BUSY.search(self.error))
         self.is_limit = self.is_busy or bool(LIMIT.search(self.error))
-        limits = "max-concurrent-queries" if self.is_busy else "max-select-series, max-select-point or query-timeout"
-        remedy = "raise {0} in the server's configuration".format(limits) if self.is_limit else "check the server's log"
-        problem = "The server rejected {0}: {1}".format(to_native(statement[:200]), self.error)
+        if self.is_busy:
+            remedy = "raise max-concurrent-queries in the server's configuration"
+        elif self.is_limit:
+            remedy = "raise max-select-series, max-select-point or query-timeout in the server's configuration"
+        else:
+            remedy = "check the server's log"
+        problem = "The server rejected {0}: {1}".format(to_native(statement[:QUOTED_LENGTH]), self.error)
         super(QueryFailed, self).__init__(problem, remedy=remedy, reason="server")
 
 
@@ -95,7 +113,7 @@ class Row(dict):  # type: ignore[type-arg]
 
 
 class QueryReader(object):
-    """Queries one server. A subclass supplies the transport, _response(). patience: seconds to wait for a free query slot."""
+    """Queries one server through _response(), which a subclass supplies. patience: seconds to wait while it is busy."""
 
     def __init__(self, patience):
         # type: (float) -> None
@@ -123,10 +141,14 @@ class QueryReader(object):
 
         def start():
             # type: () -> Iterator[Dict[str, Any]]
-            """A busy server rejects a query before its first row, so a retry repeats none."""
+            """Send the query, and read ahead to its first series."""
             pieces = self._response(params)
-            found = parse_series(pieces if chunked else [b"".join(pieces)], text)
-            return itertools.chain(list(itertools.islice(found, 1)), found)
+            if not chunked:
+                pieces = [b"".join(pieces)]
+            remaining = parse_series(pieces, text)
+            # A busy server rejects a query before its first row, so a retry repeats none.
+            read_ahead = list(itertools.islice(remaining, 1))
+            return itertools.chain(read_ahead, remaining)
 
         return iter(retried(start, self._patience))
 
@@ -137,43 +159,53 @@ class QueryReader(object):
 
     def query(self, text, database=None):
         # type: (str, Optional[str]) -> List[Row]
+        """Return all rows."""
         return list(self.stream(text, database))
 
     def execute(self, text, shown):
         # type: (str, str) -> None
-        """Execute a statement. A transport that may send passwords overrides this, so that errors quote ``shown`` instead."""
+        """Execute a statement. A transport that may send passwords overrides this, so that errors quote ``shown``."""
         self.query(text)
 
     def parse_error(self, text):
         # type: (str) -> str
-        """Return why the server cannot parse a statement, or ""."""
+        """Return why the server cannot parse a statement, or "" if it can. The statement is not executed."""
         try:
             self.execute(u"{0}; {1}".format(text, NOT_A_STATEMENT), "a statement")
         except QueryFailed as failure:
             if SYNTAX not in failure.error:
                 raise
-            return "" if NOT_A_STATEMENT in failure.error else failure.error.partition(SYNTAX)[2]
+            if NOT_A_STATEMENT in failure.error:  # the parser got past the statement
+                return ""
+            _before, _syntax, cause = failure.error.partition(SYNTAX)
+            return cause
         return ""
 
 
 def retried(action, patience, reasons=(), clock=time.time, sleep=time.sleep):
     # type: (Callable[[], Any], float, Sequence[str], Callable[[], float], Callable[[float], Any]) -> Any
-    """Repeat an action for patience seconds while the server has no free query slot, or while it fails for one of the reasons."""
-    started, pauses = clock(), iter(PAUSES)
+    """Return action(). Repeat it for patience seconds while the server is busy, or it fails for one of the reasons."""
+    started = clock()
+    pauses = iter(PAUSES)
     while True:
         try:
             return action()
         except FleetError as error:
-            is_busy, waited = isinstance(error, QueryFailed) and error.is_busy, clock() - started
-            if waited >= patience or not (is_busy or error.facts.get("reason") in reasons):
+            waited = clock() - started
+            is_busy = isinstance(error, QueryFailed) and error.is_busy
+            is_temporary = is_busy or error.facts.get("reason") in reasons
+            if waited >= patience or not is_temporary:
                 raise
-        # Other clients compete for a free slot, so a steep backoff would rarely get one.
-        sleep(max(0.05, waited / 100) if is_busy else next(pauses, PAUSES[-1]))
+        if is_busy:
+            # Other clients compete for a free slot, so a steep backoff would rarely get one.
+            sleep(max(SHORTEST_BUSY_PAUSE, waited / 100))
+        else:
+            sleep(next(pauses, PAUSES[-1]))
 
 
 def repeated(action):
     # type: (Callable[[], Any]) -> Any
-    """Repeat, a few times and without a pause, queries that may fail by chance."""
+    """Return action(), whose queries may fail by chance. Repeat it a few times, but not after a syntax error."""
     for _attempt in range(ATTEMPTS - 1):
         try:
             return action()
@@ -185,8 +217,8 @@ def repeated(action):
 
 def read_in_parts(parts, read, split):
     # type: (List[Any], Callable[[Any], Any], Callable[[Any, QueryFailed], List[Any]]) -> Iterator[Any]
-    """Yield read(part) in order. A part that the server rejects is replaced by split(part, failure), which may raise instead."""
-    pending = parts[::-1]
+    """Yield read(part) in order. A rejected part is replaced by split(part, failure), which may raise instead."""
+    pending = list(reversed(parts))  # the next part is last
     while pending:
         part = pending.pop()
         try:
@@ -198,13 +230,17 @@ def read_in_parts(parts, read, split):
 def halves(items):
     # type: (Any) -> List[Any]
     """Return the two halves of a sequence; none if it has a single item."""
-    return [items[: len(items) // 2], items[len(items) // 2 :]] if len(items) > 1 else []
+    if len(items) <= 1:
+        return []
+    middle = len(items) // 2
+    return [items[:middle], items[middle:]]
 
 
 def encode_form(params):
     # type: (Dict[str, Any]) -> Any
     """Return the body of a POST to /query that returns times in nanoseconds."""
-    return to_bytes(urlencode({name: to_bytes(value) for name, value in dict(params, epoch="ns").items()}))
+    form = {name: to_bytes(value) for name, value in dict(params, epoch="ns").items()}
+    return to_bytes(urlencode(form))
 
 
 def body_of(response, url):
@@ -212,27 +248,38 @@ def body_of(response, url):
     """Return a response of http.client in pieces, unless it refuses the credentials."""
     if response.status in (401, 403):
         raise credentials_error(response.reason, url)
-    return iter(lambda: response.read(READ_SIZE), b"")
+    return _pieces_of(response)
+
+
+def _pieces_of(response):
+    # type: (Any) -> Iterator[bytes]
+    while True:
+        piece = response.read(READ_SIZE)
+        if not piece:
+            return
+        yield piece
 
 
 def documents(pieces):
     # type: (Iterable[bytes]) -> Iterator[Any]
     """Yield the JSON documents of a stream. 0.10 and 0.11 put no newline between them (observed)."""
-    text, enough, decoder = u"", 0, json.JSONDecoder()
+    decoder = json.JSONDecoder()
+    text = u""
+    retry_length = 0
     for piece in itertools.chain(codecs.iterdecode(pieces, "utf-8"), [u""]):  # only the last piece is empty
         text += piece
-        if piece and len(text) < enough:
+        if piece and len(text) < retry_length:
             continue
         text = text.lstrip()
         while text:
             try:
                 document, end = decoder.raw_decode(text)
-            except ValueError:
+            except ValueError:  # incomplete so far
                 break
             yield document
             text = text[end:].lstrip()
-        # double the size, because each attempt parses a long document from its start
-        enough = 2 * len(text)
+        # Wait for twice the text, because each attempt parses a long document from its start.
+        retry_length = 2 * len(text)
     if text:
         raise ValueError("{0!r} is not JSON".format(to_native(text[:80])))
 
@@ -245,7 +292,8 @@ def parse_series(pieces, statement):
         for document in documents(pieces):
             results = document.get("results", [])
             _raise_first_error(document, results, statement)
-            has_results = has_results or "results" in document
+            if "results" in document:
+                has_results = True
             for result in results:
                 for series in result.get("series") or ():
                     if series.get("values"):
@@ -253,7 +301,7 @@ def parse_series(pieces, statement):
                         yield series
     except (ValueError, KeyError, AttributeError, TypeError) as problem:
         raise QueryFailed("the response cannot be understood: {0}".format(problem), statement)
-    # Every version reports "no rows" as an empty result. An empty body comes from a proxy, or from a server that is failing.
+    # Every version reports "no rows" as an empty result. An empty body comes from a proxy, or from a failing server.
     if not has_results and LISTING.match(statement):
         raise QueryFailed("the response is empty", statement)
 
@@ -273,11 +321,10 @@ def _raise_first_error(document, results, statement):
 
 def rows_of(series):
     # type: (Iterable[Dict[str, Any]]) -> Iterator[Row]
-    return (
-        Row(zip(one["columns"], values), _name=one.get("name"), _tags=one.get("tags"))
-        for one in series
-        for values in one["values"]
-    )
+    """Yield the rows of each series."""
+    for table in series:
+        for values in table["values"]:
+            yield Row(zip(table["columns"], values), _name=table.get("name"), _tags=table.get("tags"))
 
 
 def quote(*names):
@@ -294,6 +341,8 @@ def literal(text):
 
 def _enclosed(text, mark):
     # type: (str, str) -> str
-    for plain, escaped in ((u"\\", u"\\\\"), (mark, u"\\" + mark), (u"\n", u"\\n")):
-        text = text.replace(plain, escaped)
+    """Put a text between quotation marks, and escape backslashes, that mark and newlines in it."""
+    text = text.replace(u"\\", u"\\\\")
+    text = text.replace(mark, u"\\" + mark)
+    text = text.replace(u"\n", u"\\n")
     return mark + text + mark

@@ -4,8 +4,11 @@
 
 """Selects series and a time range in InfluxQL, and splits a selection until its queries fit the server's limits.
 
-Series are divided by the characters of a tag's value. That keeps the logged queries short, and two parts together cover every series,
-also one that no listing showed. SLIMIT does not help: the server checks max-select-series first.
+Series are divided by the characters of a tag's value. That keeps the logged queries short, and two parts together cover
+every series, also one that no listing showed. SLIMIT does not help: the server checks max-select-series first.
+
+A selection is split by time only when its series cannot be divided further, and never for max-select-series. The parts
+do not overlap. If no split is left, or the failure is no limit on a query's size, the server's error is raised.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -14,11 +17,10 @@ __metaclass__ = type
 
 import collections
 import itertools
-import operator
 import re
 
 from .metadata import version_tuple
-from .query import UNQUOTABLE, quote, read_in_parts
+from .query import UNQUOTABLE, QueryFailed, quote, read_in_parts  # noqa: F401 (read by type comments)
 
 try:
     from typing import (  # noqa: F401 (read by type comments)
@@ -29,91 +31,135 @@ try:
         Iterator,
         List,
         Optional,
+        Sequence,
+        Set,
         Tuple,
     )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SAMPLE_SIZE, DIVIDED = 20000, 1000
-"""The items in a sample, and how many of them choose a split."""
+SAMPLE_SIZE = 20000
+"""A sample has fewer items than this."""
+DIVIDER_SAMPLE_SIZE = 1000
+"""The most series of a sample from which a split is chosen."""
+MOST_REPETITIONS = 1000
+"""The highest count that Go accepts in a regular expression such as .{9}."""
+MICROSECOND = 1000
 SHORTEST = 10**6
 """Nanoseconds below which a range is not split further."""
 SERIES_LIMIT = "max-select-series"
+
+Divider = collections.namedtuple("Divider", ["tag", "position", "characters"])
+"""Divides series into those whose tag has one of the characters at a position of its value, and all others."""
+TagTest = collections.namedtuple("TagTest", ["tag", "position", "characters", "is_in"])
+"""Selects one side of a Divider: if is_in, the series that have one of the characters."""
 
 
 class Selection(
     collections.namedtuple("Selection", "database policy measurement start end tests sample is_exact casts")
 ):
-    """start, and the exclusive end: nanoseconds. tests: tuples (tag, position, characters, is_in). sample: the tags of some series.
+    """Some series of a measurement, in a time range.
 
-    is_exact: times are sent in nanoseconds. casts: tags are told from fields of the same name. Both need InfluxDB 1.0.
+    start, end  nanoseconds; end is exclusive
+    tests       the TagTests that each selected series passes
+    sample      the tags of some selected series, each a tuple of (tag, value)
+    is_exact    whether times are sent in nanoseconds; needs InfluxDB 1.0
+    casts       whether ::tag tells tags from fields of the same name; needs InfluxDB 1.0
     """
 
     @classmethod
     def of(cls, place, measurement, start, end, is_current=True):
-        # type: (Any, Any, int, int, bool) -> Selection
-        """place: the database and the policy."""
-        return cls(place[0], place[1], measurement, start, end, (), (), is_current, is_current)
+        # type: (Sequence[str], Any, int, int, bool) -> Selection
+        """Select all series. place: the database and the policy. is_current: the server is 1.0 or later."""
+        database, policy = place[:2]
+        return cls(database, policy, measurement, start, end, (), (), is_exact=is_current, casts=is_current)
 
     @property
     def source(self):
         # type: () -> str
-        return quote(*self[:3])
+        """The qualified and quoted name of the measurement."""
+        return quote(self.database, self.policy, self.measurement)
 
     def condition(self, keyword=u"AND"):
         # type: (str) -> str
-        """Return the clause for the series. 0.11 needs the space before a regular expression."""
-        terms = [
-            u"{0}{1}=~ /{2}/".format(quote(tag), u"::tag" if self.casts else u"", pattern([one[1:] for one in tests]))
-            for tag, tests in itertools.groupby(sorted(self.tests), operator.itemgetter(0))
-        ]
-        return u" {0} {1}".format(keyword, u" AND ".join(terms)) if terms else u""
+        """Return the clause for the series, after a space and the keyword. It is empty if all series are selected."""
+        if not self.tests:
+            return u""
+        cast = u"::tag" if self.casts else u""
+        terms = []
+        for tag, tests in itertools.groupby(sorted(self.tests), key=lambda test: test.tag):
+            expression = pattern([(test.position, test.characters, test.is_in) for test in tests])
+            # 0.11 needs the space before a regular expression.
+            terms.append(u"{0}{1}=~ /{2}/".format(quote(tag), cast, expression))
+        return u" {0} {1}".format(keyword, u" AND ".join(terms))
 
     def select(self, what, source=None):
         # type: (str, Optional[str]) -> str
-        """0.13 accepts no date before 1970 or after 2050, but every version accepts microseconds."""
+        """Return a SELECT statement. what: its columns. source: its FROM clause, if not the measurement."""
         if self.is_exact:
             period = u"time >= {0} AND time <= {1}".format(self.start, self.end - 1)
         else:
-            period = u"time >= {0}u AND time < {1}u".format(self.start // 1000, self.end // 1000)
+            # 0.13 accepts no date before 1970 or after 2050, but every version accepts microseconds.
+            period = u"time >= {0}u AND time < {1}u".format(self.start // MICROSECOND, self.end // MICROSECOND)
         return u"SELECT {0} FROM {1} WHERE {2}{3}".format(what, source or self.source, period, self.condition())
 
     def matches(self, tags):
         # type: (Any) -> bool
-        return all(_has(tags, *test[:3]) == test[3] for test in self.tests)
+        """Return whether a series is selected. tags: a dictionary, or pairs of a tag and its value."""
+        return all(_has(tags, tag, position, characters) == is_in for tag, position, characters, is_in in self.tests)
 
     def by_series(self, sample):
-        # type: (Any) -> List[Selection]
-        """Return two selections that together equal this one and share the sample; none if its series are all alike."""
-        test = _divider(sample)
-        return [
-            self._replace(
-                tests=self.tests + (test + (is_in,),),
-                sample=tuple(tags for tags in sample if _has(tags, *test) == is_in),
-            )
-            for is_in in ((True, False) if test[2] else ())
-        ]
+        # type: (Sequence[Any]) -> List[Selection]
+        """Return two selections that together equal this one and share the sample; none if that cannot be divided."""
+        divider = _best_divider(sample)
+        if divider is None:
+            return []
+        tag, position, characters = divider
+        parts = []
+        for is_in in (True, False):
+            test = TagTest(tag, position, characters, is_in)
+            own_sample = tuple(tags for tags in sample if _has(tags, tag, position, characters) == is_in)
+            parts.append(self._replace(tests=self.tests + (test,), sample=own_sample))
+        return parts
 
     def cut(self, moment):
         # type: (int) -> List[Selection]
-        """Return the selections before and from a time; none if that is outside the range."""
-        moment -= moment % 1000
-        return [self._replace(end=moment), self._replace(start=moment)] if self.start < moment < self.end else []
+        """Return the selections before and from a time, in whole microseconds; none if that is outside the range."""
+        moment -= moment % MICROSECOND
+        if not self.start < moment < self.end:
+            return []
+        return [self._replace(end=moment), self._replace(start=moment)]
 
     def by_time(self):
         # type: () -> List[Selection]
-        return self.cut((self.start + self.end) // 2) if self.end - self.start > SHORTEST else []
+        """Return the two halves of the time range; none if it is too short."""
+        if self.end - self.start <= SHORTEST:
+            return []
+        return self.cut((self.start + self.end) // 2)
 
     def smaller(self, failure, list_series):
-        # type: (Any, Callable[[Selection], Iterable[str]]) -> List[Selection]
-        """Return what to query instead after a failure, if anything helps. list_series returns the keys of a selection's series."""
+        # type: (QueryFailed, Callable[[Selection], Iterable[str]]) -> List[Selection]
+        """Return what to query instead after a failure; none if nothing helps.
+
+        list_series returns the keys of a selection's series. It is only called if the sample cannot be divided.
+        """
         if failure.is_busy or not failure.is_limit:
             return []
         parts = self.by_series(self.sample)
         if not parts:
-            listed = (tuple(sorted(tags_of(key).items())) for key in thinned(list_series(self))[0])
-            parts = self.by_series([tags for tags in listed if self.matches(tags)])
-        return parts or ([] if SERIES_LIMIT in failure.error else self.by_time())
+            parts = self.by_series(self._new_sample(list_series(self)))
+        if parts:
+            return parts
+        if SERIES_LIMIT in failure.error:
+            return []
+        return self.by_time()
+
+    def _new_sample(self, series_keys):
+        # type: (Iterable[str]) -> List[Any]
+        """Return the tags of evenly spaced series, as far as they are selected."""
+        keys, _weight = thinned(series_keys)
+        tag_sets = (tuple(sorted(tags_of(key).items())) for key in keys)
+        return [tags for tags in tag_sets if self.matches(tags)]
 
 
 def within_limits(client, selection, read):
@@ -126,9 +172,12 @@ def within_limits(client, selection, read):
         return (row["_key"] if "_key" in row else row["key"] for row in rows)
 
     def split(part, failure):
-        # type: (Selection, Any) -> List[Selection]
-        casts = part.casts or (failure.is_limit and version_tuple(client.ping()["version"]) >= [1])
-        parts = part._replace(casts=casts).smaller(failure, list_series)
+        # type: (Selection, QueryFailed) -> List[Selection]
+        if failure.is_limit and not part.casts:
+            # Only a split needs casts, so the version is not queried earlier.
+            version = version_tuple(client.ping()["version"])
+            part = part._replace(casts=version >= [1])
+        parts = part.smaller(failure, list_series)
         if not parts:
             raise failure
         return parts
@@ -139,20 +188,25 @@ def within_limits(client, selection, read):
 def thinned(items):
     # type: (Iterable[Any]) -> Tuple[List[Any], int]
     """Return evenly spaced items in bounded memory, and how many items each stands for."""
-    kept, weight = [], 1  # type: List[Any], int
+    kept = []  # type: List[Any]
+    weight = 1
     for number, item in enumerate(items):
         if number % weight == 0:
             kept.append(item)
         if len(kept) == SAMPLE_SIZE:
-            kept, weight = kept[::2], 2 * weight
+            kept = kept[::2]
+            weight *= 2
     return kept, weight
 
 
 def tags_of(key):
     # type: (str) -> Dict[str, str]
-    """Parse the tags of a series key."""
-    pairs = (re.split(r"(?<!\\)=", pair, maxsplit=1) for pair in re.split(r"(?<!\\),", key)[1:])
-    return {_unescape(pair[0]): _unescape(pair[-1]) for pair in pairs}
+    """Parse the tags of a series key such as cpu,host=a. A backslash escapes a comma, an equals sign or a space."""
+    tags = {}
+    for assignment in re.split(r"(?<!\\),", key)[1:]:
+        sides = re.split(r"(?<!\\)=", assignment, maxsplit=1)
+        tags[_unescape(sides[0])] = _unescape(sides[-1])
+    return tags
 
 
 def _unescape(text):
@@ -160,46 +214,118 @@ def _unescape(text):
     return re.sub(r"\\([, =])", r"\1", text)
 
 
-def _has(tags, tag, at, characters):
+def _has(tags, tag, position, characters):
     # type: (Any, str, int, str) -> bool
+    """Return whether a tag's value has one of the characters at a position. A missing tag counts as empty."""
     value = dict(tags).get(tag, u"")
-    return len(value) > at and value[at] in characters
+    return len(value) > position and value[position] in characters
+
+
+# The regular expression for a tag
 
 
 def pattern(tests):
     # type: (List[Tuple[int, str, bool]]) -> str
-    """Return one regular expression for all tests of a tag. The server's work grows with the values that each expression matches."""
-    positions = sorted({at for at, _characters, _is_in in tests})
-    rest, may_end = u"", True
-    for before, at in reversed(list(zip([-1] + positions, positions))):
-        required = [set(characters) for position, characters, is_in in tests if position == at and is_in]
-        excluded = set(u"".join(characters for position, characters, is_in in tests if position == at and not is_in))
-        listed = set.intersection(*required) - excluded if required else excluded
-        escaped = u"".join(
-            one if one.isalnum() or one > u"\x7f" else u"\\x{0:02x}".format(ord(one)) for one in sorted(listed)
-        )
-        rest = u".{{{0}}}[{1}{2}]{3}".format(at - before - 1, u"" if required else u"^", escaped, rest)
-        may_end = may_end and not required
-        if may_end:
-            rest = u"(?:.{{0,{0}}}$|{1})".format(at - before - 1, rest)
-    return u"(?s)^" + rest
+    """Return a regular expression for the values that pass all tests of a tag, each (position, characters, is_in).
+
+    It is a single one, because the server's work grows with the values that each expression matches.
+    """
+    positions = sorted({position for position, _characters, _is_in in tests})
+    previous_positions = [-1] + positions
+
+    # The expression is built from the last position to the first.
+    expression = u""
+    may_end_early = True
+    for previous, position in reversed(list(zip(previous_positions, positions))):
+        required, excluded = _characters_at(position, tests)
+        if required is None:
+            negation = u"^"
+            listed = excluded
+        else:
+            negation = u""
+            listed = required - excluded
+            may_end_early = False
+        skipped = position - previous - 1
+        expression = u".{{{0}}}[{1}{2}]{3}".format(skipped, negation, _escaped(listed), expression)
+        if may_end_early:
+            # From here on, characters are only excluded. A value that ends before this position has none of them.
+            expression = u"(?:.{{0,{0}}}$|{1})".format(skipped, expression)
+    return u"(?s)^" + expression
 
 
-def _divider(sample):
-    # type: (Any) -> Tuple[str, int, str]
-    """Return a tag, a position in its value, and the characters that about half of the series have there; none if they are all alike."""
+def _characters_at(position, tests):
+    # type: (int, List[Tuple[int, str, bool]]) -> Tuple[Optional[Set[str]], Set[str]]
+    """Return the characters of which a value needs one at a position (None if it needs none), and the excluded ones."""
+    required = None  # type: Optional[Set[str]]
+    excluded = set()  # type: Set[str]
+    for tested_position, characters, is_in in tests:
+        if tested_position != position:
+            continue
+        if not is_in:
+            excluded.update(characters)
+        elif required is None:
+            required = set(characters)
+        else:
+            required.intersection_update(characters)
+    return required, excluded
+
+
+def _escaped(characters):
+    # type: (Set[str]) -> str
+    """Return the content of a character class. Of ASCII, only letters and digits stand for themselves."""
+    escaped = u""
+    for character in sorted(characters):
+        if character.isalnum() or character > u"\x7f":
+            escaped += character
+        else:
+            escaped += u"\\x{0:02x}".format(ord(character))
+    return escaped
+
+
+# The choice of a split
+
+
+def _best_divider(sample):
+    # type: (Sequence[Any]) -> Optional[Divider]
+    """Return the Divider that comes closest to halving the series of a sample, or None if none divides them."""
     distinct = list(collections.OrderedDict.fromkeys(sample))
-    series = distinct[:: 1 + len(distinct) // DIVIDED]
-    columns = collections.defaultdict(collections.Counter)  # type: Dict[Tuple[str, int], Any]
-    for (tag, value), count in collections.Counter(pair for tags in series for pair in tags).items():
-        for at, character in enumerate(u"" if UNQUOTABLE.search(tag) else value):
-            columns[tag, at][character] += count
-    best = 0, u"", 0, u""
-    for (tag, at), counts in sorted(columns.items()):
-        chosen, total = u"", 0
-        for character, count in counts.most_common():
-            if abs(2 * (total + count) - len(series)) < abs(2 * total - len(series)):
-                chosen, total = chosen + character, total + count
-        if 0 < total < len(series) and at < 1000:  # the most repetitions that Go accepts
-            best = max(best, (min(total, len(series) - total), tag, at, chosen))
-    return best[1:]
+    step = 1 + len(distinct) // DIVIDER_SAMPLE_SIZE
+    series = distinct[::step]
+
+    candidates = []
+    for (tag, position), counts in _character_counts(series).items():
+        characters, matching = _about_half(counts, len(series))
+        smaller_side = min(matching, len(series) - matching)
+        if smaller_side > 0 and position < MOST_REPETITIONS:
+            candidates.append((smaller_side, Divider(tag, position, characters)))
+    if not candidates:
+        return None
+    _smaller_side, divider = max(candidates)
+    return divider
+
+
+def _character_counts(series):
+    # type: (List[Any]) -> Dict[Tuple[str, int], collections.Counter[str]]
+    """Return by tag and position how many series have each character there."""
+    value_counts = collections.Counter(tag_and_value for tags in series for tag_and_value in tags)
+    counts = collections.defaultdict(collections.Counter)  # type: Dict[Tuple[str, int], collections.Counter[str]]
+    for (tag, value), series_count in value_counts.items():
+        if UNQUOTABLE.search(tag):  # no query can name it
+            continue
+        for position, character in enumerate(value):
+            counts[tag, position][character] += series_count
+    return counts
+
+
+def _about_half(counts, series_count):
+    # type: (collections.Counter[str], int) -> Tuple[str, int]
+    """Return characters that about half of the series have, and how many series have them."""
+    characters = u""
+    matching = 0
+    for character, count in counts.most_common():
+        imbalance = abs(2 * matching - series_count)
+        imbalance_with_character = abs(2 * (matching + count) - series_count)
+        if imbalance_with_character < imbalance:
+            characters += character
+            matching += count
+    return characters, matching

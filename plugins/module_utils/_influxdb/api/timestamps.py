@@ -25,15 +25,20 @@ def parse_time(text):
     # type: (str) -> int
     """Convert an RFC3339 time to nanoseconds since 1970, without rounding. Supports years before 1900."""
     try:
-        moment, fraction, sign, hours, minutes = TIME.findall(text)[0]
-        seconds = int((datetime.datetime.strptime(moment.upper(), "%Y-%m-%dT%H:%M:%S") - EPOCH).total_seconds())
+        date_and_time, decimals, offset_sign, offset_hours, offset_minutes = TIME.findall(text)[0]
+        local_time = datetime.datetime.strptime(date_and_time.upper(), "%Y-%m-%dT%H:%M:%S")
     except (IndexError, ValueError):
         raise FleetError(
             "{0!r} is not a time".format(to_native(text)), "RFC3339, such as 2026-11-21T06:00:00Z", "correct it"
         )
-    if sign:
-        seconds -= int(sign + "1") * (int(hours) * 3600 + int(minutes) * 60)
-    return seconds * BILLION + int((fraction or "0").ljust(9, "0"))
+    seconds = int((local_time - EPOCH).total_seconds())
+    if offset_sign:
+        offset = int(offset_hours) * 3600 + int(offset_minutes) * 60
+        if offset_sign == "+":  # ahead of UTC
+            seconds -= offset
+        else:
+            seconds += offset
+    return seconds * BILLION + int(decimals.ljust(9, "0"))
 
 
 def format_time(nanoseconds):
@@ -41,4 +46,6 @@ def format_time(nanoseconds):
     """Format a time as RFC3339 in UTC, omitting a zero fraction."""
     seconds, fraction = divmod(nanoseconds, BILLION)
     text = (EPOCH + datetime.timedelta(seconds=seconds)).isoformat()
-    return text + (".{0:09d}".format(fraction).rstrip("0") if fraction else "") + "Z"
+    if fraction:
+        text += ".{0:09d}".format(fraction).rstrip("0")
+    return text + "Z"

@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import socket
 from multiprocessing.pool import ThreadPool
 
@@ -16,8 +17,6 @@ from ..._http import connection
 
 try:
     from typing import Any, Callable, Dict, Tuple  # noqa: F401 (read by type comments)
-
-    Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -27,51 +26,66 @@ HTTP = "httpd"
 QUERY = u"; ".join(u"SHOW STATS FOR '{0}'".format(name) for name in INPUTS + (HTTP,))
 """Returns no row for a disabled service."""
 
+Sample = collections.namedtuple("Sample", ["writes_by_client", "points_by_service", "total_points"])
+"""What one server received during the sampling period. total_points: all points since its start."""
+
 
 def read_writers(params, connect):
-    # type: (Found, Callable[[Found], Any]) -> Found
+    # type: (Dict[str, Any], Callable[[Dict[str, Any]], Any]) -> Dict[str, Any]
     """Return the result of influxdb_writers_info. connect builds the client for one server."""
     seconds = params["seconds"]
     # The server responds only after the sampling period.
     targets = [dict(target, timeout=target["timeout"] + seconds) for target in connection.targets(params, "data_nodes")]
     pool = ThreadPool(len(targets))
     try:
-        looks = pool.map(lambda target: _sample(connect(target), seconds), targets)
+        samples = pool.map(lambda target: _sample(connect(target), seconds), targets)
     finally:
         pool.terminate()
-    writers = {}  # type: Dict[Tuple[str, str], int]
-    inputs = {}  # type: Dict[str, int]
-    for writes, points, _total in looks:
-        for name in writes:
-            writer = address_and_user(name)
-            writers[writer] = writers.get(writer, 0) + writes[name]
-        for name in points:
-            inputs[name] = inputs.get(name, 0) + points[name]
-    http_points = inputs.pop(HTTP, 0)
+
+    writes_by_writer = {}  # type: Dict[Tuple[str, str], int]
+    points_by_service = {}  # type: Dict[str, int]
+    for sample in samples:
+        for client_name, writes in sample.writes_by_client.items():
+            writer = address_and_user(client_name)
+            writes_by_writer[writer] = writes_by_writer.get(writer, 0) + writes
+        for service, points in sample.points_by_service.items():
+            points_by_service[service] = points_by_service.get(service, 0) + points
+
+    http_points = points_by_service.pop(HTTP, 0)
+    writers = [
+        {"address": address, "user": user or None, "writes": count}
+        for (address, user), count in sorted(writes_by_writer.items())
+    ]
     return {
         "http_points": http_points,
-        "total_points": sum(look[2] for look in looks),
-        "writers": [{"address": who[0], "user": who[1] or None, "writes": writers[who]} for who in sorted(writers)],
-        "inputs": inputs,
+        "total_points": sum(sample.total_points for sample in samples),
+        "writers": writers,
+        "inputs": points_by_service,
     }
 
 
 def _sample(client, seconds):
-    # type: (Any, int) -> Tuple[Dict[str, int], Dict[str, int], int]
-    """Return a server's writes by client and points by input in that time, and all points since its start."""
-    before = _points(client)
-    writes = client.writes(seconds)
-    after = _points(client)
-    return writes, {name: max(0, after[name] - before.get(name, 0)) for name in after}, sum(after.values())
+    # type: (Any, int) -> Sample
+    """Watch one server for some seconds."""
+    before = _point_counters(client)
+    writes_by_client = client.writes(seconds)
+    after = _point_counters(client)
+    points_by_service = {service: max(0, after[service] - before.get(service, 0)) for service in after}
+    return Sample(writes_by_client, points_by_service, total_points=sum(after.values()))
 
 
-def _points(client):
+def _point_counters(client):
     # type: (Any) -> Dict[str, int]
+    """Return the points that each service of a server has received since its start."""
     points = {}  # type: Dict[str, int]
     for row in client.query(QUERY):
-        # After a failed write, some of its points may be stored.
-        counters = ("pointsWrittenOK", "pointsWrittenFail") if row["_name"] == HTTP else ("pointsTx",)
-        points[row["_name"]] = points.get(row["_name"], 0) + sum(row[name] for name in counters)
+        service = row["_name"]
+        if service == HTTP:
+            # After a failed write, some of its points may be stored.
+            count = row["pointsWrittenOK"] + row["pointsWrittenFail"]
+        else:
+            count = row["pointsTx"]
+        points[service] = points.get(service, 0) + count
     if HTTP not in points:  # the service that has just responded always has counters, so the response is incomplete
         message = "{0} returned no statistics of its HTTP service, so its writers are unknown".format(client.url)
         raise FleetError(message, remedy="check that SHOW STATS reaches the server, and run again", reason="server")
@@ -82,18 +96,20 @@ def address_and_user(name):
     # type: (str) -> Tuple[str, str]
     """Split "user:address" or "address". Both may contain colons, so the longest valid address wins."""
     parts = name.split(u":")
-    for number in range(len(parts)):
-        address = u":".join(parts[number:])
+    for address_start in range(len(parts)):
+        address = u":".join(parts[address_start:])
         if _is_address(address):
-            return address, u":".join(parts[:number])
+            return address, u":".join(parts[:address_start])
     return name, u""
 
 
 def _is_address(text):
     # type: (str) -> bool
+    """Return whether a text is an IPv4 or IPv6 address, with or without a zone."""
+    address, _percent, _zone = text.partition(u"%")
     for family in (socket.AF_INET, socket.AF_INET6):
         try:
-            socket.inet_pton(family, text.partition(u"%")[0])
+            socket.inet_pton(family, address)
         except (socket.error, UnicodeError):
             continue
         return True
