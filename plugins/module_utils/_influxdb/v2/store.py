@@ -6,7 +6,8 @@
 
 Each object has a name for messages, and a definition. The definition changes when a client edits the object, but not
 when a task makes progress or a known migration rewrites the record. So two readings can be compared across an upgrade.
-Tokens and password hashes never reach a name or a message. Only the kinds of objects in the tables below are compared.
+Tokens and password hashes never reach a name or a message. Compared are the kinds of objects in the tables below, each
+bucket's retention and each shard's time range. A kind that a later version adds goes unnoticed.
 
 A bolt file groups its keys in "buckets", which are not those of InfluxDB. An argument named bucket is such a group.
 """
