@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""One module call: start a job in a detached process, which survives a lost connection, or join the running one; then wait."""
+"""One module call: starts a job, or joins the running one, and waits for it.
+
+The job runs in a detached process, which survives a lost connection. It holds the lock of the state directory for as
+long as it lives, so only one job runs on a node, and a free lock without a finished record means that it has died.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -16,11 +20,11 @@ from ..._host.job import wait_until
 from ..._host.paths import path_text
 from ..._host.progress import speed
 from ..._host.store import make_dir
-from .job import PROGRESS
-from .state import State
+from .job import PROGRESS, Job  # noqa: F401 (read by type comments)
+from .state import CANCEL, State
 
 try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Optional, Type  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -30,6 +34,7 @@ IDENTITY = ("data_nodes", "databases", "retention_policy", "start", "end", "acce
 
 def too_late(limit, progress):
     # type: (float, Dict[str, Any]) -> FleetError
+    """Return the error for a job that has not ended within limit seconds."""
     return FleetError(
         "After {0:.0f} seconds {1[shards_done]} of {1[shards_total]} shards are done".format(limit, progress),
         "all of them by then",
@@ -39,21 +44,27 @@ def too_late(limit, progress):
 
 
 class Call(object):
-    """kind: a subclass of Job. spawn(action, log) runs action in a process that outlives this one and inherits its lock."""
+    """spawn(action, log) runs the action in a process that outlives this one and inherits its lock."""
 
-    def __init__(self, kind, params, check_mode, spawn):
-        # type: (Any, Dict[str, Any], bool, Callable[[Callable[[], None], str], None]) -> None
-        self._kind, self._params, self._check_mode, self._spawn = kind, params, check_mode, spawn
+    def __init__(self, job_class, params, check_mode, spawn):
+        # type: (Type[Job], Dict[str, Any], bool, Callable[[Callable[[], None], str], None]) -> None
+        self._job_class = job_class
+        self._params = params
+        self._check_mode = check_mode
+        self._spawn = spawn
         self._state = State(params, check_mode)
         self._lock = self._state.lock
-        self._identity = dict({name: params.get(name) for name in IDENTITY}, job=kind.NAME)
+        self._identity = {name: params.get(name) for name in IDENTITY}
+        self._identity["job"] = job_class.NAME
         self._began = time.time()
+        # The result "started": True if this call spawned the process, False if it joined one, None if there is none.
         self._started = None  # type: Optional[bool]
         self._has_work = False
-        self._before = 0
+        self._bytes_before = 0
 
     def perform(self):
         # type: () -> Dict[str, Any]
+        """Return the module's result, or raise the job's error with that result as its facts."""
         if self._check_mode:
             return self._predict()
         make_dir(self._state.directory)
@@ -65,17 +76,21 @@ class Call(object):
             finally:
                 self._lock.release()
         elif self._lock.holder() == self._identity:
-            self._started, self._has_work = False, True
+            self._started = False
+            self._has_work = True
         else:
-            found = "Another transfer or comparison runs on this node, with {0}".format(self._lock.holder())
             raise FleetError(
-                found, "none, or one with the same options", "wait for its end, and run again", reason="running"
+                "Another transfer or comparison runs on this node, with {0}".format(self._lock.holder()),
+                "none, or one with the same options",
+                "wait for its end, and run again",
+                reason="running",
             )
         return self._follow()
 
     def _predict(self):
         # type: () -> Dict[str, Any]
-        job = self._kind(self._params, self._state)
+        """Return the result in check mode: a transfer is only planned, and a comparison runs in this process."""
+        job = self._job_class(self._params, self._state)
         self._has_work = bool(job.due)
         if not job.WRITES:
             job.run()
@@ -83,15 +98,17 @@ class Call(object):
 
     def _end_abandoned_comparison(self):
         # type: () -> None
-        """A comparison that an interrupted run left behind would block the next run, and its result would be out of date."""
+        """Cancel a comparison that an interrupted run left behind. It would block this run, and be out of date."""
         if self._params["begin"] and self._lock.holder().get("job") == "comparison":
             self._state.cancel(self._params["patience"] + self._params["timeout"])
 
     def _begin(self):
         # type: () -> None
-        job = self._kind(self._params, self._state)
-        self._has_work, self._before = bool(job.due), job.record["bytes_done"]
-        self._state.write("cancel", {})
+        """Start a new job. One without work runs in this process."""
+        job = self._job_class(self._params, self._state)
+        self._has_work = bool(job.due)
+        self._bytes_before = job.record["bytes_done"]
+        self._state.write(CANCEL, {})
         self._state.write(job.RECORD, job.record)
         if job.due:
             self._started = True
@@ -101,40 +118,49 @@ class Call(object):
 
     def _follow(self):
         # type: () -> Dict[str, Any]
-        """Wait until the job's process is gone or the time is over."""
+        """Wait until the job's process is gone or the time is over, and return the outcome."""
         if not self._started:
-            self._before = self._state.read(self._kind.RECORD).get("bytes_done", 0)
-        is_over = wait_until(self._lock.is_free, self._began + self._params["limit"] - time.time())
-        record = dict(self._kind.empty_record(), **self._state.read(self._kind.RECORD))
-        if not is_over:
-            record.update(error=str(too_late(self._params["limit"], record)), reason="limit")
+            self._bytes_before = self._state.read(self._job_class.RECORD).get("bytes_done", 0)
+        seconds_left = self._began + self._params["limit"] - time.time()
+        has_ended = wait_until(self._lock.is_free, seconds_left)
+
+        record = self._job_class.empty_record()
+        record.update(self._state.read(self._job_class.RECORD))
+        if not has_ended:
+            error = too_late(self._params["limit"], record)
+            record.update(error=str(error), reason="limit")
         elif not record["finished"]:
-            remedy = "see {0}/log, whose disk may be full, and run again to resume".format(
-                path_text(self._state.directory)
+            directory = path_text(self._state.directory)
+            error = FleetError(
+                "The {0} process is gone".format(self._job_class.NAME),
+                remedy="see {0}/log, whose disk may be full, and run again to resume".format(directory),
             )
-            record.update(
-                error=str(FleetError("The {0} process is gone".format(self._kind.NAME), remedy=remedy)),
-                reason="interrupted",
-            )
+            record.update(error=str(error), reason="interrupted")
         return self._outcome(record)
 
     def _outcome(self, record):
         # type: (Dict[str, Any]) -> Dict[str, Any]
+        """Return the module's result for a job's record, or raise its error."""
         seconds = time.time() - self._began
         progress = {name: record[name] for name in PROGRESS}
-        progress.update(
-            speed(self._before, record["bytes_done"], record["bytes_total"], seconds), bytes_before=self._before
-        )
-        result = {name: record[name] for name in self._kind.results()}
+        progress.update(speed(self._bytes_before, record["bytes_done"], record["bytes_total"], seconds))
+        progress["bytes_before"] = self._bytes_before
+
+        result = {name: record[name] for name in self._job_class.results()}
         result.update(
             progress=progress,
             started=self._started,
             seconds=round(seconds, 3),
             unsent_dir=path_text(self._state.unsent_dir),
-        )
-        result["changed"] = (
-            self._kind.WRITES and self._has_work and (not record["finished"] or record["stored_values"] > 0)
+            changed=self._is_change(record),
         )
         if record["error"]:
             raise FleetError(record["error"], reason=record["reason"], **result)
         return result
+
+    def _is_change(self, record):
+        # type: (Dict[str, Any]) -> bool
+        """Return whether the job has stored values, or may still do so."""
+        if not self._job_class.WRITES or not self._has_work:
+            return False
+        return not record["finished"] or record["stored_values"] > 0

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Digests of every value, per measurement. They depend neither on the order of the series nor on where chunks end."""
+"""Digests of every value, per measurement.
+
+Each field of each series gets a SHA-256 of its names, timestamps, types and values, and a measurement's digest is the
+sum of those. So it depends neither on the order of the series nor on where chunks end. The chunks of one series must
+come together, and those of a field in time order.
+
+Signed and unsigned integers count as one type, because a response does not distinguish small ones.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -18,61 +25,75 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Digest = collections.namedtuple("Digest", ["total", "values", "last"])
-"""total: the sum of the SHA-256 of each field of each series; values: their number; last: the latest timestamp."""
+"""total: the sum of the hashes. values: the number of values. last: the latest timestamp."""
 
-EMPTY = Digest(0, 0, -(2**63))
+EMPTY = Digest(total=0, values=0, last=-(2**63))
 
 
 def of(chunks):
     # type: (Iterable[Any]) -> Dict[bytes, Digest]
     """Return the digest of each measurement that has values."""
     digests = {}  # type: Dict[bytes, Digest]
-    fields = {}  # type: Dict[bytes, _Field]
-    measurement = series = b""
+    measurement = b""
+    series = b""
+    fields = {}  # type: Dict[bytes, _FieldHash]
     for chunk in chunks:
         if chunk.series != series:
-            _add(digests, measurement, fields)
-            measurement, series, fields = chunk.measurement, chunk.series, {}
+            _add_series(digests, measurement, fields)
+            measurement = chunk.measurement
+            series = chunk.series
+            fields = {}
         if chunk.field not in fields:
-            fields[chunk.field] = _Field(series, chunk.field)
+            fields[chunk.field] = _FieldHash(series, chunk.field)
         fields[chunk.field].update(chunk.times, chunk.values)
-    _add(digests, measurement, fields)
+    _add_series(digests, measurement, fields)
     return digests
 
 
-def _add(digests, measurement, fields):
-    # type: (Dict[bytes, Digest], bytes, Dict[bytes, _Field]) -> None
+def _add_series(digests, measurement, fields):
+    # type: (Dict[bytes, Digest], bytes, Dict[bytes, _FieldHash]) -> None
+    """Add the complete fields of one series to the digest of its measurement."""
     total, values, last = digests.get(measurement, EMPTY)
     for field in fields.values():
-        total, values, last = total + field.finish(), values + field.count, max(last, field.last)
+        total += field.finish()
+        values += field.count
+        last = max(last, field.last)
     if values:
         digests[measurement] = Digest(total, values, last)
 
 
-class _Field(object):
+class _FieldHash(object):
+    """Hashes one field of one series. Timestamps and values have a hash each, so the ends of chunks leave no trace."""
+
     def __init__(self, series, field):
         # type: (bytes, bytes) -> None
-        self.count = self.last = 0
-        self._kind = b""
+        self.count = 0
+        self.last = 0
+        self._type = b""
         self._times = hashlib.sha256(b"%d %d %s%s" % (len(series), len(field), series, field))
         self._values = hashlib.sha256()
 
     def update(self, times, values):
         # type: (Sequence[int], Sequence[Any]) -> None
-        kind, packed = _pack(values)
-        self._values.update(packed if kind == self._kind else kind + packed)
+        value_type, packed = _pack(values)
+        if value_type != self._type:
+            packed = value_type + packed
+            self._type = value_type
+        self._values.update(packed)
         self._times.update(struct.pack("<%dq" % len(times), *times))
-        self._kind, self.count, self.last = kind, self.count + len(times), times[-1]
+        self.count += len(times)
+        self.last = times[-1]
 
     def finish(self):
         # type: () -> int
+        """Return the hash of both as a number. Call it only once."""
         self._times.update(self._values.digest())
         return int(self._times.hexdigest(), 16)
 
 
 def _pack(values):
     # type: (Sequence[Any]) -> Tuple[bytes, bytes]
-    """Signed and unsigned integers count as one type, because a response does not distinguish small ones."""
+    """Return a letter for the type of some values, and their bytes."""
     first = values[0]
     if isinstance(first, float):
         return b"f", struct.pack("<%dd" % len(values), *values)
@@ -80,4 +101,5 @@ def _pack(values):
         return b"b", bytes(bytearray(values))
     if isinstance(first, bytes):
         return b"s", b"".join([b"%d %s" % (len(value), value) for value in values])
-    return b"i", b"%d " * len(values) % tuple(values)
+    template = b"%d " * len(values)
+    return b"i", template % tuple(values)

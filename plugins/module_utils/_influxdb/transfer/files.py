@@ -4,8 +4,13 @@
 
 """Transfers a cold shard as files, and verifies it by checksum and by queries.
 
-The files get generation 0. The server never uses that, so they replace no file of its own and whatever clients write overrides them.
-With a single generation it has nothing to compact, so the checksums hold until a client changes the shard.
+The source's TSM files are cut into pieces for the target's shards, and restored there in rounds. Files only go to
+shards that have exactly the span's bounds, and that hold nothing but an earlier attempt. A transfer counts only after
+every replica was read back with the right checksums. Otherwise the caller sends the span by value.
+
+The files get generation 0. The server never uses that, so they replace no file of its own and whatever clients write
+overrides them. With a single generation it has nothing to compact, so the checksums hold until a client changes the
+shard. Checksums do not show that the server serves a file; is_served() queries a sample of the values for that.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -20,142 +25,212 @@ from ..verify.probes import Probes
 from ..verify.task import Task
 from ..verify.unserved import Search
 from .nodes import NodeApi
-from .replicas import Replicas
-from .state import Baseline
+from .replicas import Replicas, Shard  # noqa: F401 (read by type comments)
+from .source import Span  # noqa: F401 (read by type comments)
+from .state import Baseline, TimeRange, empty_baseline  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 PREFIX = "000000000-"
+"""Generation 0, with which the name of each sent file begins."""
 FIRST_SEQUENCE = 4
 """Lower numbers mark files that are due for a compaction."""
-ROUND_BYTES, ROUND_INDEX_BYTES = 256 << 20, 24 << 20
-"""Limits of one restore. The server locks the shard meanwhile, and an interruption repeats it."""
+
+# The limits of one round. The server locks the shard during a restore, and an interruption repeats the round.
+ROUND_BYTES = 256 << 20
+ROUND_INDEX_BYTES = 24 << 20
 
 
 class Files(object):
-    """What was sent is in Baseline.files: source, the span's version; shards, the checksums by file name by target shard id;
-    rounds, how many are finished; by_file, the values of each source file; values and is_exact, their total.
+    """What was sent for a span is saved in Baseline.files, here called sent. Its keys:
+
+    source: the span's version.
+    shards: by the id of the target's shard and by file name, the size and CRC-32.
+    rounds: how many are finished.
+    by_file: the number of values in each source file.
+    values, is_exact: their total, as Outline.count() returns it. Both are set after the last round.
     """
 
     def __init__(self, job):
         # type: (Any) -> None
         self._job = job
-        self._replicas = None  # type: Any
+        self._replicas = None  # type: Optional[Replicas]
 
     def replicas(self, span):
-        # type: (Any) -> Any
-        if not self._replicas:
-            job, exists = self._job, span.place in self._job.target.policies
-            self._replicas = Replicas(job.params, job.target.nodes, span.place.database, job.throttle.add, exists)
+        # type: (Span) -> Replicas
+        """Return the target's replicas. The first call tests the connections, with the database of its span."""
+        if self._replicas is None:
+            job = self._job
+            has_database = span.place in job.target.policies
+            self._replicas = Replicas(job.params, job.target.nodes, span.place.database, job.throttle.add, has_database)
         return self._replicas
 
-    def transfer(self, span, version, prepare):
-        # type: (Any, str, Callable[[], bool]) -> Optional[Baseline]
-        """Return None if the span must be sent by value. prepare() makes the target create shards with the span's bounds, if it can."""
-        replicas, previous = self.replicas(span), self._job.state.baseline(span)
+    def transfer(self, span, version, prepare_bounds):
+        # type: (Span, str, Callable[[], bool]) -> Optional[Baseline]
+        """Send a span's files and return its baseline, or None if the span must be sent by value.
+
+        prepare_bounds() makes the target give new shards the span's bounds, and returns whether it will.
+        """
+        replicas = self.replicas(span)
+        previous = self._job.state.baseline(span)
         shards = replicas.shards(span)
-        sent = previous.files if previous.files and _went_to(previous.files, shards) else {}
-        if shards is None or (sent and sent["source"] != version):
+        if shards is None:
             return None
-        if sent and previous.version and self.is_intact(span, sent):
+
+        was_sent = bool(previous.files) and _went_to(previous.files, shards)
+        was_completed = was_sent and bool(previous.version)
+        if was_sent and previous.files["source"] != version:
+            return None
+        if was_completed and self.is_intact(span, previous.files):
             return previous
+
         with Outline(span.dirs, span.paths[0]) as source:
-            # A field in two types would keep the shard from opening.
-            if (
-                not source.is_immutable()
-                or not sum(1 for _column in source.columns())
-                or source.mixed
-                or not (shards or prepare())
-            ):
+            if not _can_be_restored(source):
+                return None
+            if not shards and not prepare_bounds():
                 return None
             shards = self._job.retried(replicas.create, span)
             if not shards:
                 return None
-            if not sent or previous.version or not sent["rounds"]:
-                is_own = (lambda name: name.startswith(PREFIX)) if sent else (lambda name: False)
-                if not all(
-                    self._job.retried(replicas.has_only, shard, owner, is_own)
-                    for shard in shards
-                    for owner in shard.owners
-                ):
-                    return None
-                sent = {"source": version, "shards": {str(one.id): {} for one in shards}, "rounds": 0, "by_file": {}}
+            if was_sent and not was_completed and previous.files["rounds"]:
+                sent = previous.files  # resume with the next round
+            elif self._are_unused(replicas, shards, was_sent):
+                no_files = {str(shard.id): {} for shard in shards}  # type: Dict[str, Any]
+                sent = {"source": version, "shards": no_files, "rounds": 0, "by_file": {}}
+            else:
+                return None
             self._send(span, source, shards, sent)
+
         if not self.is_intact(span, sent):
             return None
         self._job.count_files(sent["values"])
-        return Baseline(version, (span.first, span.last), 0, {}, {}, sent)
+        return _baseline(span, version, sent)
+
+    def _are_unused(self, replicas, shards, was_sent):
+        # type: (Replicas, List[Shard], bool) -> bool
+        """Return whether no replica has a file, apart from those of an earlier attempt if there was one."""
+
+        def is_own(name):
+            # type: (str) -> bool
+            return was_sent and name.startswith(PREFIX)
+
+        for shard in shards:
+            for owner in shard.owners:
+                if not self._job.retried(replicas.has_only, shard, owner, is_own):
+                    return False
+        return True
 
     def _send(self, span, source, shards, sent):
-        # type: (Any, Outline, List[Any], Dict[str, Any]) -> None
-        unfinished, done = Baseline(None, (span.first, span.last), 0, {}, {}, sent), 0
-        self._job.state.save_baseline(span, unfinished)
-        for number, taken in enumerate(self._rounds(span, source, len(shards), sent["by_file"])):
-            done += sum(piece.size() for pieces in taken for piece in pieces)
+        # type: (Span, Outline, List[Shard], Dict[str, Any]) -> None
+        """Send the rounds that are not finished. Update sent, and save it after each."""
+        self._job.state.save_baseline(span, _baseline(span, None, sent))
+        bytes_done = 0
+        for number, pieces_by_shard in enumerate(self._rounds(span, source, len(shards), sent["by_file"])):
+            for pieces in pieces_by_shard:
+                bytes_done += sum(piece.size() for piece in pieces)
             if number >= sent["rounds"]:
-                checksums = {}
-                for shard, pieces in zip(shards, taken):
-                    first = FIRST_SEQUENCE + len(sent["shards"][str(shard.id)])
-                    named = [
-                        ("{0}{1:09d}.tsm".format(PREFIX, first + position), piece)
-                        for position, piece in enumerate(pieces)
-                    ]
-                    checksums[str(shard.id)] = self._job.retried(self._replicas.send, shard, named) if named else {}
-                for name, added in checksums.items():
-                    sent["shards"][name].update(added)
+                self._send_round(self.replicas(span), shards, pieces_by_shard, sent["shards"])
                 sent["rounds"] = number + 1
-                self._job.state.save_baseline(span, unfinished)
-            self._job.advance(done)
-        sent["values"], sent["is_exact"] = source.count([sent["by_file"][one.name] for one in source.files])
+                self._job.state.save_baseline(span, _baseline(span, None, sent))
+            self._job.advance(bytes_done)
+        values_by_file = [sent["by_file"][tsm.name] for tsm in source.files]
+        sent["values"], sent["is_exact"] = source.count(values_by_file)
 
-    def _rounds(self, span, source, shards, by_file):
-        # type: (Any, Outline, int, Dict[str, Any]) -> Iterator[List[List[Any]]]
-        """Yield the pieces of each restore by shard. Raises Damaged before it yields any part of a damaged file.
+    def _send_round(self, replicas, shards, pieces_by_shard, checksums_by_shard):
+        # type: (Replicas, List[Shard], List[List[Any]], Dict[str, Dict[str, List[int]]]) -> None
+        """Restore the pieces of each shard. Add their checksums only when all shards have theirs."""
+        added = {}
+        for shard, pieces in zip(shards, pieces_by_shard):
+            shard_id = str(shard.id)
+            next_sequence = FIRST_SEQUENCE + len(checksums_by_shard[shard_id])
+            named_pieces = []
+            for sequence, piece in enumerate(pieces, next_sequence):
+                named_pieces.append(("{0}{1:09d}.tsm".format(PREFIX, sequence), piece))
+            if named_pieces:
+                added[shard_id] = self._job.retried(replicas.send, shard, named_pieces)
+        for shard_id, checksums in added.items():
+            checksums_by_shard[shard_id].update(checksums)
 
-        A shard with tsi1 learns its fields only from its first restore, so that one has every field.
+    def _rounds(self, span, source, shard_count, values_by_file):
+        # type: (Span, Outline, int, Dict[str, Any]) -> Iterator[List[List[Any]]]
+        """Yield the pieces of each round by shard, and fill values_by_file.
+
+        Each file is checked before its keys are added, and Damaged is raised if it is damaged. A shard that needs
+        several rounds begins with one block of each field, and that round precedes the checks.
         """
-        cutter = Cutter(shards)
-        if span.bytes >= ROUND_BYTES or sum(one.index_bytes() for one in source.files) >= ROUND_INDEX_BYTES:
-            for one in source.files:
-                cutter.add_fields(one)
+        cutter = Cutter(shard_count)
+        if span.bytes >= ROUND_BYTES or sum(tsm.index_bytes() for tsm in source.files) >= ROUND_INDEX_BYTES:
+            # A shard with tsi1 learns its fields only from its first restore, so the first of several has every field.
+            for tsm in source.files:
+                cutter.add_fields(tsm)
             yield cutter.take()
-        for one in source.files:
-            if one.name not in by_file:
-                by_file[one.name] = one.check(None, lambda _size: self._job.advance(0))
-            for names, records in one.batches():
+        for tsm in source.files:
+            if tsm.name not in values_by_file:
+                values_by_file[tsm.name] = tsm.check(None, lambda _size: self._job.advance(0))
+            for keys, records in tsm.batches():
                 size, index_size = cutter.sizes()
                 if size >= ROUND_BYTES or index_size >= ROUND_INDEX_BYTES:
                     yield cutter.take()
-                cutter.add(one, names, records)
+                cutter.add(tsm, keys, records)
         yield cutter.take()
 
     def is_intact(self, span, sent):
-        # type: (Any, Dict[str, Any]) -> bool
+        # type: (Span, Dict[str, Any]) -> bool
         """Return whether every replica has the files that were sent, and no others."""
         replicas = self.replicas(span)
         shards = replicas.shards(span)
-        if not _went_to(sent, shards):
+        if shards is None or not _went_to(sent, shards):
             return False
-        copies = [(shard, owner, sent["shards"][str(shard.id)]) for shard in shards for owner in shard.owners]
-        return all(self._job.parallel(lambda copy: self._job.retried(replicas.has_exactly, *copy), copies))
+
+        def has_sent_files(replica):
+            # type: (Tuple[Shard, int]) -> bool
+            shard, owner = replica
+            return self._job.retried(replicas.has_exactly, shard, owner, sent["shards"][str(shard.id)])
+
+        every_replica = []
+        for shard in shards:
+            for owner in shard.owners:
+                every_replica.append((shard, owner))
+        return all(self._job.parallel(has_sent_files, every_replica))
 
     def is_served(self, span):
-        # type: (Any) -> bool
+        # type: (Span) -> bool
         """Return whether each data node returns a value of every series and of every field."""
         with Outline(span.dirs, span.paths[0]) as source:
-            return all(self._job.retried(self._serves, server, span, source) for server in self._job.servers)
+            return all(self._job.retried(_serves, server, span, source) for server in self._job.servers)
 
-    def _serves(self, server, span, source):
-        # type: (Dict[str, Any], Any, Outline) -> bool
-        task = Task(path_text(span.paths[0]), {"bounds": (span.first, span.last)}, float("inf"), Throttle(0))
-        found = Search(NodeApi(server), span.dirs, task, 0.0).run(Probes(source))
-        return not found["counts"] and not found["skipped"]
+
+def _serves(server, span, source):
+    # type: (Dict[str, Any], Span, Outline) -> bool
+    no_deadline = float("inf")
+    task = Task(path_text(span.paths[0]), {"bounds": (span.first, span.last)}, no_deadline, Throttle(0))
+    unserved = Search(NodeApi(server), span.dirs, task, 0.0).run(Probes(source))
+    return not unserved["counts"] and not unserved["skipped"]
+
+
+def _can_be_restored(source):
+    # type: (Outline) -> bool
+    """Return whether a shard has values, all of them in TSM files, and each field in only one type."""
+    if not source.is_immutable():
+        return False
+    # Reading all columns completes source.mixed. A field in two types would keep the target's shard from opening.
+    column_count = sum(1 for _column in source.columns())
+    return column_count > 0 and not source.mixed
 
 
 def _went_to(sent, shards):
-    # type: (Dict[str, Any], Optional[List[Any]]) -> bool
-    """A database that was dropped and created again has other shard ids."""
-    return bool(shards) and set(sent["shards"]) == {str(one.id) for one in shards or ()}
+    # type: (Dict[str, Any], List[Shard]) -> bool
+    """Return whether the files were sent to these very shards."""
+    if not shards:
+        return False
+    # A database that was dropped and created again has other shard ids.
+    return set(sent["shards"]) == {str(shard.id) for shard in shards}
+
+
+def _baseline(span, version, sent):
+    # type: (Span, Optional[str], Dict[str, Any]) -> Baseline
+    """Return the baseline for a span's files. Its version is None until they are complete and verified."""
+    return empty_baseline(TimeRange(span.first, span.last))._replace(version=version, files=sent)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Shared base of the transfer and the comparison: their options, and a pass over the spans that records its progress."""
+"""Shared base of the transfer and the comparison: their options, and a pass over the spans that records progress."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -23,9 +23,10 @@ from ..formats.shards import DIRECTORY_OPTIONS
 from ..formats.sorting import SPILL_DIRECTORY
 from .files import Files
 from .nodes import TRANSIENT, Nodes
+from .out_of_range import OutOfRangeScanner
 from .reader import Reader
-from .source import Source, checksum
-from .strays import Survey
+from .source import Place, Source, Span, checksum  # noqa: F401 (read by type comments)
+from .state import BEGAN, OUT_OF_RANGE, State, TimeRange  # noqa: F401 (read by type comments)
 from .target import Target
 
 try:
@@ -33,8 +34,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+_SHARED_OPTIONS = dict(connection.arguments(8086), **DIRECTORY_OPTIONS)
 OPTIONS = dict(
-    {name: option for name, option in dict(connection.arguments(8086), **DIRECTORY_OPTIONS).items() if name != "host"},
+    {name: option for name, option in _SHARED_OPTIONS.items() if name != "host"},
     data_nodes={"type": "list", "elements": "dict", "required": True, "options": connection.ADDRESS},
     databases={"type": "list", "elements": "str"},
     retention_policy={"type": "str"},
@@ -64,34 +66,52 @@ EXPIRY_MARGIN = 60
 
 
 class Job(object):
-    """The constructor rejects bad input and changes nothing. Subclasses call plan(), and implement process() and conclude()."""
+    """The constructor rejects bad input and changes nothing. run() then processes each span that is due.
 
-    NAME = RECORD = ""
-    """What messages call the job, and the name of its document in the state directory."""
+    A subclass calls plan() in its constructor, and implements results(), process() and conclude().
+
+    record: the results, the progress and the error. It is saved in the state directory, where the module call reads it.
+    finished: the spans that earlier transfers have completed, by key.
+    """
+
+    NAME = ""
+    """What messages call the job."""
+    RECORD = ""
+    """The name of its record in the state directory."""
     WRITES = False
+    """Whether it changes the target."""
 
     def __init__(self, params, state):
-        # type: (Dict[str, Any], Any) -> None
-        self.params, self.state = params, state
+        # type: (Dict[str, Any], State) -> None
+        self.params = params
+        self.state = state
         self.throttle = Throttle(params["bandwidth"])
         self.files = Files(self)
         self.accepted = {name.strip() for name in params["accept"]}
         self.servers = connection.targets(params, "data_nodes")
         self.source = Source(params)
+
+        # The first requests fail at once if the target is down. Only the later ones have patience.
         self.target = Target(Nodes(self.servers, 0, time.time, time.sleep))
         self.target.nodes.close()
         self.target.require(self.source.policies)
         self.target.nodes = Nodes(self.servers, params["patience"], time.time, time.sleep)
-        # A forecast reads no files. The comparison has a survey of its own, so that it does not depend on what the transfer found.
-        self._survey = Survey(state.read("strays/" + self.NAME), reads=not (self.WRITES and state.check_mode))
-        self.source.include_strays(self._survey, with_their_shard=not self.WRITES and not state.read("began"))
+
+        # Each kind of job keeps its own scan, so that the comparison does not depend on what the transfer found.
+        is_forecast = self.WRITES and state.check_mode
+        self._scanner = OutOfRangeScanner(state.read(OUT_OF_RANGE + self.NAME), may_read=not is_forecast)
+        # Without a transfer, the target can have the same files as the source, as after the rollback of a join.
+        compares_without_transfer = not self.WRITES and not state.read(BEGAN)
+        self.source.include_out_of_range(self._scanner, with_their_shard=compares_without_transfer)
+
         self.readers = [Reader(server) for server in self.servers]
         self.finished = state.finished()
         self.record = self.empty_record()
-        self.due = []  # type: List[Any]
-        self._reported = time.time()
+        self.due = []  # type: List[Span]
+        self._reported_at = time.time()
         self._pool = None  # type: Any
-        self._span_bytes = (0, 0)
+        self._bytes_before_span = 0
+        self._span_bytes = 0
 
     @staticmethod
     def results():
@@ -105,26 +125,33 @@ class Job(object):
         return dict(cls.results(), finished=False, error=None, reason=None, **PROGRESS)
 
     def plan(self, spans, due):
-        # type: (List[Any], List[Any]) -> None
+        # type: (List[Span], List[Span]) -> None
+        """Set the spans to process. The others count as done."""
         self.due = due
-        total, left = (sum(span.bytes for span in some) for some in (spans, due))
+        bytes_total = sum(span.bytes for span in spans)
+        bytes_due = sum(span.bytes for span in due)
         self.record.update(
-            shards_total=len(spans), shards_done=len(spans) - len(due), bytes_total=total, bytes_done=total - left
+            shards_total=len(spans),
+            shards_done=len(spans) - len(due),
+            bytes_total=bytes_total,
+            bytes_done=bytes_total - bytes_due,
         )
 
     def process(self, span):
-        # type: (Any) -> None
+        # type: (Span) -> None
+        """Transfer or compare one span."""
         raise NotImplementedError
 
     def conclude(self):
         # type: () -> None
+        """Complete the record after the last span, or raise the job's error."""
         raise NotImplementedError
 
     def run(self):
         # type: () -> None
         """Work to the end and record the outcome, whatever it is."""
         try:
-            self.state.write("strays/" + self.NAME, self._survey.files)
+            self.state.write(OUT_OF_RANGE + self.NAME, self._scanner.files)
             self.work()
             self.conclude()
         except FleetError as error:
@@ -133,10 +160,8 @@ class Job(object):
             remedy = "run as root, and check the free disk space in {0} and {1}".format(
                 path_text(self.state.directory), SPILL_DIRECTORY
             )
-            self.record.update(
-                error=str(FleetError("A file cannot be read or written: {0}".format(error), remedy=remedy)),
-                reason="state",
-            )
+            failure = FleetError("A file cannot be read or written: {0}".format(error), remedy=remedy)
+            self.record.update(error=str(failure), reason="state")
         except Exception as error:
             traceback.print_exc()
             self.record.update(error="The {0} ended with {1!r}".format(self.NAME, error), reason="error")
@@ -145,33 +170,44 @@ class Job(object):
 
     def work(self):
         # type: () -> None
-        open_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-        resource.setrlimit(resource.RLIMIT_NOFILE, (open_files, open_files))
+        """Process the spans that are due, in order."""
+        _soft_limit, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))
         self._pool = ThreadPool(len(self.readers))
         try:
             for span in self.due:
                 self._stop_if_cancelled()
-                self.record["shard"], self._span_bytes = span.name, (self.record["bytes_done"], span.bytes)
-                self.advance(0)
+                self._begin_span(span)
                 self.process(span)
-                self.record.update(
-                    shard=None, shards_done=self.record["shards_done"] + 1, bytes_done=sum(self._span_bytes)
-                )
+                self._end_span()
         finally:
             self._pool.terminate()
             for reader in self.readers:
                 reader.close()
 
-    def advance(self, done):
+    def _begin_span(self, span):
+        # type: (Span) -> None
+        self.record["shard"] = span.name
+        self._bytes_before_span = self.record["bytes_done"]
+        self._span_bytes = span.bytes
+        self.advance(0)
+
+    def _end_span(self):
+        # type: () -> None
+        self.record["shard"] = None
+        self.record["shards_done"] += 1
+        self.record["bytes_done"] = self._bytes_before_span + self._span_bytes
+
+    def advance(self, span_bytes_done):
         # type: (int) -> None
-        """Report the bytes of the current span that are done."""
-        if time.time() - self._reported >= REPORT_INTERVAL:
-            self._stop_if_cancelled()
-            before, size = self._span_bytes
-            self._reported, self.record["bytes_done"] = time.time(), max(
-                self.record["bytes_done"], before + min(done, size)
-            )
-            self.state.write(self.RECORD, self.record)
+        """Save the progress within the current span, and fail if the job is cancelled. At most once per interval."""
+        if time.time() - self._reported_at < REPORT_INTERVAL:
+            return
+        self._stop_if_cancelled()
+        self._reported_at = time.time()
+        bytes_done = self._bytes_before_span + min(span_bytes_done, self._span_bytes)
+        self.record["bytes_done"] = max(self.record["bytes_done"], bytes_done)
+        self.state.write(self.RECORD, self.record)
 
     def _stop_if_cancelled(self):
         # type: () -> None
@@ -180,27 +216,36 @@ class Job(object):
 
     def retried(self, action, *arguments):
         # type: (Callable[..., Any], *Any) -> Any
+        """Return action(*arguments). Repeat it while the target is down or busy, for the seconds of patience."""
         return retried(lambda: action(*arguments), self.params["patience"], TRANSIENT)
 
-    def parallel(self, action, items):
+    def parallel(self, action, arguments):
         # type: (Callable[[Any], Any], List[Any]) -> List[Any]
-        """Use a thread for each data node."""
-        return list(self._pool.map(action, items))
+        """Return the action's result for each argument, using as many threads as there are data nodes."""
+        return list(self._pool.map(action, arguments))
 
     def version(self, span):
-        # type: (Any) -> str
+        # type: (Span) -> str
         """Return a checksum that changes with the values that a span has to contribute. Take it before reading them."""
-        selected = max(span.first, self.source.first), min(span.last, self.source.last)
-        return checksum([span.ids, span.files(), selected, self.target.policies[span.place].duration])
+        retention = self.target.policies[span.place].duration
+        return checksum([span.ids, span.files(), self.selected_times(span), retention])
 
-    def times(self, span, margin=0):
-        # type: (Any, int) -> Tuple[int, int]
-        """Return the first and last selected timestamp that the target still accepts, and will for margin more seconds."""
-        duration = self.target.policies[span.place].duration
-        oldest = int(time.time() + margin) * BILLION - duration if duration else span.first
-        return max(span.first, self.source.first, oldest), min(span.last, self.source.last)
+    def selected_times(self, span):
+        # type: (Span) -> TimeRange
+        """Return the part of a span that the options start and end select."""
+        return TimeRange(max(span.first, self.source.first), min(span.last, self.source.last))
+
+    def retained_times(self, span, margin=0):
+        # type: (Span, int) -> TimeRange
+        """Return the selected part of a span that the target still accepts, and will for margin more seconds."""
+        selected = self.selected_times(span)
+        retention = self.target.policies[span.place].duration
+        if not retention:
+            return selected
+        oldest = int(time.time() + margin) * BILLION - retention
+        return TimeRange(max(selected.first, oldest), selected.last)
 
     def served(self, readers, place, selections):
-        # type: (List[Reader], Any, List[Any]) -> List[Dict[bytes, Any]]
-        """Return the digests of each node, which are queried in parallel."""
+        # type: (List[Reader], Place, List[Tuple[bytes, int, int]]) -> List[Dict[bytes, Any]]
+        """Return Reader.digests() of each node. The nodes are queried in parallel."""
         return self.parallel(lambda reader: reader.digests(place, selections), readers)

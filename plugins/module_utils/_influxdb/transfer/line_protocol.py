@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Encodes stored values as line protocol, and recognizes those that it cannot carry (models/points.go of InfluxDB)."""
+"""Encodes stored values as line protocol, and recognizes those that it cannot carry.
+
+A shard can hold names and values that the server's own parser (models/points.go of InfluxDB) would reject or misread.
+A value arrives intact if carries_series(), carries_field() and survives() all hold. If its names are not is_plain(),
+the line may also need a request of its own; see line_end(). The encoding functions check none of this.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -19,6 +24,7 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Value = collections.namedtuple("Value", ["series", "field", "time", "literal"])
+"""series: the escaped series key. field: the unescaped name. literal: the value as line protocol writes it."""
 
 # In a series key, any character that follows a backslash is text, even if that backslash follows another one.
 # A tag value may begin with an unescaped equals sign.
@@ -26,6 +32,7 @@ _TAG = br",[^, =](?:[^, =]|(?<=\\)[, =])*(?<!\\)=[^, ](?:[^, =]|(?<=\\)[, =])*(?
 SERIES = re.compile(br"(?![#\t\0])(?:[^, ]|(?<=\\)[, ])+(?<!\\)(?:" + _TAG + br")*\Z")
 ESCAPED_FIELD = re.compile(br"(?![\t\0])(?:[^\\, =]|\\.)+(?<!\\)\Z", re.DOTALL)
 DELIMITERS = re.compile(br'\\.|[ =,"\n]', re.DOTALL)
+"""The characters that decide where a line ends, and escape sequences, which hide them."""
 NOT_FINITE = (b"nan", b"inf", b"-inf")
 
 
@@ -38,7 +45,8 @@ def literals(values):
     """Encode one or more values of the same type."""
     first = values[0]
     if isinstance(first, float):
-        return " ".join(map(repr, values)).encode("ascii").split()
+        text = " ".join(map(repr, values))  # so that all are encoded in one call
+        return text.encode("ascii").split()
     if isinstance(first, bool):
         return [b"true" if value else b"false" for value in values]
     if isinstance(first, bytes):
@@ -49,9 +57,10 @@ def literals(values):
 
 def series_key(measurement, tags):
     # type: (bytes, Iterable[Tuple[bytes, bytes]]) -> bytes
-    """Return the key under which both sides of a comparison know a series."""
+    """Return the key under which both sides of a comparison know a series: sorted tags, without empty ones."""
     pairs = [_escape_tag(name) + b"=" + _escape_tag(value) for name, value in sorted(tags) if value]
-    return b",".join([measurement.replace(b",", b"\\,").replace(b" ", b"\\ ")] + pairs)
+    escaped_measurement = measurement.replace(b",", b"\\,").replace(b" ", b"\\ ")
+    return b",".join([escaped_measurement] + pairs)
 
 
 def _escape_tag(name):
@@ -72,21 +81,29 @@ def line(value):
 def lines(series, times, fields):
     # type: (bytes, Sequence[int], Sequence[Tuple[bytes, List[bytes]]]) -> bytes
     """Return one line per timestamp. fields: the name and the literals of each."""
+    # The lines are formatted from one template, in which a percent sign of a name must be doubled.
     assignments = b",".join(_escape_field(name).replace(b"%", b"%%") + b"=%s" for name, _literals in fields)
     template = series.replace(b"%", b"%%") + b" " + assignments + b" %d\n"
     columns = [column for _name, column in fields]  # type: List[Any]
-    return b"".join([template % row for row in zip(*(columns + [times]))])
+    columns.append(times)
+    return b"".join([template % row for row in zip(*columns)])
 
 
 def carries_series(series):
     # type: (bytes) -> bool
+    """Return whether line protocol can express a stored series key."""
     return bool(SERIES.match(series))
 
 
 def carries_field(field):
     # type: (bytes) -> bool
-    """A second separator makes it ambiguous where the series key ends."""
-    return field.isalnum() or (keys.SEPARATOR not in field and bool(ESCAPED_FIELD.match(_escape_field(field))))
+    """Return whether line protocol can express a field name."""
+    if field.isalnum():
+        return True
+    # A second separator makes it ambiguous where the series key ends.
+    if keys.SEPARATOR in field:
+        return False
+    return bool(ESCAPED_FIELD.match(_escape_field(field)))
 
 
 def is_plain(name):
@@ -99,19 +116,27 @@ def line_end(text):
     # type: (bytes) -> Optional[int]
     """Return the offset at which the server ends the first line; None if it would continue into a following line.
 
-    The server splits lines by other escape rules than it parses them with, so a valid line can be cut short or swallow the next.
+    The server splits lines by other escape rules than it parses them with, so a valid line can be cut short or swallow
+    the next.
     """
-    in_fields = quoted = False
-    open_values = 0
+    is_in_fields = False
+    is_quoted = False
+    open_values = 0  # equals signs minus commas among the fields; only in a value does a quotation mark count
     for match in DELIMITERS.finditer(text):
         mark = match.group()
-        in_fields = in_fields or mark == b" "
-        if mark == b"\n" and not quoted:
+        if mark == b" ":
+            is_in_fields = True
+        elif mark == b'"':
+            if open_values > 0:
+                is_quoted = not is_quoted
+        elif is_quoted:
+            continue
+        elif mark == b"\n":
             return match.end()
-        if in_fields and not quoted and mark in (b"=", b","):
-            open_values += 1 if mark == b"=" else -1
-        elif mark == b'"' and open_values > 0:
-            quoted = not quoted
+        elif is_in_fields and mark == b"=":
+            open_values += 1
+        elif is_in_fields and mark == b",":
+            open_values -= 1
     return None
 
 
@@ -119,4 +144,7 @@ def survives(value):
     # type: (Value) -> bool
     """Return whether a value with valid names arrives intact, at least in a request of its own."""
     text = line(value)
-    return value.literal not in NOT_FINITE and line_end(text) in (None, len(text))
+    if value.literal in NOT_FINITE:
+        return False
+    end = line_end(text)
+    return end is None or end == len(text)

@@ -2,13 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Creates the databases, retention policies, users and continuous queries of one InfluxDB server on another one, or in a cluster.
+"""Creates the databases, retention policies, users and continuous queries of one InfluxDB server on another target.
 
-Existing metadata is never reduced: a longer retention policy, for example, is kept and reported as different.
+Existing metadata is never reduced: a longer retention policy, for example, is kept and reported as different. A shorter
+one is extended. A new user is created only if the caller has a password for it.
 
-A server may accept a statement and store something else, so everything that was created is read back. The plan is then made again
-from the target's answer: it must have no steps, and no difference that the target did not have before. Passwords cannot be read
-back. They are tried, which shows a wrong one only if the target requires authentication.
+A server may accept a statement and store something else, so everything that was created is read back. The plan is then
+made again from the target's response: it must have no steps, and no difference that the target did not have before.
+Passwords cannot be read back. They are tried, which shows a wrong one only if the target requires authentication.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -27,7 +28,7 @@ from ..metastore.completeness import nanoseconds
 from .statements import same_query
 
 try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, List, Set, Tuple  # noqa: F401 (read by type comments)
 
     Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -48,13 +49,19 @@ def copy_metadata(params, client, check_mode, sleep=time.sleep):
     # type: (Found, Any, bool, Callable[[float], Any]) -> Found
     """Return the result of influxdb_metadata."""
     # Python 2.7 passes bytes, which do not compare equal to the server's text.
-    wanted, passwords = container_to_text(params["metadata"]), container_to_text(params["passwords"])
+    wanted = container_to_text(params["metadata"])
+    passwords = container_to_text(params["passwords"])
     existing = read_metadata(client)
     plan = _plan(wanted, existing, passwords, params, client)
+
+    def plan_again():
+        # type: () -> Plan
+        return _plan(wanted, read_metadata(client), passwords, params, client)
+
     if plan.steps and not check_mode:
         for step in plan.steps:
             client.execute(step.statement, step.description)
-        _require_stored(plan, lambda: _plan(wanted, read_metadata(client), passwords, params, client), client, sleep)
+        _require_stored(plan, plan_again, client, sleep)
     namesakes = {}
     for name, grants in plan.namesakes.items():
         namesakes[to_native(name)] = _native(grants)
@@ -83,28 +90,27 @@ def _require_stored(executed, plan_again, client, sleep):
     remedy = "see the target's log, correct that there, and run again"
     # An altered query would write wrong values, and the next run would take it for one that somebody else created.
     for database, name in sorted(remaining.altered_queries & executed.created_queries):
-        client.execute(
-            u"DROP CONTINUOUS QUERY {0} ON {1}".format(quote(name), quote(database)),
-            "the removal of a continuous query",
-        )
+        statement = u"DROP CONTINUOUS QUERY {0} ON {1}".format(quote(name), quote(database))
+        client.execute(statement, "the removal of a continuous query")
         remedy = (
             "such a query was dropped again. Create it on the target in a form that is stored correctly, and run again"
         )
-    message = "The target accepted the statements, but stores something else: {0}".format(
-        name_list(_native(mismatches))
-    )
+    names = name_list(_native(mismatches))
+    message = "The target accepted the statements, but stores something else: {0}".format(names)
     raise FleetError(message, remedy=remedy, reason="metadata-differs", changed=True)
 
 
 def _mismatches(executed, remaining):
     # type: (Plan, Plan) -> List[str]
+    """Return the steps that are still due after a plan was executed, and the differences that are new."""
     missing = [u"{0} is missing".format(step.description) for step in remaining.steps]
-    return missing + [sentence for sentence in remaining.different if sentence not in executed.different]
+    new_differences = [sentence for sentence in remaining.different if sentence not in executed.different]
+    return missing + new_differences
 
 
 def require_logins(made, params, connect):
     # type: (List[str], Found, Callable[[Found], Any]) -> None
-    """Fail unless the target takes the password of each user that was created. made: that key of copy_metadata's result."""
+    """Fail unless the target takes the password of each user that was created. made: from copy_metadata's result."""
     refused = []
     for name, password in sorted(params["passwords"].items()):
         if "user {0}".format(to_native(name)) not in made:
@@ -113,9 +119,8 @@ def require_logins(made, params, connect):
             refused.append(to_native(name))
     if refused:
         message = "These users were created, but the target refuses their passwords: {0}".format(name_list(refused))
-        raise FleetError(
-            message, remedy="set them there with SET PASSWORD, and run again", reason="metadata-differs", changed=True
-        )
+        remedy = "set them there with SET PASSWORD, and run again"
+        raise FleetError(message, remedy=remedy, reason="metadata-differs", changed=True)
 
 
 def _native(texts):
@@ -130,30 +135,30 @@ def _plan(wanted, existing, passwords, params, client):
     for database in wanted["databases"]:
         if database["name"] == INTERNAL:
             continue
-        plan.database(database)
+        plan.add_database(database)
         for policy, key in _write_limits(database):
             is_supported = version_tuple(client.ping()["version"]) >= WRITE_LIMITS_SINCE
-            plan.write_limit(database["name"], policy, key, is_supported, params["write_limits"])
+            plan.add_write_limit(database["name"], policy, key, is_supported, params["write_limits"])
         if params["continuous_queries"]:
-            plan.continuous_queries(database, client.parse_error)
+            plan.add_continuous_queries(database, client.parse_error)
     databases = {database["name"] for database in wanted["databases"]}
     for user in wanted["users"]:
-        plan.user(user, databases)
+        plan.add_user(user, databases)
     return plan
 
 
 def unconfirmed(namesakes, params, connect):
     # type: (Found, Found, Callable[[Found], Any]) -> Found
     """Return the namesakes that may be other people: all but those whose given password the target takes."""
-    logins = {
-        to_native(name): dict(params, username=name, password=to_text(text))
-        for name, text in params["passwords"].items()
-    }
-    return {
-        name: grants
-        for name, grants in namesakes.items()
-        if name not in logins or not connect(logins[name]).accepts_login()
-    }
+    logins = {}
+    for name, password in params["passwords"].items():
+        logins[to_native(name)] = dict(params, username=name, password=to_text(password))
+    strangers = {}
+    for name, grants in namesakes.items():
+        is_confirmed = name in logins and connect(logins[name]).accepts_login()
+        if not is_confirmed:
+            strangers[name] = grants
+    return strangers
 
 
 def _write_limits(database):
@@ -168,19 +173,26 @@ def _write_limits(database):
 def _default_policy(policies):
     # type: (Iterable[Found]) -> str
     """Return the name of the default retention policy, or an empty string."""
-    return next((policy["name"] for policy in policies if policy["default"]), u"")
+    for policy in policies:
+        if policy["default"]:
+            return policy["name"]
+    return u""
 
 
 def _limit(policy, key):
     # type: (Found, str) -> int
+    """Return a write limit of a policy in nanoseconds; 0 if it has none."""
     return nanoseconds(policy.get(key) or "0s")
 
 
 class Plan(object):
     """The statements that give the target the source's metadata.
 
-    different: the differences that the steps leave. namesakes: the grants that each existing user gains.
-    created_queries and altered_queries: database and name of those that the target lacks, and has with another meaning.
+    different: the differences that the steps leave.
+    without_password: the users that cannot be created.
+    namesakes: the users that the target already has, each with the grants that it gains.
+    created_queries: database and name of the continuous queries that the target lacks.
+    altered_queries: those that it has with another meaning.
     """
 
     def __init__(self, existing, replication, passwords):
@@ -197,135 +209,199 @@ class Plan(object):
         self._replication = replication
         self._passwords = passwords
 
-    def _add(self, description, statement):
+    def _add_step(self, description, statement):
         # type: (str, str) -> None
         self.steps.append(Step(description, statement))
 
-    def database(self, wanted):
+    def add_database(self, wanted):
         # type: (Found) -> None
-        """A database comes with its default policy, so that no client finds it without one."""
+        """Plan a database of the source with its retention policies."""
         name = wanted["name"]
-        what = u"database {0}".format(name)
         policies = wanted["retention_policies"]
         if name not in self._databases:
-            default = [policy for policy in policies if policy["default"]]
-            text = u"CREATE DATABASE " + quote(name)
-            if default:
-                text += u" WITH {0} NAME {1}".format(self._clauses(default[0]), quote(default[0]["name"]))
-                self._add(what, text)
-            else:
-                drop = u"DROP RETENTION POLICY {0} ON {1}".format(PLACEHOLDER, quote(name))
-                self._add(what, text + u" WITH NAME " + PLACEHOLDER)
-                self._add(u"no default retention policy for " + what, drop)
-            known = {policy["name"]: policy for policy in default}
-        else:
-            known = {policy["name"]: policy for policy in self._databases[name]["retention_policies"]}
-            self._report_default(what, policies, known)
+            self._create_database(name, policies)
+            return
+        existing = {policy["name"]: policy for policy in self._databases[name]["retention_policies"]}
+        self._compare_default(name, _default_policy(policies), _default_policy(existing.values()))
         for policy in policies:
-            self._policy(name, policy, known.get(policy["name"]))
+            if policy["name"] in existing:
+                self._extend_policy(name, policy, existing[policy["name"]])
+            else:
+                self._create_policy(name, policy)
 
-    def _report_default(self, what, policies, known):
-        # type: (str, List[Found], Dict[str, Found]) -> None
-        wanted, existing = _default_policy(policies), _default_policy(known.values())
+    def _create_database(self, name, policies):
+        # type: (str, List[Found]) -> None
+        description = u"database {0}".format(name)
+        create = u"CREATE DATABASE " + quote(name)
+        defaults = [policy for policy in policies if policy["default"]]
+        if defaults:
+            # A database comes with its default policy, so that no client finds it without one.
+            default = defaults[0]
+            clauses = u" WITH {0} NAME {1}".format(self._clauses(default), quote(default["name"]))
+            self._add_step(description, create + clauses)
+        else:
+            drop = u"DROP RETENTION POLICY {0} ON {1}".format(PLACEHOLDER, quote(name))
+            self._add_step(description, create + u" WITH NAME " + PLACEHOLDER)
+            self._add_step(u"no default retention policy for " + description, drop)
+        for policy in policies:
+            if not policy["default"]:
+                self._create_policy(name, policy)
+
+    def _compare_default(self, database, wanted, existing):
+        # type: (str, str, str) -> None
         if wanted != existing:
-            sentence = u"the default retention policy of {0} is {1} and not {2}"
-            self.different.append(sentence.format(what, existing or u"none", wanted or u"none"))
+            sentence = u"the default retention policy of database {0} is {1} and not {2}"
+            self.different.append(sentence.format(database, existing or u"none", wanted or u"none"))
 
     def _clauses(self, policy):
         # type: (Found) -> str
-        terms = u"DURATION {0} REPLICATION {1}".format(
-            _duration(nanoseconds(policy["duration"])), self._replicas(policy)
-        )
-        group = policy["shard_group_duration"]
-        return terms + (u" SHARD DURATION " + _duration(nanoseconds(group)) if group else u"")
+        """Return the clauses that create a retention policy with its properties."""
+        duration = _duration(nanoseconds(policy["duration"]))
+        clauses = u"DURATION {0} REPLICATION {1}".format(duration, self._replication_of(policy))
+        if policy["shard_group_duration"]:
+            clauses += u" SHARD DURATION " + _duration(nanoseconds(policy["shard_group_duration"]))
+        return clauses
 
-    def _replicas(self, policy):
+    def _replication_of(self, policy):
         # type: (Found) -> int
         return self._replication or policy["replica_n"]
 
-    def _policy(self, database, wanted, existing):
-        # type: (str, Found, Optional[Found]) -> None
-        what = u"retention policy {0} of database {1}".format(wanted["name"], database)
-        place = u"RETENTION POLICY {0} ON {1} ".format(quote(wanted["name"]), quote(database))
-        if existing is None:
-            self._add(what, u"CREATE " + place + self._clauses(wanted))
-            return
-        if existing is wanted:
-            return
-        longer, shorter = nanoseconds(wanted["duration"]), nanoseconds(existing["duration"])
-        if shorter and (not longer or longer > shorter):
-            self._add(u"duration of " + what, u"ALTER {0}DURATION {1}".format(place, _duration(longer)))
-        elif longer != shorter:
-            self.different.append(
-                u"{0} keeps points for {1} and not {2}".format(what, existing["duration"], wanted["duration"])
-            )
-        group, existing_group = wanted["shard_group_duration"], existing["shard_group_duration"]
-        if group and existing_group and nanoseconds(group) != nanoseconds(existing_group):
-            self.different.append(u"{0} has the shard duration {1} and not {2}".format(what, existing_group, group))
-        if existing["replica_n"] < self._replicas(wanted):
-            self._add(u"replication of " + what, u"ALTER {0}REPLICATION {1}".format(place, self._replicas(wanted)))
+    def _create_policy(self, database, wanted):
+        # type: (str, Found) -> None
+        statement = u"CREATE {0} {1}".format(_policy_clause(database, wanted), self._clauses(wanted))
+        self._add_step(_describe_policy(database, wanted), statement)
 
-    def write_limit(self, database, wanted, key, is_supported, is_due):
+    def _extend_policy(self, database, wanted, existing):
+        # type: (str, Found, Found) -> None
+        """Raise a policy's duration and replication to the wanted ones. Report other durations that differ."""
+        description = _describe_policy(database, wanted)
+        alter = u"ALTER " + _policy_clause(database, wanted)
+
+        wanted_duration = nanoseconds(wanted["duration"])
+        existing_duration = nanoseconds(existing["duration"])
+        if _is_longer(wanted_duration, existing_duration):
+            self._add_step(u"duration of " + description, u"{0} DURATION {1}".format(alter, _duration(wanted_duration)))
+        elif wanted_duration != existing_duration:
+            sentence = u"{0} keeps points for {1} and not {2}"
+            self.different.append(sentence.format(description, existing["duration"], wanted["duration"]))
+
+        wanted_shards = wanted["shard_group_duration"]
+        existing_shards = existing["shard_group_duration"]
+        if wanted_shards and existing_shards and nanoseconds(wanted_shards) != nanoseconds(existing_shards):
+            sentence = u"{0} has the shard duration {1} and not {2}"
+            self.different.append(sentence.format(description, existing_shards, wanted_shards))
+
+        replication = self._replication_of(wanted)
+        if existing["replica_n"] < replication:
+            self._add_step(u"replication of " + description, u"{0} REPLICATION {1}".format(alter, replication))
+
+    def add_write_limit(self, database, wanted, key, is_supported, is_due):
         # type: (str, Found, str, bool, bool) -> None
-        """A limit would reject the transfer's old and future-dated points, so it is only due after the last transfer."""
-        clause = u"{0} LIMIT {1}".format(key.partition("_")[0].upper(), _duration(_limit(wanted, key)))
-        what = u"{0} of retention policy {1} of database {2}".format(clause, wanted["name"], database)
-        policies = self._databases.get(database, {}).get("retention_policies", [])
-        current = sum(_limit(policy, key) for policy in policies if policy["name"] == wanted["name"])
+        """Plan one write limit of a policy, unless the target has its own.
+
+        A limit would reject the transfer's old and future-dated points, so it is only due after the last transfer.
+        """
+        limit = _limit(wanted, key)
+        direction, _underscore, _rest = key.partition("_")  # past or future
+        clause = u"{0} LIMIT {1}".format(direction.upper(), _duration(limit))
+        description = u"{0} of {1}".format(clause, _describe_policy(database, wanted))
+        current = self._existing_limit(database, wanted["name"], key)
         if not is_supported:
-            self.different.append(what + u" is not copied: it needs InfluxDB 1.12")
-        elif current not in (0, _limit(wanted, key)):
-            self.different.append(u"{0} is not copied: the target has {1}".format(what, _duration(current)))
+            self.different.append(description + u" is not copied: it needs InfluxDB 1.12")
+        elif current and current != limit:
+            self.different.append(u"{0} is not copied: the target has {1}".format(description, _duration(current)))
         elif is_due and not current:
-            self._add(
-                what, u"ALTER RETENTION POLICY {0} ON {1} {2}".format(quote(wanted["name"]), quote(database), clause)
-            )
+            self._add_step(description, u"ALTER {0} {1}".format(_policy_clause(database, wanted), clause))
 
-    def continuous_queries(self, wanted, parse_error):
+    def _existing_limit(self, database, policy_name, key):
+        # type: (str, str, str) -> int
+        if database in self._databases:
+            for policy in self._databases[database]["retention_policies"]:
+                if policy["name"] == policy_name:
+                    return _limit(policy, key)
+        return 0
+
+    def add_continuous_queries(self, wanted, parse_error):
         # type: (Found, Callable[[str], str]) -> None
-        """A query is stored without optional quotes, so a keyword of another version can make it invalid."""
-        existing = self._databases.get(wanted["name"], {"continuous_queries": []})["continuous_queries"]
-        known = {query["name"]: query["query"] for query in existing}
+        """Plan the continuous queries of a database. parse_error(text) returns why the target cannot parse one."""
+        database = wanted["name"]
+        existing = {}
+        if database in self._databases:
+            existing = {query["name"]: query["query"] for query in self._databases[database]["continuous_queries"]}
         for query in wanted["continuous_queries"]:
-            what = u"continuous query {0} of database {1}".format(query["name"], wanted["name"])
-            error = query["name"] not in known and parse_error(query["query"])
+            name = query["name"]
+            description = u"continuous query {0} of database {1}".format(name, database)
+            if name in existing:
+                default_policy = _default_policy(wanted["retention_policies"])
+                if not same_query(query["query"], existing[name], database, default_policy):
+                    self.different.append(u"{0} has a different query: {1}".format(description, existing[name]))
+                    self.altered_queries.add((database, name))
+                continue
+            # A query is stored without optional quotes, so a keyword of another version can make it invalid.
+            error = parse_error(query["query"])
             if error:
-                self.different.append(u"{0} is not copied: {1}".format(what, to_text(error)))
-            elif query["name"] not in known:
-                self._add(what, query["query"])
-                self.created_queries.add((wanted["name"], query["name"]))
-            elif not same_query(
-                query["query"], known[query["name"]], wanted["name"], _default_policy(wanted["retention_policies"])
-            ):
-                self.different.append(u"{0} has a different query: {1}".format(what, known[query["name"]]))
-                self.altered_queries.add((wanted["name"], query["name"]))
+                self.different.append(u"{0} is not copied: {1}".format(description, to_text(error)))
+            else:
+                self._add_step(description, query["query"])
+                self.created_queries.add((database, name))
 
-    def user(self, wanted, databases):
-        # type: (Found, Any) -> None
-        """InfluxQL neither shows nor accepts a password hash."""
+    def add_user(self, wanted, databases):
+        # type: (Found, Set[str]) -> None
+        """Plan a user, with its grants on these databases."""
         name = wanted["name"]
-        what = u"user {0}".format(name)
-        existing = self._users.get(name)
-        if existing is None and name not in self._passwords:
+        if name in self._users:
+            existing = self._users[name]
+            if existing["admin"] != wanted["admin"]:
+                article = u"an" if existing["admin"] else u"not an"
+                self.different.append(u"user {0} is {1} administrator".format(name, article))
+            self.namesakes[name] = self._grant(wanted, existing["grants"], databases)
+        elif name in self._passwords:
+            password = literal(to_text(self._passwords[name]))
+            statement = u"CREATE USER {0} WITH PASSWORD {1}".format(quote(name), password)
+            if wanted["admin"]:
+                statement += u" WITH ALL PRIVILEGES"
+            self._add_step(u"user {0}".format(name), statement)
+            self._grant(wanted, {}, databases)
+        else:
+            # InfluxQL neither shows nor accepts a password hash.
             self.without_password.append(name)
-            return
-        if existing is None:
-            text = u"CREATE USER {0} WITH PASSWORD {1}".format(quote(name), literal(to_text(self._passwords[name])))
-            self._add(what, text + (u" WITH ALL PRIVILEGES" if wanted["admin"] else u""))
-        elif existing["admin"] != wanted["admin"]:
-            self.different.append(u"{0} is {1} administrator".format(what, u"an" if existing["admin"] else u"not an"))
-        gained = []  # type: List[str]
-        if existing is not None:
-            self.namesakes[name] = gained
-        has = (existing or {"grants": {}})["grants"]
-        for database in sorted(databases.intersection(wanted["grants"])):
-            right, other = wanted["grants"][database], has.get(database, NONE)
-            if right not in (other, NONE) and other == NONE:
-                text = u"GRANT {0} ON {1} TO {2}".format(right, quote(database), quote(name))
-                self._add(u"{0} for {1} on database {2}".format(right, what, database), text)
-                gained.append(u"{0} on {1}".format(right, database))
-            elif right != other:
-                self.different.append(u"{0} has {1} on database {2} and not {3}".format(what, other, database, right))
+
+    def _grant(self, user, existing_grants, databases):
+        # type: (Found, Dict[str, str], Set[str]) -> List[str]
+        """Plan a user's grants where it has no privilege yet, and return them. Report any other difference."""
+        name = user["name"]
+        gained = []
+        for database in sorted(databases.intersection(user["grants"])):
+            wanted = user["grants"][database]
+            existing = existing_grants.get(database, NONE)
+            if wanted == existing:
+                continue
+            if existing == NONE:
+                statement = u"GRANT {0} ON {1} TO {2}".format(wanted, quote(database), quote(name))
+                self._add_step(u"{0} for user {1} on database {2}".format(wanted, name, database), statement)
+                gained.append(u"{0} on {1}".format(wanted, database))
+            else:
+                sentence = u"user {0} has {1} on database {2} and not {3}"
+                self.different.append(sentence.format(name, existing, database, wanted))
+        return gained
+
+
+def _describe_policy(database, policy):
+    # type: (str, Found) -> str
+    return u"retention policy {0} of database {1}".format(policy["name"], database)
+
+
+def _policy_clause(database, policy):
+    # type: (str, Found) -> str
+    return u"RETENTION POLICY {0} ON {1}".format(quote(policy["name"]), quote(database))
+
+
+def _is_longer(duration, other):
+    # type: (int, int) -> bool
+    """Return whether one duration keeps points longer than another; 0 is infinite."""
+    if not other:
+        return False
+    return not duration or duration > other
 
 
 def _duration(duration):

@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Streaming decoder for InfluxDB's MessagePack responses, which unlike JSON preserve number types and invalid UTF-8."""
+"""Streaming decoder for InfluxDB's MessagePack responses, which unlike JSON keep number types and invalid UTF-8.
+
+It knows nil, booleans, numbers, strings, arrays and maps. The binary and extension types count as malformed.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -17,30 +20,56 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 READ_SIZE = 1 << 16
 LONGEST_NUMBER = 9
-NUMBERS = {code: struct.Struct(">" + layout) for code, layout in enumerate("fdBHIQbhiq", 0xCA)}
-CONSTANTS = {0xC0: None, 0xC2: False, 0xC3: True}
-STRING, ARRAY, MAP = 0xA0, 0x90, 0x80
-SIZED = {
-    0xD9: (STRING, NUMBERS[0xCC]),
-    0xDA: (STRING, NUMBERS[0xCD]),
-    0xDB: (STRING, NUMBERS[0xCE]),
-    0xDC: (ARRAY, NUMBERS[0xCD]),
-    0xDD: (ARRAY, NUMBERS[0xCE]),
-    0xDE: (MAP, NUMBERS[0xCD]),
-    0xDF: (MAP, NUMBERS[0xCE]),
+LONGEST_SHORT_STRING = 32
+"""Both in bytes, with the type byte."""
+
+# Each item begins with a type byte. Below MAP, that is a number itself. The next three ranges begin at these
+# values, and are short maps, arrays and strings: the distance from the start of the range is their length.
+MAP = 0x80
+ARRAY = 0x90
+STRING = 0xA0
+NIL = 0xC0
+NEVER_USED = 0xC1
+NEGATIVE = 0xE0
+"""From here on, the type byte is a number from -32 to -1."""
+
+CONSTANTS = {NIL: None, 0xC2: False, 0xC3: True}
+UINT8 = struct.Struct(">B")
+UINT16 = struct.Struct(">H")
+UINT32 = struct.Struct(">I")
+NUMBERS = {
+    0xCA: struct.Struct(">f"),
+    0xCB: struct.Struct(">d"),
+    0xCC: UINT8,
+    0xCD: UINT16,
+    0xCE: UINT32,
+    0xCF: struct.Struct(">Q"),
+    0xD0: struct.Struct(">b"),
+    0xD1: struct.Struct(">h"),
+    0xD2: struct.Struct(">i"),
+    0xD3: struct.Struct(">q"),
 }
-"""The types whose length follows the type byte."""
+SIZED = {
+    0xD9: (STRING, UINT8),
+    0xDA: (STRING, UINT16),
+    0xDB: (STRING, UINT32),
+    0xDC: (ARRAY, UINT16),
+    0xDD: (ARRAY, UINT32),
+    0xDE: (MAP, UINT16),
+    0xDF: (MAP, UINT32),
+}
+"""The types whose length follows the type byte, with the layout of that length."""
 
 
 class Decoder(object):
-    """Iterates over the documents of a stream. Strings are bytes. Raises ValueError for malformed or truncated input."""
+    """Iterates over the documents of a stream. Strings are bytes. Raises ValueError for bad or truncated input."""
 
     def __init__(self, read):
         # type: (Callable[[int], bytes]) -> None
         self._read = read
         self._data = b""
-        self._codes = bytearray()
-        self._at = 0
+        self._codes = bytearray()  # the same bytes, which index as numbers on Python 2.7 too
+        self._offset = 0
 
     def __iter__(self):
         # type: () -> Iterator[Any]
@@ -53,71 +82,94 @@ class Decoder(object):
     def _fill(self, size):
         # type: (int) -> bool
         """Buffer this many unread bytes. Return False if the stream ends first."""
-        while len(self._data) - self._at < size:
+        while len(self._data) - self._offset < size:
             more = self._read(max(size, READ_SIZE))
             if not more:
                 return False
-            self._data, self._at = self._data[self._at :] + more, 0
+            self._data = self._data[self._offset :] + more
             self._codes = bytearray(self._data)
+            self._offset = 0
         return True
 
     def _items(self, count):
         # type: (int) -> List[Any]
         """Decode consecutive items. This loop runs for every value, so the common types are inline."""
         items = []  # type: List[Any]
-        data, codes, at = self._data, self._codes, self._at
-        safe = len(data) - 32
+        data = self._data
+        codes = self._codes
+        offset = self._offset
+        # Before safe_end, any inline item is complete in the buffer. From there on, _item() takes over and refills it.
+        safe_end = len(data) - LONGEST_SHORT_STRING
         for _item in range(count):
-            code = codes[at] if at < safe else 0xC1
+            code = codes[offset] if offset < safe_end else NEVER_USED
             if code in NUMBERS:
                 layout = NUMBERS[code]
-                items += layout.unpack_from(data, at + 1)
-                at += layout.size + 1
+                items += layout.unpack_from(data, offset + 1)
+                offset += layout.size + 1
             elif code < MAP:
                 items.append(code)
-                at += 1
+                offset += 1
             elif code in CONSTANTS:
                 items.append(CONSTANTS[code])
-                at += 1
-            elif STRING <= code < 0xC0:
-                start, at = at + 1, at + 1 + code - STRING
-                items.append(data[start:at])
+                offset += 1
+            elif STRING <= code < NIL:
+                start = offset + 1
+                offset = start + code - STRING
+                items.append(data[start:offset])
             else:
-                is_short_array = ARRAY <= code < STRING
-                self._at = at + is_short_array
-                items.append(self._items(code - ARRAY) if is_short_array else self._item())
-                data, codes, at = self._data, self._codes, self._at
-                safe = len(data) - 32
-        self._at = at
+                if ARRAY <= code < STRING:
+                    self._offset = offset + 1
+                    items.append(self._items(code - ARRAY))
+                else:
+                    self._offset = offset
+                    items.append(self._item())
+                # Both calls advance the offset, and may replace the buffer.
+                data = self._data
+                codes = self._codes
+                offset = self._offset
+                safe_end = len(data) - LONGEST_SHORT_STRING
+        self._offset = offset
         return items
 
     def _item(self):
         # type: () -> Any
+        """Decode one item of any type."""
         self._fill(LONGEST_NUMBER)
-        code = self._codes[self._at]
-        self._at += 1
-        if code < MAP or code >= 0xE0:
-            return code if code < MAP else code - 256
-        if code < 0xC0:
-            kind = min(code & 0xF0, STRING)
-            return self._sized(kind, code - kind)
+        code = self._codes[self._offset]
+        self._offset += 1
+        if code < MAP:
+            return code
+        if code < ARRAY:
+            return self._sized(MAP, code - MAP)
+        if code < STRING:
+            return self._sized(ARRAY, code - ARRAY)
+        if code < NIL:
+            return self._sized(STRING, code - STRING)
+        if code >= NEGATIVE:
+            return code - 256
         if code in SIZED:
-            return self._sized(SIZED[code][0], self._number(SIZED[code][1]))
-        return self._number(NUMBERS[code]) if code in NUMBERS else CONSTANTS[code]
+            kind, length_layout = SIZED[code]
+            return self._sized(kind, self._number(length_layout))
+        if code in NUMBERS:
+            return self._number(NUMBERS[code])
+        return CONSTANTS[code]
 
     def _number(self, layout):
         # type: (struct.Struct) -> Any
-        self._at += layout.size
-        return layout.unpack_from(self._data, self._at - layout.size)[0]
+        (number,) = layout.unpack_from(self._data, self._offset)
+        self._offset += layout.size
+        return number
 
     def _sized(self, kind, length):
         # type: (int, int) -> Any
+        """Decode the content of an array, a map or a string."""
         if kind == ARRAY:
             return self._items(length)
         if kind == MAP:
-            items = self._items(2 * length)
-            return dict(zip(items[::2], items[1::2]))
+            keys_and_values = self._items(2 * length)
+            return dict(zip(keys_and_values[::2], keys_and_values[1::2]))
         if not self._fill(length):
             raise ValueError("the response is truncated")
-        self._at += length
-        return self._data[self._at - length : self._at]
+        start = self._offset
+        self._offset += length
+        return self._data[start : self._offset]

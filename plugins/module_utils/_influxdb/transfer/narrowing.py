@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Narrows unequal digests down to the values that differ. Both sides go through an external sort, so memory is bounded."""
+"""Narrows unequal digests down to the values that differ.
+
+The source, the values that the target has refused, and each data node are the sides of a comparison. All sides go
+through one external sort, which brings the values of a field together in bounded memory. Every value on which any
+node disagrees with the source is then reported once, with what each node returned.
+
+Values are compared as literals of line protocol. A response does not show that an integer is unsigned, and one in JSON
+does not show that a whole number is a float, so those differences of type are not seen.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -15,6 +23,7 @@ import contextlib
 import functools
 import itertools
 import marshal
+import operator
 import struct
 import zlib
 
@@ -33,77 +42,123 @@ try:
         List,
         Optional,
         Sequence,
+        Set,
         Tuple,
     )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Mismatch = collections.namedtuple("Mismatch", ["measurement", "value", "is_refused", "served"])
-"""value: the source's, with the literal None if it has none. is_refused: the target rejected it. served: each node's literal, or None."""
+"""value: the source's Value, with the literal None if the source has none.
+is_refused: the target rejected this very value.
+served: the literal of each node, or None where it has none.
+"""
 
-SOURCE, REFUSED, FIRST_NODE = range(3)
+# The numbers of the sides. Further nodes follow the first.
+SOURCE = 0
+REFUSED = 1
+FIRST_NODE = 2
+
 VALUES_PER_PASS = 10**7
 """Larger amounts are compared in slices of time, to limit temporary files."""
 VALUES_IN_MEMORY = 20000
 POSITION = struct.Struct(">QQ")
+"""The end of a sort key: a chunk's first timestamp, and a serial number that makes the key unique."""
+TIME_OFFSET = 2**63
+"""Makes a timestamp unsigned, so that its bytes sort in time order."""
+FASTEST_COMPRESSION = 1
 
 
 def unequal(stored, served):
     # type: (Dict[bytes, Any], List[Dict[bytes, Any]]) -> Dict[bytes, int]
-    """Return the measurements whose digest differs on any node, each with its largest number of values."""
-    names = {name for node in served for name in node if node[name] != stored.get(name, EMPTY)}
-    return {name: max((side.get(name) or EMPTY).values for side in [stored] + served) for name in names}
+    """Return the measurements whose digest differs on any node, each with its largest number of values on any side.
+
+    A node's digest is None where it rejected the query. That counts as different.
+    """
+    names = set()
+    for node in served:
+        for name, digest in node.items():
+            if digest != stored.get(name, EMPTY):
+                names.add(name)
+    sizes = {}
+    for name in names:
+        of_each_side = [side.get(name) or EMPTY for side in [stored] + served]
+        sizes[name] = max(digest.values for digest in of_each_side)
+    return sizes
 
 
 def mismatches(content, readers, place, times, sizes, refused=tuple):
     # type: (Any, List[Any], Any, Tuple[int, int], Dict[bytes, int], Callable[[], Iterable[Any]]) -> Iterator[Mismatch]
-    """Yield each value on which the source and any node disagree. sizes: the result of unequal(). refused(): the rejected values."""
+    """Yield each value on which the source and any node disagree.
+
+    sizes: the result of unequal(). refused(): returns the values that the target has rejected; by default none.
+    """
     if not sizes:
         return
     passes = sum(sizes.values()) // VALUES_PER_PASS + 1
-    cuts = sorted({times[0] + (times[1] + 1 - times[0]) * number // passes for number in range(passes + 1)})
-    for first, end in zip(cuts, cuts[1:]):
+    for first, last in _slices(times, passes):
         with contextlib.closing(_Spool(FIRST_NODE + len(readers))) as spool:
-            spool.add_chunks(SOURCE, content.chunks(first, end - 1, sizes))
+            spool.add_chunks(SOURCE, content.chunks(first, last, sizes))
             for value in refused():
                 spool.add(REFUSED, value.series, value.field, [value.time], [value.literal])
+            selections = [(name, first, last) for name in sorted(sizes)]
             for side, reader in enumerate(readers, FIRST_NODE):
-                reader.read(
-                    place, [(name, first, end - 1) for name in sorted(sizes)], functools.partial(spool.add_chunks, side)
-                )
+                reader.read(place, selections, functools.partial(spool.add_chunks, side))
             for series, field, sides in spool.windows():
                 for mismatch in _compare(series, field, sides, readers):
                     yield mismatch
 
 
+def _slices(times, count):
+    # type: (Tuple[int, int], int) -> List[Tuple[int, int]]
+    """Divide a time range into at most so many even ones. All bounds are inclusive."""
+    first, last = times
+    length = last + 1 - first
+    cuts = sorted({first + length * number // count for number in range(count + 1)})
+    return [(start, end - 1) for start, end in zip(cuts, cuts[1:])]
+
+
 def _compare(series, field, sides, readers):
     # type: (bytes, bytes, List[Dict[int, bytes]], List[Any]) -> Iterator[Mismatch]
-    source, nodes = sides[SOURCE], sides[FIRST_NODE:]
-    times = {time for node in nodes if node != source for time, _literal in set(node.items()) ^ set(source.items())}
-    measurement = keys.parse_series(series)[0]
+    """Yield the mismatches in one window of a field, in time order. sides: the literals of each, by timestamp."""
+    source = sides[SOURCE]
+    nodes = sides[FIRST_NODE:]
+    times = set()  # type: Set[int]
+    for node in nodes:
+        if node != source:
+            unshared_points = set(node.items()) ^ set(source.items())
+            times.update(time for time, _literal in unshared_points)
+
+    measurement, _tags = keys.parse_series(series)
     for time in sorted(times):
         stored = source.get(time)
         served = [_as_stored(node.get(time), stored, reader.is_typed) for node, reader in zip(nodes, readers)]
-        if served.count(stored) < len(served):
+        is_equal_on_all = served.count(stored) == len(served)
+        if not is_equal_on_all:
             is_refused = stored is not None and sides[REFUSED].get(time) == stored
             yield Mismatch(measurement, line_protocol.Value(series, field, time, stored), is_refused, served)
 
 
 def _as_stored(served, stored, is_typed):
     # type: (Optional[bytes], Optional[bytes], bool) -> Optional[bytes]
-    """Restore the type that a response drops: that of unsigned integers, and in JSON that of whole floats."""
+    """Return the served literal, or the stored one if they differ only in a type that the response has dropped."""
     if not stored or not served or not served.endswith(b"i"):
         return served
-    is_whole_float = not is_typed and stored[-1:].isdigit() and float(served[:-1]) == float(stored)
-    return stored if is_whole_float or stored == served[:-1] + b"u" else served
+    digits = served[:-1]
+    if stored == digits + b"u":
+        return stored
+    # Of all literals, only that of a float ends with a digit.
+    if not is_typed and stored[-1:].isdigit() and float(digits) == float(stored):
+        return stored
+    return served
 
 
 class _Spool(object):
     """Sorts the chunks of all sides by series, field and first timestamp."""
 
-    def __init__(self, sides):
+    def __init__(self, side_count):
         # type: (int) -> None
-        self._sides = sides
+        self._side_count = side_count
         self._sorter = Sorter()
         self._serial = itertools.count()
 
@@ -118,21 +173,27 @@ class _Spool(object):
 
     def add(self, side, series, field, times, literals):
         # type: (int, bytes, bytes, Sequence[int], List[bytes]) -> None
-        key = b"%d %s%d %s" % (len(series), series, len(field), field) + POSITION.pack(
-            times[0] + 2**63, next(self._serial)
-        )
-        self._sorter.add(key, zlib.compress(marshal.dumps((series, field, side, list(times), literals)), 1))
+        names = b"%d %s%d %s" % (len(series), series, len(field), field)
+        position = POSITION.pack(times[0] + TIME_OFFSET, next(self._serial))
+        chunk = marshal.dumps((series, field, side, list(times), literals))
+        self._sorter.add(names + position, zlib.compress(chunk, FASTEST_COMPRESSION))
 
     def windows(self):
         # type: () -> Iterator[Tuple[bytes, bytes, List[Dict[int, bytes]]]]
-        """Yield series, field and each side's literals by timestamp. What precedes the start of a chunk is complete on all sides."""
+        """Yield series, field and each side's literals by timestamp. A long field comes in several windows of time."""
         chunks = (marshal.loads(zlib.decompress(data)) for _key, data in self._sorter.items())
-        for (series, field), group in itertools.groupby(chunks, lambda chunk: chunk[:2]):
-            sides = [{} for _side in range(self._sides)]  # type: List[Dict[int, bytes]]
-            for _series, _field, side, times, literals in group:
+        series_and_field = operator.itemgetter(0, 1)
+        for (series, field), field_chunks in itertools.groupby(chunks, series_and_field):
+            sides = [{} for _side in range(self._side_count)]  # type: List[Dict[int, bytes]]
+            for _series, _field, side, times, literals in field_chunks:
                 if len(sides[side]) >= VALUES_IN_MEMORY:
-                    yield series, field, [
-                        {time: one.pop(time) for time in list(one) if time < times[0]} for one in sides
-                    ]
+                    # What precedes the start of a chunk is complete on all sides.
+                    yield series, field, [_take_before(points, times[0]) for points in sides]
                 sides[side].update(zip(times, literals))
             yield series, field, sides
+
+
+def _take_before(points, end):
+    # type: (Dict[int, bytes], int) -> Dict[int, bytes]
+    """Remove the points before a timestamp, and return them."""
+    return {time: points.pop(time) for time in list(points) if time < end}

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Streams the values that one data node returns."""
+"""Streams the values that one data node returns, as the same chunks that content.py reads from the source's files.
+
+A response counts only if it reaches the end of its last statement, so a truncated one never passes for fewer values.
+A query that the server rejects, as for one of its limits, is split into smaller ones. If none of those succeeds,
+digests() returns None for the measurement, and read() raises QueryFailed.
+
+Responses are requested in MessagePack. A server before 1.4 responds in JSON, which writes a whole float like an integer
+and cannot carry invalid UTF-8.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -26,16 +34,31 @@ from .content import CHUNK_SIZE, Chunk
 from .nodes import TRANSIENT, Nodes
 
 try:
-    from typing import Any, Callable, Dict, Iterable, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import (  # noqa: F401 (read by type comments)
+        Any,
+        Callable,
+        Dict,
+        Iterable,
+        Iterator,
+        List,
+        Optional,
+        Sequence,
+        Set,
+        Tuple,
+    )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 MSGPACK = "application/x-msgpack"
 STATEMENTS_PER_REQUEST = 100
+UNLIMITED = 0
 
 
 class Reader(object):
-    """A selection is (measurement, first, last). is_typed turns False if the server only speaks JSON, as before 1.4."""
+    """Callers select values with tuples of measurement, first and last timestamp.
+
+    name: the node's host and port. is_typed: turns False if the server responds in JSON.
+    """
 
     def __init__(self, server):
         # type: (Dict[str, Any]) -> None
@@ -43,9 +66,9 @@ class Reader(object):
         self._server = server
         self._patience = server["patience"]
         self._measurements = {}  # type: Dict[str, Set[bytes]]
-        self._series_limit = None  # type: Any
+        self._series_limit = None  # type: Optional[int]  # until it is first needed
         self._series_counts = {}  # type: Dict[Tuple[str, str], int]
-        self.name = self._http.url.partition("://")[2]
+        _scheme, _separator, self.name = self._http.url.partition("://")
         self.is_typed = True
 
     def close(self):
@@ -62,63 +85,84 @@ class Reader(object):
 
     def measurements(self, database):
         # type: (str) -> Set[bytes]
+        """Return the measurements of a database, as they were at the first call."""
         if database not in self._measurements:
-            self._measurements[database] = set(self._listed(database, u"SHOW MEASUREMENTS"))
+            self._measurements[database] = self._show(database, u"SHOW MEASUREMENTS")
         return self._measurements[database]
 
     def digests(self, place, selections):
-        # type: (Any, List[Any]) -> Dict[bytes, Any]
+        # type: (Any, List[Tuple[bytes, int, int]]) -> Dict[bytes, Any]
         """Return the digest of each selected measurement; None where the server rejects the query."""
 
-        def read(part):
-            # type: (List[Any]) -> Dict[bytes, Any]
-            found = self._retried(lambda: digests.of(self._chunks(part)))
-            return {one.measurement: found.get(one.measurement, digests.EMPTY) for one in part}
+        def read(request):
+            # type: (List[Selection]) -> Dict[bytes, Any]
+            served = self._retried(lambda: digests.of(self._chunks(request)))
+            names = [selection.measurement for selection in request]
+            return {name: served.get(name, digests.EMPTY) for name in names}
 
-        result = dict.fromkeys(selection[0] for selection in selections)
-        for found in query.read_in_parts(_requests(place, selections), read, lambda part, _failure: halves(part)):
-            result.update(found)
-        return result
+        def split(request, _failure):
+            # type: (List[Selection], QueryFailed) -> List[List[Selection]]
+            # A single measurement has no halves, so it keeps its None.
+            return halves(request)
+
+        by_measurement = {name: None for name, _first, _last in selections}  # type: Dict[bytes, Any]
+        for part in query.read_in_parts(_requests(place, selections), read, split):
+            by_measurement.update(part)
+        return by_measurement
 
     def read(self, place, selections, consume):
-        # type: (Any, List[Any], Callable[[Iterable[Chunk]], None]) -> None
+        # type: (Any, List[Tuple[bytes, int, int]], Callable[[Iterable[Chunk]], None]) -> None
         """Pass every selected value to consume at least once, in smaller queries if the server rejects a large one."""
 
-        def read(part):
+        def read(request):
             # type: (List[Selection]) -> None
-            self._retried(lambda: consume(self._chunks(part)))
+            self._retried(lambda: consume(self._chunks(request)))
 
-        list(query.read_in_parts(_requests(place, selections), read, self._split))
+        for _result in query.read_in_parts(_requests(place, selections), read, self._split):
+            pass  # iterating sends the queries
 
-    def _split(self, part, failure):
+    def _split(self, request, failure):
         # type: (List[Selection], QueryFailed) -> List[List[Selection]]
+        """Return smaller requests for a rejected one: with fewer statements, or else with fewer series or less time."""
+        if len(request) > 1:
+            return halves(request)
+        selection = request[0]
         try:
-            parts = halves(part) or [[one] for one in part[0].smaller(failure, self._series_keys)]
+            smaller = selection.smaller(failure, self._series_keys)
         except QueryFailed as listing_failure:
-            parts, failure = [], listing_failure
-        if not parts:
-            raise QueryFailed(
-                "{0}, measurement {1}: {2}".format(self.name, keys.printable(part[0].measurement), failure.error)
-            )
-        return parts
+            smaller = []
+            failure = listing_failure
+        if not smaller:
+            measurement = keys.printable(selection.measurement)
+            raise QueryFailed("{0}, measurement {1}: {2}".format(self.name, measurement, failure.error))
+        return [[part] for part in smaller]
 
     def _series_keys(self, selection):
         # type: (Selection) -> List[str]
+        """Return an evenly spaced sample of the keys of a selection's series."""
+
         def sample():
             # type: () -> List[bytes]
-            found = self._series(selection.database, [_show_series(selection)])
-            return thinned(row[-1] for _number, series in found for row in series.get(b"values") or ())[0]
+            kept, _weight = thinned(self._last_column(selection.database, _show_series(selection)))
+            return kept
 
         return [key.decode("utf-8", "replace") for key in self._retried(sample)]
 
-    def _listed(self, database, statement):
-        # type: (str, str) -> List[bytes]
-        """Return the last column of a SHOW statement."""
-        found = self._retried(lambda: list(self._series(database, [statement])))
-        return sorted({row[-1] for _number, series in found for row in series.get(b"values") or ()})
+    def _show(self, database, statement):
+        # type: (str, str) -> Set[bytes]
+        """Return the names that a SHOW statement lists."""
+        return self._retried(lambda: set(self._last_column(database, statement)))
+
+    def _last_column(self, database, statement):
+        # type: (str, str) -> Iterator[bytes]
+        for _number, table in self._tables(database, [statement]):
+            for row in table.get(b"values") or ():
+                yield row[-1]
 
     def _retried(self, action):
         # type: (Callable[[], Any]) -> Any
+        """Return the result of an action. Repeat it while the node is down or busy, for the seconds of patience."""
+
         def attempt():
             # type: () -> Any
             try:
@@ -131,70 +175,86 @@ class Reader(object):
 
     def _enforce_series_limit(self, selection):
         # type: (Selection) -> None
-        """InfluxDB Cluster drops the error of a remote shard that exceeds the limit, and returns the rest as if it were complete."""
+        """Raise QueryFailed in the server's place if a selection exceeds max-select-series of InfluxDB Cluster.
+
+        That product drops the error of a remote shard that exceeds the limit, and returns the rest as if complete.
+        """
         if self._series_limit is None:
             self._series_limit = self._cluster_series_limit()
-        if self._series_limit:
-            listing = selection.database, u"{0} LIMIT {1}".format(_show_series(selection), self._series_limit + 1)
-            if listing not in self._series_counts:
-                self._series_counts[listing] = len(self._listed(*listing))
-            if self._series_counts[listing] > self._series_limit:
-                raise QueryFailed(SERIES_LIMIT + " limit exceeded")
+        if self._series_limit == UNLIMITED:
+            return
+        statement = u"{0} LIMIT {1}".format(_show_series(selection), self._series_limit + 1)
+        key = (selection.database, statement)
+        if key not in self._series_counts:
+            self._series_counts[key] = len(self._show(selection.database, statement))
+        if self._series_counts[key] > self._series_limit:
+            raise QueryFailed(SERIES_LIMIT + " limit exceeded")
 
     def _cluster_series_limit(self):
         # type: () -> int
-        """Return max-select-series of InfluxDB Cluster; 0 for other products."""
+        """Return max-select-series of InfluxDB Cluster; UNLIMITED for other products."""
         with contextlib.closing(Nodes([self._server], self._patience, time.time, time.sleep)) as node:
-            found = node.diagnostics()
-        return int(found.get(SERIES_LIMIT, 0)) if is_open_cluster(found.get("Version", "")) else 0
+            diagnostics = node.diagnostics()
+        if not is_open_cluster(diagnostics.get("Version", "")):
+            return UNLIMITED
+        return int(diagnostics.get(SERIES_LIMIT, UNLIMITED))
 
     def _chunks(self, selections):
         # type: (List[Selection]) -> Iterator[Chunk]
+        """Query some selections of one database in one request, and yield their values."""
         for selection in selections:
             self._enforce_series_limit(selection)
-        for number, found in self._series(selections[0].database, [_select(one) for one in selections]):
-            name = found[b"name"]
-            if (
-                self.is_typed and name != selections[number].measurement
-            ):  # a pattern for invalid UTF-8 matches similar names too
+        statements = [_select(selection) for selection in selections]
+        for number, table in self._tables(selections[0].database, statements):
+            measurement = table[b"name"]
+            # The pattern for a name with invalid UTF-8 matches similar names too.
+            if self.is_typed and measurement != selections[number].measurement:
                 continue
-            series = line_protocol.series_key(name, found.get(b"tags", {}).items())
-            columns = list(zip(*found[b"values"]))
-            for field, values in zip(found[b"columns"][1:], columns[1:]):
+            series = line_protocol.series_key(measurement, table.get(b"tags", {}).items())
+            columns = list(zip(*table[b"values"]))
+            # The first column has the times. A field is None in the rows where only other fields have a value.
+            for field, values in zip(table[b"columns"][1:], columns[1:]):
+                times = columns[0]
                 if None not in values:
-                    yield Chunk(name, series, field, columns[0], values)
+                    yield Chunk(measurement, series, field, times, values)
                 elif values.count(None) < len(values):
-                    yield Chunk(
-                        name, series, field, *zip(*[point for point in zip(columns[0], values) if point[1] is not None])
-                    )
+                    points = [(timestamp, value) for timestamp, value in zip(times, values) if value is not None]
+                    own_times, own_values = zip(*points)
+                    yield Chunk(measurement, series, field, own_times, own_values)
 
-    def _series(self, database, statements):
+    def _tables(self, database, statements):
         # type: (str, List[str]) -> Iterator[Tuple[int, Dict[bytes, Any]]]
-        """Yield each part of a series with the index of its statement. A chunked response is not cut off at max-row-limit."""
-        form = query.encode_form(
-            {"q": u";".join(statements), "db": database, "chunked": "true", "chunk_size": CHUNK_SIZE}
-        )
-        last, is_complete = len(statements) - 1, False
+        """Yield each series of a response, or part of one, with the index of its statement."""
+        # A chunked response is not cut off at max-row-limit.
+        parameters = {"q": u";".join(statements), "db": database, "chunked": "true", "chunk_size": CHUNK_SIZE}
+        form = query.encode_form(parameters)
+        last_number = len(statements) - 1
+        is_complete = False
         with self._http.stream("POST", "/query", form, dict(query.FORM, Accept=MSGPACK)) as response:
             for result in self._results(response):
-                number = result.get(b"statement_id", last)
-                is_complete = number == last and not result.get(b"partial")
-                for series in result.get(b"series") or ():
-                    yield number, series
+                number = result.get(b"statement_id", last_number)
+                is_complete = number == last_number and not result.get(b"partial")
+                for table in result.get(b"series") or ():
+                    yield number, table
         if not is_complete:
             raise QueryFailed("the response is incomplete")
 
     def _results(self, response):
         # type: (Any) -> Iterator[Dict[bytes, Any]]
-        pieces = query.body_of(response, self._http.url)
-        is_packed = response.getheader("Content-Type") == MSGPACK
+        """Yield the results in a response of either format. Raises QueryFailed for an error, or for malformed data."""
+        body = query.body_of(response, self._http.url)
+        is_msgpack = response.getheader("Content-Type") == MSGPACK
         if response.status == 200:
-            self.is_typed = is_packed
+            self.is_typed = is_msgpack
         try:
-            for document in (
-                msgpack.Decoder(response.read) if is_packed else (_from_json(one) for one in query.documents(pieces))
-            ):
-                for result in document.get(b"results") or [document]:
+            if is_msgpack:
+                documents = msgpack.Decoder(response.read)  # type: Iterable[Any]
+            else:
+                documents = (_from_json(document) for document in query.documents(body))
+            for document in documents:
+                # An error of the whole request stands in the document itself.
+                results = document.get(b"results") or [document]
+                for result in results:
                     if b"error" in result:
                         raise QueryFailed(keys.printable(result[b"error"]))
                     yield result
@@ -203,9 +263,11 @@ class Reader(object):
 
 
 def _requests(place, selections):
-    # type: (Any, List[Any]) -> List[List[Selection]]
-    found = [Selection.of(place, name, first, last + 1) for name, first, last in selections]
-    return [found[start : start + STATEMENTS_PER_REQUEST] for start in range(0, len(found), STATEMENTS_PER_REQUEST)]
+    # type: (Any, List[Tuple[bytes, int, int]]) -> List[List[Selection]]
+    """Return a caller's selections in groups, one for each request."""
+    converted = [Selection.of(place, name, first, last + 1) for name, first, last in selections]
+    starts = range(0, len(converted), STATEMENTS_PER_REQUEST)
+    return [converted[start : start + STATEMENTS_PER_REQUEST] for start in starts]
 
 
 def _select(selection):
@@ -225,6 +287,7 @@ def _measurement(name):
     text = name.decode("utf-8", "replace")
     if not UNQUOTABLE.search(text):
         return quote(name)
+    # Each ASCII character stands as its code, and each invalid sequence as a wildcard.
     escaped = re.sub(u"[\0-\x7f]", lambda match: u"\\x{0:02x}".format(ord(match.group())), text)
     return u"/^{0}$/".format(escaped.replace(u"\ufffd", u".+"))
 
@@ -233,17 +296,20 @@ def _from_json(value):
     # type: (Any) -> Any
     """Convert to the shape that the MessagePack decoder produces."""
     if isinstance(value, list):
-        return [_from_json(item) for item in value]
+        return [_from_json(element) for element in value]
     if not isinstance(value, dict):
         return to_bytes(value, nonstring="passthru")
-    found = {to_bytes(key): _from_json(item) for key, item in value.items()}
-    if isinstance(found.get(b"values"), list):
-        found[b"values"] = list(zip(*map(_one_type, zip(*found[b"values"]))))
-    return found
+    converted = {to_bytes(key): _from_json(element) for key, element in value.items()}
+    rows = converted.get(b"values")
+    if isinstance(rows, list):
+        columns = [_with_one_type(column) for column in zip(*rows)]
+        converted[b"values"] = list(zip(*columns))
+    return converted
 
 
-def _one_type(values):
-    # type: (Any) -> Any
-    """JSON writes a whole float like an integer."""
-    has_floats = any(isinstance(value, float) for value in values)
-    return [None if value is None else float(value) for value in values] if has_floats else values
+def _with_one_type(column):
+    # type: (Sequence[Any]) -> Sequence[Any]
+    """Make all numbers of a column floats if any is one. JSON writes a whole float like an integer."""
+    if not any(isinstance(value, float) for value in column):
+        return column
+    return [None if value is None else float(value) for value in column]

@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Sends TSM files to the owners of the target's shards, and reads them back."""
+"""Sends TSM files to the owners of the target's shards, and reads them back.
+
+Both go through the backup service of each data node: its cluster port, or the backup_port of a single server. If any
+node's service cannot be used, no files are sent at all, and Replicas.obstacle says why. Data that HTTPS would protect
+is never sent without TLS. A connection that breaks later raises a FleetError with the reason "unreachable".
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -10,7 +15,6 @@ __metaclass__ = type
 
 import collections
 import contextlib
-import itertools
 import os
 import tarfile
 import time
@@ -26,128 +30,161 @@ from ..api.timestamps import parse_time
 from ..cluster.backup_service import BackupService
 from ..formats import pieces
 from ..formats.tsm_file import CHUNK
-from .nodes import write_path
-from .source import Place, extent
+from .extents import extent
+from .nodes import Nodes, write_path  # noqa: F401 (read by type comments)
+from .source import Place, Span  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import (  # noqa: F401 (read by type comments)
+        Any,
+        Callable,
+        Dict,
+        Iterable,
+        Iterator,
+        List,
+        Optional,
+        Tuple,
+    )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Shard = collections.namedtuple("Shard", ["id", "path", "owners"])
-"""path: DATABASE/POLICY/ID. owners: the ids of data nodes; a single server is 0."""
+"""path: DATABASE/POLICY/ID. owners: the ids of data nodes."""
+Endpoint = collections.namedtuple("Endpoint", ["address", "service", "uses_tls"])
+"""The BackupService of a data node."""
 
+SINGLE_SERVER = 0
+"""Stands for the id of a server that is no data node."""
 FAILURES = (EnvironmentError, ValueError, tarfile.TarError)
 RESTORES_SINCE = [1, 5]
 CREATION_SECONDS = 10
+CREATION_PAUSE = 0.02
+END_OF_ARCHIVE = b"\0" * 2 * tarfile.BLOCKSIZE
 
 
 class Replicas(object):
-    """obstacle: why the target takes no files; empty if it does. step(bytes) is called for all that is sent or read."""
+    """obstacle: why the target takes no files; empty if it does."""
 
-    def __init__(self, params, nodes, database, step, has_database=True):
-        # type: (Dict[str, Any], Any, str, Callable[[int], None], bool) -> None
-        """Without the database, only the connection can be tested."""
+    def __init__(self, params, nodes, database, count_bytes, has_database=True):
+        # type: (Dict[str, Any], Nodes, str, Callable[[int], None], bool) -> None
+        """count_bytes is called for all that is sent or read. Without the database, only the connection is tested."""
         self._has_database = has_database
         self._nodes = nodes
-        self._step = step
-        self._services = {}  # type: Dict[int, Tuple[str, BackupService, bool]]
+        self._count_bytes = count_bytes
+        self._endpoints = {}  # type: Dict[int, Endpoint]
+        self.obstacle = ""
         try:
-            for number, (host, port) in self._addresses(params).items():
-                self._connect(number, dict(params, host=host, port=int(port)), database)
-            self.obstacle = ""
+            for node_id, (host, port) in self._addresses(params).items():
+                self._endpoints[node_id] = self._connect(dict(params, host=host, port=int(port)), database)
         except FleetError as error:
             self.obstacle = problem_of(error)
 
     def _addresses(self, params):
-        # type: (Dict[str, Any]) -> Dict[int, Any]
+        # type: (Dict[str, Any]) -> Dict[int, Tuple[str, Any]]
+        """Return the host and port of each node's backup service, by node id."""
         version = self._nodes.diagnostics().get("Version", "")
         if is_open_cluster(version):
-            rows = native([row for row in self._nodes.query("SHOW SERVERS") if row["_name"] == "data_nodes"])
-            return {row["id"]: row["tcp_addr"].rpartition(":")[::2] for row in rows}
-        if (
-            params["backup_port"]
-            and len(params["data_nodes"]) == 1
-            and (version_tuple(version) or [0]) >= RESTORES_SINCE
-        ):
-            return {0: (params["data_nodes"][0]["host"], params["backup_port"])}
+            data_nodes = [row for row in self._nodes.query("SHOW SERVERS") if row["_name"] == "data_nodes"]
+            addresses = {}
+            for row in native(data_nodes):
+                host, _colon, port = row["tcp_addr"].rpartition(":")
+                addresses[row["id"]] = (host, port)
+            return addresses
+        is_single_server = len(params["data_nodes"]) == 1
+        if params["backup_port"] and is_single_server and version_tuple(version) >= RESTORES_SINCE:
+            return {SINGLE_SERVER: (params["data_nodes"][0]["host"], params["backup_port"])}
         raise FleetError("The target is neither InfluxDB Cluster nor one server from 1.5 on with backup_port")
 
-    def _connect(self, number, target, database):
-        # type: (int, Dict[str, Any], str) -> None
-        """The cluster port has its own TLS setting. Data that HTTPS would protect is never sent without TLS."""
-        address, problems = "{host}:{port}".format(**target), []
-        for tls in [True] if target["ssl"] else [False, True]:
+    def _connect(self, target, database):
+        # type: (Dict[str, Any], str) -> Endpoint
+        """Find out whether a node's backup service responds, and whether it uses TLS."""
+        address = "{host}:{port}".format(**target)
+        # The cluster port has its own TLS setting. If the API uses HTTPS, only TLS will do.
+        tls_choices = [True] if target["ssl"] else [False, True]
+        problems = []
+        for uses_tls in tls_choices:
             try:
-                (BackupService(target).paths if self._has_database else BackupService(target).listing)(database, tls)
+                if self._has_database:
+                    BackupService(target).paths(database, uses_tls)
+                else:
+                    BackupService(target).listing(database, uses_tls)
             except FAILURES as error:
                 problems.append(error)
                 continue
             # A restore is silent while it indexes the series.
-            self._services[number] = (
-                address,
-                BackupService(dict(target, timeout=target["timeout"] + target["patience"])),
-                tls,
-            )
-            return
-        raise FleetError(
-            "{0} cannot be used{1}: {2}".format(address, " with TLS" if target["ssl"] else "", problems[0])
-        )
+            timeout = target["timeout"] + target["patience"]
+            return Endpoint(address, BackupService(dict(target, timeout=timeout)), uses_tls)
+        with_tls = " with TLS" if target["ssl"] else ""
+        raise FleetError("{0} cannot be used{1}: {2}".format(address, with_tls, problems[0]))
 
     def shards(self, span):
-        # type: (Any) -> Optional[List[Shard]]
-        """Return the shards with a span's bounds, in the order of the cluster's hash. None if others overlap it, or with an obstacle."""
+        # type: (Span) -> Optional[List[Shard]]
+        """Return the target's shards for a span, in the order of the cluster's hash; [] if there are none yet.
+
+        Return None if the span cannot get files: there is an obstacle, its shards are not one shard group with
+        exactly its bounds, or a shard has no owner or an unknown one.
+        """
         if self.obstacle:
             return None
-        found, groups = [], set()
-        for one in native(read_shards(self._nodes)):
-            first, last, _number = extent(parse_time(one["start"]), parse_time(one["end"]), one["id"])
-            if Place(one["database"], one["policy"]) == span.place and first <= span.last and last >= span.first:
-                owners = [0] if 0 in self._services else [int(owner) for owner in one["owners"].split(",") if owner]
-                groups.add(one["group"])
-                if (
-                    (first, last) != (span.first, span.last)
-                    or len(groups) > 1
-                    or not owners
-                    or set(owners) - set(self._services)
-                ):
-                    return None
-                found.append(Shard(one["id"], "{database}/{policy}/{id}".format(**one), owners))
-        return found
+        shards = []
+        groups = set()
+        for row in native(read_shards(self._nodes)):
+            bounds = extent(parse_time(row["start"]), parse_time(row["end"]), row["id"])
+            if Place(row["database"], row["policy"]) != span.place:
+                continue
+            if bounds.first > span.last or bounds.last < span.first:
+                continue
+            owners = self._owners(row)
+            groups.add(row["group"])
+            if bounds.first != span.first or bounds.last != span.last or len(groups) > 1:
+                return None
+            if not owners or any(owner not in self._endpoints for owner in owners):
+                return None
+            shards.append(Shard(row["id"], "{database}/{policy}/{id}".format(**row), owners))
+        return shards
+
+    def _owners(self, row):
+        # type: (Dict[str, Any]) -> List[int]
+        """Return the owners in a row of SHOW SHARDS."""
+        if SINGLE_SERVER in self._endpoints:
+            return [SINGLE_SERVER]
+        return [int(owner) for owner in row["owners"].split(",") if owner]
 
     def create(self, span):
-        # type: (Any) -> Optional[List[Shard]]
-        """Make each owner create its shard, with points that it then rejects for their tag key. None if one does not."""
+        # type: (Span) -> Optional[List[Shard]]
+        """Make each owner create its shard for a span, and return the shards. None if one does not in time."""
         self._write_rejected(span, b"dbfleet,time=0")
         deadline = time.time() + CREATION_SECONDS
         while time.time() < deadline:
             shards = self.shards(span)
             if shards is None:
-                break
+                return None
             absent = [position for position, shard in enumerate(shards) if not self._exists(span, shard)]
             if shards and not absent:
                 return shards
             for position in absent:
-                candidates = (b"dbfleet,time=%d" % number for number in itertools.count())
-                self._write_rejected(span, next(one for one in candidates if pieces.fnv(one) % len(shards) == position))
-            time.sleep(0.02)
+                self._write_rejected(span, _rejected_series_for(position, len(shards)))
+            time.sleep(CREATION_PAUSE)
         return None
 
     def _write_rejected(self, span, series):
-        # type: (Any, bytes) -> None
+        # type: (Span, bytes) -> None
+        """Write a point whose tag key is time. Its owners create their shard, and then reject the point."""
         self._nodes.send("POST", write_path(span.place, "all"), b"%s v=1 %d" % (series, span.last))
 
     def _exists(self, span, shard):
-        # type: (Any, Shard) -> bool
+        # type: (Span, Shard) -> bool
+        """Return whether every owner has created a shard."""
         for owner in shard.owners:
-            with self._using(owner) as (service, tls):
-                if shard.path not in map(to_native, service.paths(span.place.database, tls)):
+            with self._using(owner) as endpoint:
+                paths = endpoint.service.paths(span.place.database, endpoint.uses_tls)
+                if not any(to_native(path) == shard.path for path in paths):
                     return False
         return True
 
     def has_only(self, shard, owner, is_own):
         # type: (Shard, int, Callable[[str], bool]) -> bool
-        """Return whether a replica has no other files than some."""
+        """Return whether is_own holds for the name of each file of a replica. False if it cannot be backed up."""
         with self._files(shard, owner) as files:
             try:
                 return all(is_own(name) for name, _stream in files)
@@ -156,67 +193,101 @@ class Replicas(object):
 
     def has_exactly(self, shard, owner, expected):
         # type: (Shard, int, Dict[str, List[int]]) -> bool
-        """Read a replica back, and compare its files with their expected size and CRC-32. One that cannot be backed up lacks a file."""
-        found = {}
+        """Read a replica back, and return whether it has just the expected files, with their size and CRC-32."""
+        checksums = {}
         with self._files(shard, owner) as files:
             try:
                 for name, stream in files:
                     if name not in expected:
                         return False
-                    found[name] = self._checksum(iter(lambda stream=stream: stream.read(CHUNK), b""), [])  # type: ignore[misc]
-            except tarfile.ReadError:
+                    checksums[name] = self._copy(_chunks_of(stream), [])
+            except tarfile.ReadError:  # a replica that cannot be backed up lacks a file
                 return False
-        return found == expected
+        return checksums == expected
 
-    def send(self, shard, named):
+    def send(self, shard, named_pieces):
         # type: (Shard, List[Tuple[str, pieces.Piece]]) -> Dict[str, List[int]]
-        """Restore pieces on all owners at once. Return the size and CRC-32 of each."""
-        return self._send(shard, named, shard.owners, [])
+        """Restore pieces on all owners at once. Return the size and CRC-32 of each, by name."""
+        return self._open_and_send(shard, named_pieces, shard.owners, [])
 
-    def _send(self, shard, named, owners, outputs):
-        # type: (Shard, List[Tuple[str, pieces.Piece]], List[int], List[Any]) -> Dict[str, List[int]]
-        if owners:
-            _address, service, tls = self._services[owners[0]]
-            with self._using(owners[0]), service.restoring(shard.id, tls) as channel:
-                return self._send(shard, named, owners[1:], outputs + [(owners[0], channel)])
+    def _open_and_send(self, shard, named_pieces, owners, channels):
+        # type: (Shard, List[Tuple[str, pieces.Piece]], List[int], List[Tuple[int, Any]]) -> Dict[str, List[int]]
+        """Begin a restore on each of the owners, then send. channels: owner and socket of those that have begun."""
+        if not owners:
+            return self._send_archive(shard, named_pieces, channels)
+        # The recursion nests one with statement per owner. Python 2.7 has no ExitStack.
+        owner = owners[0]
+        with self._using(owner) as endpoint, endpoint.service.restoring(shard.id, endpoint.uses_tls) as channel:
+            return self._open_and_send(shard, named_pieces, owners[1:], channels + [(owner, channel)])
+
+    def _send_archive(self, shard, named_pieces, channels):
+        # type: (Shard, List[Tuple[str, pieces.Piece]], List[Tuple[int, Any]]) -> Dict[str, List[int]]
+        """Stream the pieces as a tar archive, and return their checksums."""
         checksums = {}
-        for name, piece in named:
+        for name, piece in named_pieces:
             member = tarfile.TarInfo(os.path.join(shard.path, name))
             member.size = piece.size()
-            self._checksum([member.tobuf(tarfile.GNU_FORMAT, "utf-8")], outputs)
-            checksums[name] = self._checksum(piece.content(), outputs)
-            self._checksum([b"\0" * (-member.size % tarfile.BLOCKSIZE)], outputs)
-        self._checksum([b"\0" * 2 * tarfile.BLOCKSIZE], outputs)
+            header = member.tobuf(tarfile.GNU_FORMAT, "utf-8")
+            padding = b"\0" * (-member.size % tarfile.BLOCKSIZE)
+            self._copy([header], channels)
+            checksums[name] = self._copy(piece.content(), channels)
+            self._copy([padding], channels)
+        self._copy([END_OF_ARCHIVE], channels)
         return checksums
 
-    def _checksum(self, chunks, outputs):
-        # type: (Any, List[Any]) -> List[int]
-        """Return the size and CRC-32 of some chunks, and send them to each output."""
-        size = crc = 0
+    def _copy(self, chunks, channels):
+        # type: (Iterable[bytes], List[Tuple[int, Any]]) -> List[int]
+        """Send chunks to each channel, if there are any, and return their size and CRC-32."""
+        size = 0
+        crc = 0
         for chunk in chunks:
-            size, crc = size + len(chunk), zlib.crc32(chunk, crc)
-            for owner, channel in outputs if chunk else ():
-                with self._using(owner):
-                    channel.sendall(chunk)
-            self._step(len(chunk) * max(1, len(outputs)))
-        return [size, crc & 0xFFFFFFFF]
+            size += len(chunk)
+            crc = zlib.crc32(chunk, crc)
+            if chunk:
+                for owner, channel in channels:
+                    with self._using(owner):
+                        channel.sendall(chunk)
+            self._count_bytes(len(chunk) * max(1, len(channels)))
+        return [size, crc & 0xFFFFFFFF]  # Python 2.7 returns a signed CRC
 
     @contextlib.contextmanager
     def _files(self, shard, owner):
         # type: (Shard, int) -> Iterator[Any]
-        _address, service, tls = self._services[owner]
-        with self._using(owner), contextlib.closing(service.files(shard.id, tls)) as files:
-            yield files
+        """Back up a replica. The block gets the name and the stream of each file."""
+        with self._using(owner) as endpoint:
+            with contextlib.closing(endpoint.service.files(shard.id, endpoint.uses_tls)) as files:
+                yield files
 
     @contextlib.contextmanager
     def _using(self, owner):
-        # type: (int) -> Iterator[Tuple[BackupService, bool]]
-        address, service, tls = self._services[owner]
+        # type: (int) -> Iterator[Endpoint]
+        """Give a block an owner's endpoint, and report a failure in the block as one of that connection."""
+        endpoint = self._endpoints[owner]
         try:
-            yield service, tls
+            yield endpoint
         except FAILURES as error:
             raise FleetError(
-                "The connection to {0} for shard files failed: {1}".format(address, error),
+                "The connection to {0} for shard files failed: {1}".format(endpoint.address, error),
                 remedy="check that node's log and free disk space, and run again to resume",
                 reason="unreachable",
             )
+
+
+def _rejected_series_for(position, shard_count):
+    # type: (int, int) -> bytes
+    """Return a series with the tag key time that the cluster's hash assigns to this shard of a shard group."""
+    number = 0
+    while True:
+        series = b"dbfleet,time=%d" % number
+        if pieces.fnv(series) % shard_count == position:
+            return series
+        number += 1
+
+
+def _chunks_of(stream):
+    # type: (Any) -> Iterator[bytes]
+    while True:
+        chunk = stream.read(CHUNK)
+        if not chunk:
+            return
+        yield chunk

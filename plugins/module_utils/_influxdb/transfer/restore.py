@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Restores a verified backup of a cluster, or of one database of InfluxDB OSS, with influxd-ctl, and checks that every shard is present."""
+"""Restores a verified backup of a cluster, or of one database of InfluxDB OSS, with influxd-ctl.
+
+A restore that fails halfway leaves partial databases, so everything is checked first: the cluster has no shards of user
+databases (or, for one database, none of that one), all members are up, and it is InfluxDB Enterprise. Afterwards each
+shard that had points and has not expired must be in the cluster, and not be empty on any owner. Values are not read.
+
+A repeated run changes nothing if this backup was last restored into the same meta nodes and its shards are still there.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -24,7 +31,7 @@ from ..storage.backup import read_manifest, read_marker, unpack_meta
 from . import restore_target
 
 try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
     Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -37,50 +44,63 @@ RECORD = "restored.json"
 def restore(params, meta, run_command, clock, sleep, check_mode, data_node=restore_target.DataNode):
     # type: (Found, Any, Callable[[List[str]], Any], Callable[[], float], Callable[[float], Any], bool, Any) -> Found
     """Return the result of influxdb_cluster_restore. meta: the MetaNode to query; clock: seconds since 1970."""
-    directory, database = os_path(params["backup"]), params["database"]
-    if database and check_mode and not os.path.exists(directory):
-        marker = {"manifest": "", "written": []}  # type: Found  # influxdb_backup takes none in check mode
-    else:
-        marker = _portable_marker(directory, database) if database else _verified_marker(directory, KIND)
+    directory = os_path(params["backup"])
+    database = params["database"]
+    marker = _marker(directory, database, check_mode)
     manifest = os.path.join(directory, os_path(marker["manifest"]))
-    program = InfluxdCtl(params, run_command, "restore")
+    influxd_ctl = InfluxdCtl(params, run_command, "restore")
     source = directory if database else manifest
-    program.require_usable(meta, source)
+    influxd_ctl.require_usable(meta, source)
     peers = meta.status()["peers"]
-    moment = _timestamp(clock())
-    wanted = [shard for shard in marker["written"] if (shard["expires"] or "9") > moment]
+    wanted = _unexpired(marker["written"], _timestamp(clock()))
     result = {
         "manifest": path_text(manifest),
         "databases": sorted({shard["database"] for shard in wanted}),
         "shards": len(wanted),
     }
+
     record = read_json(os.path.join(directory, RECORD))
-    found = meta.shards()
-    if record.get("meta_nodes") == peers and not missing(wanted, found):
+    present = meta.shards()
+    if record.get("meta_nodes") == peers and not missing(wanted, present):
         return dict(result, changed=False, restored_at=record["restored_at"])
-    _require_empty([shard for shard in found if not database or shard["database"] == database])
+
+    _require_empty(present, database)
     members = meta.members()
     _require_all_up(members)
     _require_enterprise(members)
     nodes = {member["address"]: data_node(params, member) for member in members if member["kind"] == "data"}
     if not nodes:
-        raise FleetError(
-            "The meta node lists no data node", remedy="add one, or wait for a quorum", reason="member-silent"
-        )
+        remedy = "add one, or wait for a quorum"
+        raise FleetError("The meta node lists no data node", remedy=remedy, reason="member-silent")
     restore_target.require_cluster_ports(nodes)
     warnings = restore_target.require_no_anti_entropy(nodes, params["accept"])
     if check_mode:
         return dict(result, changed=True, restored_at=None, warnings=warnings)
 
-    program.run(
-        source, "a restored cluster", "check that every data node is up. Drop the databases that it made, and run again"
-    )
-    _wait(wanted, meta, sleep)
+    remedy = "check that every data node is up. Drop the databases that it made, and run again"
+    influxd_ctl.run(source, "a restored cluster", remedy)
+    _wait_for_shards(wanted, meta, sleep)
     if database:
         warnings += restore_target.compare_policies(nodes, marker["database"])
     record = {"meta_nodes": peers, "restored_at": int(clock())}
     write_json(os.path.join(directory, RECORD), record, durable=True)
     return dict(result, changed=True, restored_at=record["restored_at"], warnings=warnings)
+
+
+def _marker(directory, database, check_mode):
+    # type: (str, Optional[str], bool) -> Found
+    """Return the description of a backup: its manifest, and as written its shards that have points."""
+    if not database:
+        return _verified_marker(directory, KIND)
+    if check_mode and not os.path.exists(directory):  # influxdb_backup takes none in check mode
+        return {"manifest": "", "written": []}
+    return _portable_marker(directory, database)
+
+
+def _unexpired(shards, now):
+    # type: (List[Found], str) -> List[Found]
+    # Timestamps of the same format compare as text.
+    return [shard for shard in shards if not shard["expires"] or shard["expires"] > now]
 
 
 def _timestamp(seconds):
@@ -90,32 +110,37 @@ def _timestamp(seconds):
 
 def _portable_marker(directory, database):
     # type: (str, str) -> Found
-    """Describe one database in a backup of influxdb_backup as the marker of influxdb_cluster_backup would, and add its metadata."""
+    """Describe one database in a backup of influxdb_backup as the marker of influxdb_cluster_backup would.
+
+    The key database is added, with its entry in the backup's metastore.
+    """
     marker = _verified_marker(directory, "portable")
     manifest = read_manifest(directory, list(marker["files"]), dict)
-    metastore = unpack_meta(os.path.join(directory, os_path(manifest["meta"]["fileName"])), manifest["meta"]["size"])
-    stored = {entry["name"]: entry for entry in metastore["databases"]}.get(database)
-    if stored is None:
-        raise FleetError(
-            "{0} has no database {1}".format(path_text(directory), database),
-            remedy="correct database",
-            reason="no-backup",
-        )
-    archived = {entry["shardID"] for entry in manifest["files"] or []}.difference(marker["empty"])
+    meta_path = os.path.join(directory, os_path(manifest["meta"]["fileName"]))
+    metastore = unpack_meta(meta_path, manifest["meta"]["size"])
+    databases = {entry["name"]: entry for entry in metastore["databases"]}
+    if database not in databases:
+        message = "{0} has no database {1}".format(path_text(directory), database)
+        raise FleetError(message, remedy="correct database", reason="no-backup")
+
+    archived = {entry["shardID"] for entry in manifest["files"] or []}
+    with_points = archived.difference(marker["empty"])
     written = []
-    for policy in stored["retention_policies"]:
+    for policy in databases[database]["retention_policies"]:
         for group in policy["shard_groups"]:
-            if group["deleted_ns"] or not archived.intersection(group["shards"]):
-                continue
-            expires = None
-            if policy["duration_ns"]:
-                expires = _timestamp((group["end_ns"] + policy["duration_ns"]) // BILLION)
-            start = _timestamp(group["start_ns"] // BILLION)
-            written.append(
-                {"database": database, "retention_policy": policy["name"], "start": start, "expires": expires}
-            )
+            if not group["deleted_ns"] and with_points.intersection(group["shards"]):
+                written.append(_marker_entry(database, policy, group))
     manifest_names = [name for name in marker["files"] if name.endswith(".manifest")]
-    return {"manifest": manifest_names[0], "written": written, "database": stored}
+    return {"manifest": manifest_names[0], "written": written, "database": databases[database]}
+
+
+def _marker_entry(database, policy, group):
+    # type: (str, Found, Found) -> Found
+    expires = None
+    if policy["duration_ns"]:
+        expires = _timestamp((group["end_ns"] + policy["duration_ns"]) // BILLION)
+    start = _timestamp(group["start_ns"] // BILLION)
+    return {"database": database, "retention_policy": policy["name"], "start": start, "expires": expires}
 
 
 def _verified_marker(directory, kind):
@@ -131,10 +156,11 @@ def _verified_marker(directory, kind):
     return marker
 
 
-def missing(wanted, found):
+def missing(wanted, present):
     # type: (List[Found], List[Found]) -> List[Tuple[str, str, str]]
     """Return database, retention policy and start of the missing shards. A restore may change shard ids."""
-    return sorted((_shard_keys(wanted) - _shard_keys(found)).elements())
+    lacking = _shard_keys(wanted) - _shard_keys(present)
+    return sorted(lacking.elements())
 
 
 def _shard_keys(shards):
@@ -142,9 +168,12 @@ def _shard_keys(shards):
     return collections.Counter((shard["database"], shard["retention_policy"], shard["start"]) for shard in shards)
 
 
-def _require_empty(shards):
-    # type: (List[Found]) -> None
+def _require_empty(shards, database):
+    # type: (List[Found], Optional[str]) -> None
+    """Fail if the cluster has shards of this database or, without one, of any user database."""
     databases = {shard["database"] for shard in shards} - {INTERNAL}
+    if database:
+        databases &= {database}
     if databases:
         raise FleetError(
             "The cluster has databases: {0}".format(name_list(sorted(databases))),
@@ -168,7 +197,7 @@ def _require_all_up(members):
 
 def _require_enterprise(members):
     # type: (List[Found]) -> None
-    """InfluxDB Cluster accepts the shards of a restore and gives them no owner (observed with influxd restore)."""
+    # InfluxDB Cluster accepts the shards of a restore and gives them no owner (observed with influxd restore).
     if any(is_open_cluster(member["version"]) for member in members):
         raise FleetError(
             "InfluxDB Cluster cannot restore a backup",
@@ -184,7 +213,7 @@ def _can_serve(shard):
     return bool(shard["owners"]) and all(owner["size"] != 0 for owner in shard["owners"])
 
 
-def _wait(wanted, meta, sleep):
+def _wait_for_shards(wanted, meta, sleep):
     # type: (List[Found], Any, Callable[[float], Any]) -> None
     """Poll for the restored shards, because a follower lags behind the leader."""
     for _poll in range(POLLS):
@@ -192,10 +221,10 @@ def _wait(wanted, meta, sleep):
         if not lost:
             return
         sleep(PAUSE)
+    names = ["{0}.{1} from {2}".format(database, policy, start) for database, policy, start in lost]
+    message = "influxd-ctl ended without an error, and {0} of {1} shards are not in the cluster: {2}"
     raise FleetError(
-        "influxd-ctl ended without an error, and {0} of {1} shards are not in the cluster: {2}".format(
-            len(lost), len(wanted), name_list(["{0}.{1} from {2}".format(*place) for place in lost])
-        ),
+        message.format(len(lost), len(wanted), name_list(names)),
         "each with its points on all of its data nodes",
         "see the logs of the data nodes. Drop the databases, and run again",
         reason="shards-missing",

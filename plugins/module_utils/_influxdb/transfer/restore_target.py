@@ -4,8 +4,11 @@
 
 """Checks the data nodes of a cluster before a restore, and the restored retention policies afterwards.
 
-influxd-ctl sends the shards to the cluster port of each data node, and the vendor requires anti-entropy to be off meanwhile.
-A restore that fails halfway leaves partial databases, so both are checked first. A node that does not show its setting is unknown.
+influxd-ctl sends the shards to the cluster port of each data node, and the vendor requires anti-entropy to be off
+meanwhile. A restore that fails halfway leaves partial databases, so both are checked first. A node that does not show
+its setting is unknown, and stops the restore unless the operator accepts that.
+
+Afterwards, one data node must report each policy of the backup with the same duration, shard duration and default.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -37,15 +40,15 @@ TIMEOUT = 30
 
 
 class DataNode(query.QueryReader):
-    """A data node at its cluster address, queried with the standard library. member is an entry of MetaNode.members()."""
+    """A data node at its cluster address, queried with the standard library. member: from MetaNode.members()."""
 
     def __init__(self, params, member):
         # type: (Found, Found) -> None
         super(DataNode, self).__init__(TIMEOUT)
         host, _colon, cluster_port = member["address"].rpartition(":")
         self._cluster_endpoint = {"host": host, "port": int(cluster_port)}
-        http_port = int(member["http_address"].rpartition(":")[2])
-        self._api = dict(params, host=host.strip("[]"), port=http_port, ssl=member["https"], timeout=TIMEOUT)
+        _http_host, _colon, http_port = member["http_address"].rpartition(":")
+        self._api = dict(params, host=host.strip("[]"), port=int(http_port), ssl=member["https"], timeout=TIMEOUT)
 
     def connect_to_cluster_port(self):
         # type: () -> None
@@ -70,10 +73,9 @@ def require_cluster_ports(nodes):
         except EnvironmentError as error:
             closed.append("{0} ({1})".format(address, error))
     if closed:
+        message = "influxd-ctl sends the shards to the data nodes, and this host cannot connect to {0}"
         raise FleetError(
-            "influxd-ctl sends the shards to the data nodes, and this host cannot connect to {0}".format(
-                name_list(closed)
-            ),
+            message.format(name_list(closed)),
             remedy="open that port for this host, and let it resolve these names",
             reason="cluster-port",
         )
@@ -82,7 +84,8 @@ def require_cluster_ports(nodes):
 def require_no_anti_entropy(nodes, accept):
     # type: (Dict[str, Any], List[str]) -> List[str]
     """Fail if a data node runs anti-entropy, or does not show that unless this is accepted. Return the warnings."""
-    enabled, unknown = [], []
+    enabled = []
+    unknown = []
     for address, node in sorted(nodes.items()):
         try:
             if _runs_anti_entropy(node):
@@ -115,7 +118,7 @@ def _runs_anti_entropy(node):
 
 def compare_policies(nodes, database):
     # type: (Dict[str, Any], Found) -> List[str]
-    """Fail unless the cluster has the retention policies of a database in a backup's metastore. Return the warnings."""
+    """Fail unless the cluster has the policies of a database in a backup's metastore. Return the warnings."""
     statement = u"SHOW RETENTION POLICIES ON " + query.quote(database["name"])
     try:
         rows = nodes[min(nodes)].query(statement, database["name"])
@@ -125,6 +128,21 @@ def compare_policies(nodes, database):
         # Without an administrator, the operator has already had to accept that the data nodes cannot be queried.
         return ["Could not check the restored retention policies: {0}".format(problem_of(error))]
 
+    differences = _policy_differences(rows, database)
+    if differences:
+        message = "The restored retention policies of {0} differ from the backup: {1}"
+        raise FleetError(
+            message.format(database["name"], name_list(differences)),
+            remedy="correct them with ALTER RETENTION POLICY. If points have expired, drop the database and run again",
+            reason="metadata-differs",
+            changed=True,
+        )
+    return []
+
+
+def _policy_differences(rows, database):
+    # type: (List[Found], Found) -> List[str]
+    """Return how the rows of SHOW RETENTION POLICIES differ from the backup. Further policies are no difference."""
     restored = {to_native(row["name"]): row for row in rows}
     differences = []
     for policy in database["retention_policies"]:
@@ -137,15 +155,7 @@ def compare_policies(nodes, database):
             differences.append("{0} has the duration {1}".format(name, row["duration"]))
         if nanoseconds(row["shardGroupDuration"]) != policy["shard_group_duration_ns"]:
             differences.append("{0} has the shard duration {1}".format(name, row["shardGroupDuration"]))
-        if row["default"] != (policy["name"] == database["default_policy"]):
+        was_default = policy["name"] == database["default_policy"]
+        if row["default"] != was_default:
             differences.append("{0} is {1} default".format(name, "the" if row["default"] else "not the"))
-    if differences:
-        raise FleetError(
-            "The restored retention policies of {0} differ from the backup: {1}".format(
-                database["name"], name_list(differences)
-            ),
-            remedy="correct them with ALTER RETENTION POLICY. If points have expired, drop the database and run again",
-            reason="metadata-differs",
-            changed=True,
-        )
-    return []
+    return differences

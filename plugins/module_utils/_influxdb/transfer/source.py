@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The data to migrate, found from a server's directories alone and divided into spans."""
+"""Finds the data to migrate from a server's directories alone, and divides it into spans.
+
+The metastore says which time each shard covers. That time is cut wherever a shard begins or ends, and each part that
+reaches into the selected time is a span. The spans of a policy never overlap, so no timestamp belongs to two of them.
+A shard's files can also hold values outside its time; include_out_of_range() extends the spans to those.
+
+A wrong data_dir does not pass for a server without data: it is refused if it has no shard of the selected policies.
+A single shard without a directory counts as empty. Not seen are _internal, deleted shard groups, and shard directories
+that the metastore does not list. The metastore is read once, so later shards are not seen either.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -18,231 +27,294 @@ from ansible.module_utils.common.text.converters import to_bytes
 from ..._errors import FleetError, name_list
 from ..._host.paths import os_path, path_text
 from ..api.metadata import INTERNAL
-from ..api.timestamps import BILLION, parse_time
-from ..formats import meta_file as metastore
-from ..formats import tsm_file
+from ..api.timestamps import parse_time
+from ..formats import meta_file, tsm_file
 from ..formats.shard import set_aside, storage_files
-from .strays import HOUR, may_be_between
+from .extents import (
+    FIRST_TIME,
+    HOUR,
+    LAST_TIME,
+    Extent,
+    Interval,
+    extent,
+    intervals,
+    joined,
+    shard_group_start,
+    uncovered,
+)
+from .out_of_range import OutOfRangeScanner, may_be_between  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Dict, Iterable, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, List, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-FIRST_TIME, LAST_TIME = -(2**63) + 2, 2**63 - 2
-YEAR_ONE = -62135596800 * BILLION
-"""Shard groups start at multiples of their duration, counted from this time."""
+CHECKSUM_DIGITS = 32
 
 Place = collections.namedtuple("Place", ["database", "policy"])
-Extent = collections.namedtuple("Extent", ["first", "last", "id"])
-"""A shard and the timestamps that it covers, both inclusive."""
-
-
-def extent(start, end, number):
-    # type: (int, int, int) -> Extent
-    """The start of the earliest possible shard group overflows in the metastore."""
-    return Extent(max(start, FIRST_TIME) if start < end else FIRST_TIME, min(end - 1, LAST_TIME), number)
-
-
-def intervals(extents):
-    # type: (Iterable[Extent]) -> Iterator[Tuple[int, int, List[int]]]
-    """Cut the time that shards cover at each of their bounds. Yield first, last and the ids of the covering shards."""
-    edges = sorted(edge for one in extents for edge in ((one.first, one.id), (one.last + 1, one.id)))
-    active = set()  # type: Set[int]
-    for (time, number), (following, _number) in zip(edges, edges[1:]):
-        active ^= {number}
-        if active and time < following:
-            yield time, following - 1, sorted(active)
+FileStatus = collections.namedtuple("FileStatus", ["name", "size", "modified_ms"])
 
 
 def checksum(value):
     # type: (Any) -> str
-    return hashlib.sha256(to_bytes(json.dumps(value, sort_keys=True))).hexdigest()[:32]
+    """Return a checksum of anything that JSON can represent."""
+    text = json.dumps(value, sort_keys=True)
+    return hashlib.sha256(to_bytes(text)).hexdigest()[:CHECKSUM_DIGITS]
 
 
 class Span(object):
-    """A time range of a retention policy: the unit of work. It is one shard, unless shards overlap or only the target has any.
+    """A time range of a retention policy: the unit of work. Usually it is exactly one shard.
 
-    ids: the shards with values in that time. A later one overrides an earlier one.
+    ids: the shards with values in that time, none if only the target has any. A later one overrides an earlier one.
+    paths: DATABASE/POLICY/ID of each of them.
+    name: the span in messages.
+    key: the span in the state directory.
+    bytes: the size of the shards' files.
     """
 
-    def __init__(self, dirs, place, first, last, ids):
-        # type: (Dict[str, str], Place, int, int, List[int]) -> None
-        self.dirs, self.place, self.first, self.last, self.ids = dirs, place, first, last, ids
-        self.paths = [_path(place, number) for number in ids]
-        self.name = "/".join(place + ("+".join(map(str, ids)) or "-",))
-        self.key = checksum([place, first, last])
-        self.bytes = sum(one[1] for one in self.files())
+    def __init__(self, dirs, place, interval):
+        # type: (Dict[str, str], Place, Interval) -> None
+        self.dirs = dirs
+        self.place = place
+        self.first = interval.first
+        self.last = interval.last
+        self.ids = interval.ids
+        self.paths = [_shard_path(place, shard_id) for shard_id in self.ids]
+        shard_names = "+".join(str(shard_id) for shard_id in self.ids)
+        self.name = "/".join([place.database, place.policy, shard_names or "-"])
+        self.key = checksum([place, self.first, self.last])
+        self.bytes = sum(status.size for status in self.files())
 
     def files(self):
-        # type: () -> List[Tuple[str, int, int]]
-        """Return name, size and modification time of the files with content. Every write and delete changes the result."""
-        found = [pair for path in self.paths for pair in storage_files(self.dirs, path)]
-        return [(path_text(os.path.basename(path)), info.st_size, int(info.st_mtime * 1000)) for path, info in found]
+        # type: () -> List[FileStatus]
+        """Return the present status of the files with content. Every write and delete changes the result."""
+        statuses = []
+        for shard_path in self.paths:
+            for path, stat in storage_files(self.dirs, shard_path):
+                name = path_text(os.path.basename(path))
+                statuses.append(FileStatus(name, stat.st_size, int(stat.st_mtime * 1000)))
+        return statuses
 
 
 class Source(object):
-    """The selected databases, their policies by place, and their spans in the order in which the shards were created."""
+    """The part of a server's data that the options select.
+
+    first, last: the selected time, both inclusive.
+    databases, policies: the entries of the metastore, by name and by place.
+    extents: the shards of each policy.
+    spans: in the order in which their shards were created.
+    """
 
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
-        self.first = max(FIRST_TIME, parse_time(params["start"])) if params["start"] else FIRST_TIME
-        self.last = min(LAST_TIME, parse_time(params["end"])) if params["end"] else LAST_TIME
-        if self.first > self.last:
-            raise FleetError("start is later than end", remedy="correct them", reason="source")
+        self.first, self.last = _selected_time(params)
         self.dirs = {part: os_path(params[part + "_dir"]) for part in ("meta", "data", "wal")}
-        self._policy = params["retention_policy"]
-        stored = [
-            one
-            for one in metastore.load(os.path.join(self.dirs["meta"], "meta.db"))["databases"]
-            if one["name"] != INTERNAL
-        ]
-        self.databases = {
-            one["name"]: one for one in stored if not params["databases"] or one["name"] in params["databases"]
-        }
-        policies = {
-            Place(name, policy["name"]): policy
-            for name, one in self.databases.items()
-            for policy in one["retention_policies"]
-        }
-        self.policies = {place: policy for place, policy in policies.items() if self.selects(place)}
+        self._selected_policy = params["retention_policy"]
+
+        metastore = meta_file.load(os.path.join(self.dirs["meta"], "meta.db"))
+        user_databases = [database for database in metastore["databases"] if database["name"] != INTERNAL]
+        self.databases = {}  # type: Dict[str, Dict[str, Any]]
+        for database in user_databases:
+            if not params["databases"] or database["name"] in params["databases"]:
+                self.databases[database["name"]] = database
+        self.policies = self._selected_policies()
         if not self.policies:
+            names = [database["name"] for database in user_databases]
             raise FleetError(
                 "The server has none of the databases and retention policies to transfer",
-                "one of {0}".format(name_list([one["name"] for one in stored])),
+                "one of {0}".format(name_list(names)),
                 "correct databases, retention_policy and meta_dir",
                 reason="source",
             )
-        self.extents = {place: _extents(policy) for place, policy in self.policies.items()}
+
+        self.extents = {place: _shard_extents(policy) for place, policy in self.policies.items()}
         self._check_directories()
-        self._ranges = {place: list(intervals(extents)) for place, extents in self.extents.items()}
-        self._with_strays = set()  # type: Set[int]
+        self._intervals = {place: list(intervals(extents)) for place, extents in self.extents.items()}
+        self._out_of_range_shards = set()  # type: Set[int]
         self.spans = self._all_spans()
-
-    def include_strays(self, survey, with_their_shard):
-        # type: (Any, bool) -> None
-        """Extend the spans from the time that the metadata gives each shard to that of all values in its files.
-
-        with_their_shard: put a shard and its stray values in one span, so that its queries find them in a target with the same files.
-        """
-        for place, extents in self.extents.items():
-            found = [(one.id, survey.times(self.dirs, _path(place, one.id), one)) for one in extents]
-            strays = {number: times for number, times in found if times}
-            self._with_strays.update(strays)
-            self._ranges[place] = self._ranges_with(place, strays)
-            for number in strays if with_their_shard else ():
-                self._ranges[place] = _joined(self._ranges[place], number)
-        if self._with_strays:
-            self.spans = self._all_spans()
-
-    def _ranges_with(self, place, strays):
-        # type: (Place, Dict[int, List[int]]) -> List[Tuple[int, int, List[int]]]
-        """Where no shard covers a stray value, add the time of the shard group that a write would create."""
-        length = max(HOUR, self.policies[place]["shard_group_duration_ns"])
-        starts = {time - (time - YEAR_ONE) % length for times in strays.values() for time in times}
-        groups = [extent(start, start + length, number) for number, start in enumerate(starts, 1)]
-        ranges = [
-            (
-                first,
-                last,
-                [one for one in sorted(strays) if one not in ids and may_be_between(strays[one], first, last)] + ids,
-            )
-            for first, last, ids in self._ranges[place] + self._uncovered(place, groups)
-        ]
-        return sorted(one for one in ranges if one[2])
-
-    def _all_spans(self):
-        # type: () -> List[Span]
-        """Time without a shard of its own comes last, so that the shard group that the target creates for it takes no other's time."""
-        extents = {one.id: one for found in self.extents.values() for one in found}
-
-        def order(span):
-            # type: (Span) -> Any
-            own = [number for number in span.ids if extents[number].first <= span.first <= extents[number].last]
-            return not own, own, span.first
-
-        return sorted(
-            (span for place, ranges in self._ranges.items() for span in self._spans(place, ranges)), key=order
-        )
 
     def selects(self, place):
         # type: (Place) -> bool
-        return place.database in self.databases and self._policy in (None, place.policy)
+        """Return whether the options select a policy of a database that the server has. The policy need not exist."""
+        return place.database in self.databases and self._selected_policy in (None, place.policy)
+
+    def include_out_of_range(self, scanner, with_their_shard):
+        # type: (OutOfRangeScanner, bool) -> None
+        """Extend the spans from the time that the metastore gives each shard to that of all values in its files.
+
+        with_their_shard: put a shard and its out-of-range values in one span, so that the span's queries find them in
+        a target with the same files.
+        """
+        for place, extents in self.extents.items():
+            times_by_shard = {}
+            for shard in extents:
+                times = scanner.times(self.dirs, _shard_path(place, shard.id), shard)
+                if times:
+                    times_by_shard[shard.id] = times
+            self._out_of_range_shards.update(times_by_shard)
+            self._intervals[place] = self._extended_intervals(place, times_by_shard)
+            if with_their_shard:
+                for shard_id in times_by_shard:
+                    self._intervals[place] = joined(self._intervals[place], shard_id)
+        if self._out_of_range_shards:
+            self.spans = self._all_spans()
 
     def is_cold(self, span):
         # type: (Span) -> bool
-        """Return whether a span is one whole shard, which is selected in full and has all its values in TSM files."""
-        is_whole = len(span.ids) == 1 and Extent(span.first, span.last, span.ids[0]) in self.extents[span.place]
-        is_whole = is_whole and span.ids[0] not in self._with_strays
-        is_selected = self.first <= span.first and span.last <= self.last
-        return is_whole and is_selected and all(name.endswith(tsm_file.SUFFIX) for name, _size, _time in span.files())
+        """Return whether a span is one whole shard that is selected in full, and has only TSM files.
+
+        A WAL segment or a tombstone with content rules that out, and so does an out-of-range value.
+        """
+        if len(span.ids) != 1:
+            return False
+        shard_id = span.ids[0]
+        if Extent(span.first, span.last, shard_id) not in self.extents[span.place]:
+            return False
+        if shard_id in self._out_of_range_shards:
+            return False
+        if span.first < self.first or span.last > self.last:
+            return False
+        return all(status.name.endswith(tsm_file.SUFFIX) for status in span.files())
 
     def set_aside(self):
         # type: () -> List[str]
-        """Return the files that the server renamed because it could not open them. They may hold the only copy of their values."""
-        directories = {os.path.join(self.dirs["data"], path) for span in self.spans for path in span.paths}
-        return sorted(path for one in directories for path in set_aside(one))
+        """Return the files that the server renamed because it could not open them.
 
-    def gaps(self, place, others):
+        They may hold the only copy of their values.
+        """
+        shard_paths = set()
+        for span in self.spans:
+            shard_paths.update(span.paths)
+        renamed = []
+        for shard_path in shard_paths:
+            renamed.extend(set_aside(os.path.join(self.dirs["data"], shard_path)))
+        return sorted(renamed)
+
+    def gaps(self, place, target_extents):
         # type: (Place, List[Extent]) -> List[Span]
         """Return empty spans for the time in which only the target has shards."""
-        return self._spans(place, self._uncovered(place, others))
+        covered = self._intervals.get(place, [])
+        return self._selected_spans(place, uncovered(target_extents, covered))
 
-    def _uncovered(self, place, others):
-        # type: (Place, List[Extent]) -> List[Tuple[int, int, List[int]]]
-        covered = [
-            Extent(first, last, number) for number, (first, last, _ids) in enumerate(self._ranges.get(place, []), 1)
-        ]
-        return [
-            (first, last, [])
-            for first, last, ids in intervals(covered + [one._replace(id=-one.id) for one in others])
-            if ids[-1] < 0
-        ]
-
-    def _spans(self, place, ranges):
-        # type: (Place, Iterable[Tuple[int, int, List[int]]]) -> List[Span]
-        return [
-            Span(self.dirs, place, first, last, ids)
-            for first, last, ids in ranges
-            if first <= self.last and last >= self.first
-        ]
+    def _selected_policies(self):
+        # type: () -> Dict[Place, Dict[str, Any]]
+        policies = {}
+        for name, database in self.databases.items():
+            for policy in database["retention_policies"]:
+                place = Place(name, policy["name"])
+                if self.selects(place):
+                    policies[place] = policy
+        return policies
 
     def _check_directories(self):
         # type: () -> None
-        """A wrong directory must not pass for a server without data."""
-        paths = [
-            os.path.join(self.dirs["data"], _path(place, one.id))
-            for place, extents in self.extents.items()
-            for one in extents
-        ]
-        files = sorted(path_text(path) for path in paths if os.path.isfile(path))
-        if files:
-            found = "These shards are not in the format tsm1: {0}".format(name_list(files))
-            raise FleetError(found, remedy="convert them with influxdb_convert_shards", reason="source")
-        if paths and not any(os.path.isdir(path) for path in paths):
-            found = "None of the server's shards is in {0}".format(path_text(self.dirs["data"]))
-            raise FleetError(found, remedy="correct data_dir", reason="source")
-        if paths and not os.path.isdir(self.dirs["wal"]):
-            raise FleetError(
-                "{0} is not a directory".format(path_text(self.dirs["wal"])), remedy="correct wal_dir", reason="source"
-            )
+        """Fail if the shards have an old format, or if data_dir or wal_dir cannot be this server's."""
+        paths = []
+        for place, extents in self.extents.items():
+            for shard in extents:
+                paths.append(os.path.join(self.dirs["data"], _shard_path(place, shard.id)))
+        if not paths:
+            return
+
+        # In the older formats, a shard is a file instead of a directory.
+        old_shards = sorted(path_text(path) for path in paths if os.path.isfile(path))
+        if old_shards:
+            message = "These shards are not in the format tsm1: {0}".format(name_list(old_shards))
+            raise FleetError(message, remedy="convert them with influxdb_convert_shards", reason="source")
+        if not any(os.path.isdir(path) for path in paths):
+            message = "None of the server's shards is in {0}".format(path_text(self.dirs["data"]))
+            raise FleetError(message, remedy="correct data_dir", reason="source")
+        if not os.path.isdir(self.dirs["wal"]):
+            message = "{0} is not a directory".format(path_text(self.dirs["wal"]))
+            raise FleetError(message, remedy="correct wal_dir", reason="source")
+
+    def _extended_intervals(self, place, times_by_shard):
+        # type: (Place, Dict[int, List[int]]) -> List[Interval]
+        """Return a policy's intervals in time order, each also with the shards that have out-of-range values in it."""
+        existing = self._intervals[place]
+        # Where no shard covers such a value, add the time of the shard group that a write would create.
+        added = uncovered(self._shard_groups_for(place, times_by_shard), existing)
+
+        extended = []
+        for first, last, own_ids in existing + added:
+            foreign_ids = []
+            for shard_id, times in sorted(times_by_shard.items()):
+                if shard_id not in own_ids and may_be_between(times, first, last):
+                    foreign_ids.append(shard_id)
+            # In this order, a value in the right shard overrides an out-of-range one.
+            ids = foreign_ids + own_ids
+            if ids:
+                extended.append(Interval(first, last, ids))
+        return sorted(extended)
+
+    def _shard_groups_for(self, place, times_by_shard):
+        # type: (Place, Dict[int, List[int]]) -> List[Extent]
+        """Return the shard groups that writes at these times would create, with arbitrary ids."""
+        duration = max(HOUR, self.policies[place]["shard_group_duration_ns"])
+        starts = set()  # type: Set[int]
+        for times in times_by_shard.values():
+            starts.update(shard_group_start(time, duration) for time in times)
+        return [extent(start, start + duration, number) for number, start in enumerate(starts, 1)]
+
+    def _all_spans(self):
+        # type: () -> List[Span]
+        """Return the selected spans of all policies, in the order of their own shards' ids."""
+        shards = {}
+        for extents in self.extents.values():
+            for shard in extents:
+                shards[shard.id] = shard
+
+        def order(span):
+            # type: (Span) -> Tuple[bool, List[int], int]
+            own_ids = []
+            for shard_id in span.ids:
+                if shards[shard_id].first <= span.first <= shards[shard_id].last:
+                    own_ids.append(shard_id)
+            # Time without a shard of its own comes last. The shard group that the target creates for it then cannot
+            # take the time of another.
+            comes_last = not own_ids
+            return comes_last, own_ids, span.first
+
+        spans = []
+        for place, policy_intervals in self._intervals.items():
+            spans.extend(self._selected_spans(place, policy_intervals))
+        return sorted(spans, key=order)
+
+    def _selected_spans(self, place, candidates):
+        # type: (Place, Iterable[Interval]) -> List[Span]
+        """Return a span for each interval that reaches into the selected time. It keeps the interval's bounds."""
+        spans = []
+        for interval in candidates:
+            if interval.first <= self.last and interval.last >= self.first:
+                spans.append(Span(self.dirs, place, interval))
+        return spans
 
 
-def _path(place, number):
+def _selected_time(params):
+    # type: (Dict[str, Any]) -> Tuple[int, int]
+    """Return the first and the last timestamp that the options start and end select."""
+    first = FIRST_TIME
+    if params["start"]:
+        first = max(FIRST_TIME, parse_time(params["start"]))
+    last = LAST_TIME
+    if params["end"]:
+        last = min(LAST_TIME, parse_time(params["end"]))
+    if first > last:
+        raise FleetError("start is later than end", remedy="correct them", reason="source")
+    return first, last
+
+
+def _shard_path(place, shard_id):
     # type: (Place, int) -> str
-    return os.path.join(os_path(place.database), os_path(place.policy), str(number))
+    return os.path.join(os_path(place.database), os_path(place.policy), str(shard_id))
 
 
-def _joined(ranges, number):
-    # type: (List[Tuple[int, int, List[int]]], int) -> List[Tuple[int, int, List[int]]]
-    """Merge the sorted ranges from the first to the last that has a shard."""
-    positions = [at for at, one in enumerate(ranges) if number in one[2]]
-    start, end = positions[0], positions[-1] + 1
-    ids = sorted({shard for one in ranges[start:end] for shard in one[2]})
-    return ranges[:start] + [(ranges[start][0], ranges[end - 1][1], ids)] + ranges[end:]
-
-
-def _extents(policy):
+def _shard_extents(policy):
     # type: (Dict[str, Any]) -> List[Extent]
-    groups = [group for group in policy["shard_groups"] if group["deleted_ns"] is None]
-    return [extent(group["start_ns"], group["end_ns"], number) for group in groups for number in group["shards"]]
+    """Return the shards of a policy in the metastore, without those of deleted shard groups."""
+    extents = []
+    for group in policy["shard_groups"]:
+        if group["deleted_ns"] is None:
+            for shard_id in group["shards"]:
+                extents.append(extent(group["start_ns"], group["end_ns"], shard_id))
+    return extents

@@ -10,6 +10,7 @@ verified/      the results of earlier comparisons
 strays/        the times of values outside their shard's range
 began.json     the time of the first transfer, which tells newer values from extra ones
 altered.json   a shard duration to restore
+cancel.json    a request that the running job stop
 unsent/        the values that cannot be migrated
 """
 
@@ -29,15 +30,36 @@ from ..._host.store import make_dir, read_json, write_json
 from .digests import Digest
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-Baseline = collections.namedtuple("Baseline", ["version", "times", "held_back", "digests", "deleted", "files"])
-"""A span as it was last transferred. deleted: by measurement, the latest copied timestamp that the source no longer has.
+FINISHED = "finished"
+BASELINES = "sent/"
+VERIFIED = "verified/"
+OUT_OF_RANGE = "strays/"
+BEGAN = "began"
+ALTERED_DURATION = "altered"
+CANCEL = "cancel"
 
+TimeRange = collections.namedtuple("TimeRange", ["first", "last"])
+"""Timestamps, both inclusive. The range is empty if first is later than last."""
+
+Baseline = collections.namedtuple("Baseline", ["version", "times", "held_back", "digests", "deleted", "files"])
+"""A span as it was last transferred. The names of the fields are stored.
+
+version: Job.version() at that time; None if the span was never transferred, or if its files are only partly sent.
+times: the TimeRange that was transferred.
+held_back: the number of values that could not be sent, for a reason on the source.
+digests: the source's Digest of each measurement.
+deleted: by measurement, the latest copied timestamp that the source no longer has.
 files: instead of digests, what was sent as files; see files.py.
 """
+
+
+def empty_baseline(times):
+    # type: (Optional[TimeRange]) -> Baseline
+    return Baseline(version=None, times=times, held_back=0, digests={}, deleted={}, files={})
 
 
 class State(object):
@@ -53,59 +75,67 @@ class State(object):
 
     def read(self, name):
         # type: (str) -> Dict[str, Any]
+        """Return a document, or {} if it is missing or unreadable."""
         return read_json(os.path.join(self.directory, name + ".json"))
 
     def write(self, name, document, durable=False):
         # type: (str, Dict[str, Any], bool) -> None
-        if not self.check_mode:
-            path = os.path.join(self.directory, name + ".json")
-            make_dir(os.path.dirname(path))
-            write_json(path, document, durable)
+        if self.check_mode:
+            return
+        path = os.path.join(self.directory, name + ".json")
+        make_dir(os.path.dirname(path))
+        write_json(path, document, durable)
 
     def cancel(self, seconds):
         # type: (float) -> bool
-        """Stop the running job soon. Return whether it has ended within that time."""
+        """Request that the running job stop. Return whether it has ended within so many seconds."""
+        # The request is repeated, because a job that is just starting clears it.
         return wait_until(self._request_stop, seconds)
 
     def _request_stop(self):
         # type: () -> bool
-        """Return whether the job has ended. The request is repeated, because a job that is just starting clears it."""
+        """Return True if no job runs. Otherwise write the request."""
         if self.lock.is_free():
             return True
-        self.write("cancel", {"requested": True})
+        self.write(CANCEL, {"requested": True})
         return False
 
     def is_cancelled(self):
         # type: () -> bool
-        return not self.check_mode and bool(self.read("cancel"))
+        return not self.check_mode and bool(self.read(CANCEL))
 
     def finished(self):
         # type: () -> Dict[str, Any]
         """Return the spans that were transferred to this target, by key. Losing the entries only costs a comparison."""
-        found = self.read("finished")
-        return found.get("spans", {}) if found.get("target") == self._target else {}
+        saved = self.read(FINISHED)
+        if saved.get("target") != self._target:
+            return {}
+        return saved.get("spans", {})
 
     def save_finished(self, spans):
         # type: (Dict[str, Any]) -> None
-        self.write("finished", {"target": self._target, "spans": spans})
+        self.write(FINISHED, {"target": self._target, "spans": spans})
 
     def baseline(self, span):
         # type: (Any) -> Baseline
-        saved = self.read("sent/" + span.key)
+        """Return a span as it was last transferred. If it never was, the baseline is empty and has no times."""
+        saved = self.read(BASELINES + span.key)
         if not saved:
-            return Baseline(None, None, 0, {}, {}, {})
-        digests = {binascii.unhexlify(name): Digest(*one) for name, one in saved["digests"].items()}
-        deleted = {binascii.unhexlify(name): last for name, last in saved["deleted"].items()}
+            return empty_baseline(None)
         return Baseline(
-            saved["version"], tuple(saved["times"]), saved["held_back"], digests, deleted, saved.get("files", {})
+            version=saved["version"],
+            times=TimeRange(*saved["times"]),
+            held_back=saved["held_back"],
+            digests={binascii.unhexlify(name): Digest(*fields) for name, fields in saved["digests"].items()},
+            deleted={binascii.unhexlify(name): last for name, last in saved["deleted"].items()},
+            files=saved.get("files", {}),
         )
 
     def save_baseline(self, span, baseline):
         # type: (Any, Baseline) -> None
-        self.write(
-            "sent/" + span.key,
-            dict(baseline._asdict(), digests=_hex_keys(baseline.digests), deleted=_hex_keys(baseline.deleted)),
-        )
+        # A measurement name need not be valid UTF-8.
+        document = dict(baseline._asdict(), digests=_hex_keys(baseline.digests), deleted=_hex_keys(baseline.deleted))
+        self.write(BASELINES + span.key, document)
 
     def unsent_file(self, span):
         # type: (Any) -> str
@@ -114,5 +144,4 @@ class State(object):
 
 def _hex_keys(by_measurement):
     # type: (Dict[bytes, Any]) -> Dict[str, Any]
-    """A measurement name need not be valid UTF-8."""
     return {to_native(binascii.hexlify(name)): value for name, value in by_measurement.items()}

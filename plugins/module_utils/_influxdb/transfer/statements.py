@@ -4,9 +4,9 @@
 
 """Compares two continuous queries by meaning.
 
-A server does not store the text that it was given. It parses the statement and prints it again, with its own quotes, units and
-number of decimals, and with the database and the default retention policy before each measurement. Texts that differ only in that
-way mean the same. Any other difference counts, also one that happens to give the same results.
+A server does not store the text that it was given. It parses the statement and prints it again, with its own quotes,
+units and number of decimals, and with the database and the default retention policy before each measurement. Texts that
+differ only in that way mean the same. Any other difference counts, also one that happens to give the same results.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -23,11 +23,23 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Token = collections.namedtuple("Token", ["kind", "value"])
-NAME, DURATION, NUMBER, TEXT = "name", "duration", "number", "text"
+NAME = "name"
+DURATION = "duration"
+NUMBER = "number"
+TEXT = "text"
 DOT = Token(TEXT, u".")
 
-NANOSECONDS = {u"ns": 1, u"u": 10**3, u"\u00b5": 10**3, u"ms": 10**6, u"s": 10**9, u"m": 60 * 10**9, u"h": 3600 * 10**9}
-NANOSECONDS.update({u"d": 24 * NANOSECONDS[u"h"], u"w": 168 * NANOSECONDS[u"h"]})
+NANOSECONDS = {
+    u"ns": 1,
+    u"u": 10**3,
+    u"\u00b5": 10**3,
+    u"ms": 10**6,
+    u"s": 10**9,
+    u"m": 60 * 10**9,
+    u"h": 3600 * 10**9,
+    u"d": 24 * 3600 * 10**9,
+    u"w": 168 * 3600 * 10**9,
+}
 DURATION_PART = u"(\\d+)(ns|ms|[u\u00b5smhdw])"
 TOKEN = re.compile(
     u"|".join(
@@ -52,9 +64,9 @@ KEYWORDS = re.compile(
 def same_query(first, second, database, default_policy):
     # type: (str, str, str, str) -> bool
     """Return whether two continuous queries of a database mean the same."""
-    return _unqualified(_tokens(first), database, default_policy) == _unqualified(
-        _tokens(second), database, default_policy
-    )
+    first_tokens = _unqualified(_tokens(first), database, default_policy)
+    second_tokens = _unqualified(_tokens(second), database, default_policy)
+    return first_tokens == second_tokens
 
 
 def _tokens(statement):
@@ -62,17 +74,20 @@ def _tokens(statement):
     statement = statement.strip().rstrip(u";")
     tokens = []
     for match in TOKEN.finditer(statement):
-        tokens.append(_token(match, is_called=statement[match.end() : match.end() + 1] == u"("))
+        is_called = statement.startswith(u"(", match.end())
+        tokens.append(_token(match, is_called))
     return tokens
 
 
 def _token(match, is_called):
     # type: (Any, bool) -> Token
+    """Return a token that is equal for all spellings of a match. is_called: a parenthesis follows it."""
     text = match.group()
     if match.group("quoted") is not None:
         return Token(NAME, match.group("quoted"))
     if match.group("duration"):
-        return Token(DURATION, sum(int(count) * NANOSECONDS[unit] for count, unit in re.findall(DURATION_PART, text)))
+        parts = re.findall(DURATION_PART, text)
+        return Token(DURATION, sum(int(count) * NANOSECONDS[unit] for count, unit in parts))
     if match.group("number"):
         return Token(NUMBER, decimal.Decimal(text))
     if match.group("word"):
@@ -80,26 +95,39 @@ def _token(match, is_called):
             return Token(TEXT, text.lower())
         return Token(NAME, text)
     if text.startswith((u"=~", u"!~")):
-        return Token(TEXT, text[:2] + text[2:].lstrip())
+        operator = text[:2]
+        pattern = text[2:].lstrip()
+        return Token(TEXT, operator + pattern)
     return Token(TEXT, text)
 
 
 def _unqualified(tokens, database, default_policy):
     # type: (List[Token], str, str) -> List[Token]
     """Return the tokens without the database and the policy that a measurement has by default."""
-    own_database, own_policy = Token(NAME, database), Token(NAME, default_policy)
     kept = []  # type: List[Token]
     position = 0
     while position < len(tokens):
-        ahead = tokens[position : position + 4]
-        has_database = ahead[:2] == [own_database, DOT] and ahead[3:] == [DOT]
-        has_policy = ahead[:2] == [own_policy, DOT] and ahead[3:] != [DOT]
-        starts_name = kept[-1:] != [DOT]
-        if starts_name and ahead[:3] == [own_database, DOT, DOT]:
-            position += 3
-        elif starts_name and (has_database or has_policy):
-            position += 2
-        else:
-            kept.append(tokens[position])
-            position += 1
+        is_within_name = bool(kept) and kept[-1] == DOT
+        if not is_within_name:
+            skipped = _default_prefix_length(tokens[position : position + 4], database, default_policy)
+            if skipped:
+                position += skipped
+                continue
+        kept.append(tokens[position])
+        position += 1
     return kept
+
+
+def _default_prefix_length(ahead, database, default_policy):
+    # type: (List[Token], str, str) -> int
+    """Return how many of the next four tokens only repeat the default database or policy, with their dots."""
+    own_database = Token(NAME, database)
+    own_policy = Token(NAME, default_policy)
+    has_three_parts = ahead[3:] == [DOT]
+    if ahead[:3] == [own_database, DOT, DOT]:  # DATABASE..MEASUREMENT
+        return 3
+    if has_three_parts and ahead[:2] == [own_database, DOT]:  # DATABASE.POLICY.MEASUREMENT
+        return 2
+    if not has_three_parts and ahead[:2] == [own_policy, DOT]:  # POLICY.MEASUREMENT
+        return 2
+    return 0

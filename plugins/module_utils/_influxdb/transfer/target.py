@@ -17,55 +17,69 @@ from ..api.metadata import read_metadata, read_shards
 from ..api.query import quote
 from ..api.timestamps import BILLION, parse_time
 from ..metastore.completeness import nanoseconds
-from .source import Place, extent, intervals
+from .extents import Extent, Interval, extent, intervals  # noqa: F401 (read by type comments)
+from .nodes import Nodes  # noqa: F401 (read by type comments)
+from .source import Place, Span  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Policy = collections.namedtuple("Policy", ["duration", "shard_duration"])
-"""In nanoseconds. A duration of 0 is infinite."""
+"""In nanoseconds. The shard duration is 0 if the server does not report it."""
+INFINITE = 0
+"""The duration of a policy that keeps its points forever."""
 
 
 class Target(object):
     """policies and extents are by place. The extents are those of the last call of list_shards()."""
 
     def __init__(self, nodes):
-        # type: (Any) -> None
+        # type: (Nodes) -> None
         self.nodes = nodes
-        self.policies = {
-            Place(database["name"], one["name"]): Policy(
-                nanoseconds(one["duration"]), nanoseconds(one["shard_group_duration"] or "0s")
-            )
-            for database in native(read_metadata(nodes)["databases"])
-            for one in database["retention_policies"]
-        }
-        self.extents = {}  # type: Dict[Place, List[Any]]
-        self._intervals = {}  # type: Dict[Place, List[Any]]
+        self.policies = {}  # type: Dict[Place, Policy]
+        for database in native(read_metadata(nodes)["databases"]):
+            for policy in database["retention_policies"]:
+                duration = nanoseconds(policy["duration"])
+                shard_duration = nanoseconds(policy["shard_group_duration"] or "0s")
+                self.policies[Place(database["name"], policy["name"])] = Policy(duration, shard_duration)
+        self.extents = {}  # type: Dict[Place, List[Extent]]
+        self._intervals = {}  # type: Dict[Place, List[Interval]]
         self.list_shards()
 
     def list_shards(self):
         # type: () -> None
-        shards, self.extents = native(read_shards(self.nodes)), {}
+        """Query the target's shards anew."""
+        shards = native(read_shards(self.nodes))
+        self.extents = {}
         for shard in shards:
-            found = extent(parse_time(shard["start"]), parse_time(shard["end"]), shard["id"])
-            self.extents.setdefault(Place(shard["database"], shard["policy"]), []).append(found)
+            place = Place(shard["database"], shard["policy"])
+            bounds = extent(parse_time(shard["start"]), parse_time(shard["end"]), shard["id"])
+            self.extents.setdefault(place, []).append(bounds)
         self._intervals = {place: list(intervals(extents)) for place, extents in self.extents.items()}
 
     def shards(self, span):
-        # type: (Any) -> List[int]
-        """Return the ids of the shards that overlap a span."""
-        found = self._intervals.get(span.place, [])
-        near = found[max(0, bisect.bisect(found, (span.first,)) - 1) : bisect.bisect(found, (span.last + 1,))]
-        return sorted({number for _first, last, ids in near if last >= span.first for number in ids})
+        # type: (Span) -> List[int]
+        """Return the sorted ids of the listed shards that overlap a span."""
+        ordered = self._intervals.get(span.place, [])
+        # Intervals sort by their first timestamp. The last one that begins before the span may reach into it.
+        start = max(0, bisect.bisect(ordered, (span.first,)) - 1)
+        end = bisect.bisect(ordered, (span.last + 1,))
+        shard_ids = set()  # type: Set[int]
+        for interval in ordered[start:end]:
+            if interval.last >= span.first:
+                shard_ids.update(interval.ids)
+        return sorted(shard_ids)
 
     def is_empty(self, place, first, last):
         # type: (Place, int, int) -> bool
-        """Return whether a time range is known to have no values. Clients may have created a shard since the last listing."""
-        statement = u"SELECT *::field FROM {0}./.*/ WHERE time >= {1} AND time <= {2} LIMIT 1".format(
-            quote(*place), first, last
-        )
+        """Query whether a time range has no values. False if the server rejects the query.
+
+        The listing does not tell, because clients may have created a shard since.
+        """
+        template = u"SELECT *::field FROM {0}./.*/ WHERE time >= {1} AND time <= {2} LIMIT 1"
+        statement = template.format(quote(place.database, place.policy), first, last)
         try:
             return not self.nodes.query(statement, place.database)
         except FleetError as error:
@@ -73,32 +87,33 @@ class Target(object):
                 raise
             return False
 
-    def require(self, policies):
+    def require(self, source_policies):
         # type: (Dict[Place, Dict[str, Any]]) -> None
         """Fail unless each policy of the source exists here and retains data at least as long."""
-        unfit = sorted(
-            place for place, policy in policies.items() if not _retains(self.policies.get(place), policy["duration_ns"])
-        )
+        unfit = []
+        for place in sorted(source_policies):
+            if not self._retains(place, source_policies[place]["duration_ns"]):
+                unfit.append(u" on ".join([quote(place.policy), quote(place.database)]))
         if unfit:
-            names = name_list([u" on ".join(quote(name) for name in reversed(place)) for place in unfit])
+            message = "The target lacks these retention policies, or keeps their points for a shorter time: {0}"
             raise FleetError(
-                "The target lacks these retention policies, or keeps their points for a shorter time: {0}".format(
-                    names
-                ),
+                message.format(name_list(unfit)),
                 "the databases and policies of the source",
                 "create or alter them, for example with influxdb_metadata",
                 reason="policies",
             )
 
+    def _retains(self, place, duration):
+        # type: (Place, int) -> bool
+        if place not in self.policies:
+            return False
+        own_duration = self.policies[place].duration
+        if own_duration == INFINITE:
+            return True
+        return 0 < duration <= own_duration
+
     def set_shard_duration(self, place, duration):
         # type: (Place, int) -> None
-        database, policy = (quote(name) for name in place)
-        self.nodes.execute(
-            u"ALTER RETENTION POLICY {0} ON {1} SHARD DURATION {2}s".format(policy, database, duration // BILLION)
-        )
+        template = u"ALTER RETENTION POLICY {0} ON {1} SHARD DURATION {2}s"
+        self.nodes.execute(template.format(quote(place.policy), quote(place.database), duration // BILLION))
         self.policies[place] = self.policies[place]._replace(shard_duration=duration)
-
-
-def _retains(policy, duration):
-    # type: (Optional[Policy], int) -> bool
-    return policy is not None and (policy.duration == 0 or 0 < duration <= policy.duration)

@@ -12,15 +12,16 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import meta_file
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer.source import Place, Source, extent
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer.strays import HOUR, may_be_between
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer.extents import HOUR, extent
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer.out_of_range import may_be_between
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.transfer.source import Place, Source
 
 DAY = 24 * HOUR
 PLACE = Place("db", "rp")
 
 
 class KnownTimes(object):
-    """A survey with given results, by shard id."""
+    """A scanner with given results, by shard id."""
 
     def __init__(self, times):
         self._times = times
@@ -102,7 +103,7 @@ def test_overlapping_shards_are_not_cold(make_source):
 )
 def test_a_value_outside_its_shard_gets_a_span(make_source, day, with_their_shard, expected):
     source = make_source({1: (2, 3), 2: (0, 1)})
-    source.include_strays(KnownTimes({2: [day * DAY + HOUR]}), with_their_shard)
+    source.include_out_of_range(KnownTimes({2: [day * DAY + HOUR]}), with_their_shard)
     assert in_days(source.spans) == expected
     assert not any(source.is_cold(span) for span in source.spans if 2 in span.ids)
 
