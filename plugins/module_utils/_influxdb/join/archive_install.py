@@ -4,8 +4,10 @@
 
 """Installs a data node from an archive, at the paths of the OSS binaries.
 
-An archive has no service definition, so the node keeps the server's. If that came from a deb or rpm, the package is removed, so that
-no update can reinstall the OSS binary, and its other files are restored without an owning package.
+An archive has no service definition, so the node keeps the server's. If that came from a deb or rpm, the package is
+removed, so that no update can reinstall the OSS binary, and its other files are restored without an owning package.
+
+Where a binary must be absent or unusable for a while, a placeholder stands in for it: a script that only fails.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -24,7 +26,7 @@ from ..._packages.package_manager import DISPENSABLE
 from .service_files import make_parent
 
 try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -39,33 +41,42 @@ def is_archive(package):
 
 def describe(binary, package, run):
     # type: (str, str, Callable[..., Any]) -> Dict[str, Any]
-    """Return the binaries to replace, and the other files and directories of the package. package is "" for an archive install."""
+    """Return the binaries to replace, and the other files and directories of the server's package.
+
+    package is "" if the server was installed from an archive. Fail unless binary is the installed influxd.
+    """
     if package:
-        listed = [
-            path
-            for _packed, path in staging.wanted_here(package, "", run=run)[0].files(package)
-            if not path.startswith(DISPENSABLE)
-        ]
-        named = {
-            os.path.basename(path): path
-            for path in listed
-            if installation.architecture(path) and not os.path.islink(path)
-        }
+        packaged = _packaged_paths(package, run)
+        binaries = {}
+        for path in packaged:
+            if _is_binary(path) and not os.path.islink(path):
+                binaries[os.path.basename(path)] = path
+        expected_server = binary
     else:
-        listed, named = [], installation.binaries(binary, run)
-    if os.path.basename(binary) != SERVER or named.get(SERVER) != (binary if package else os.path.realpath(binary)):
-        raise FleetError(
-            "{0} is not the installed influxd binary".format(binary),
-            remedy="set influxdb_program to it",
-            reason="input",
-        )
-    return {
-        "binaries": {
-            name: files.ownership(path) for name, path in named.items() if name in (SERVER,) + tar_file.TOOLS[SERVER]
-        },
-        "files": [path for path in listed if os.path.isfile(path) and not installation.architecture(path)],
-        "directories": [path for path in listed if os.path.isdir(path) and "influx" in path],
-    }
+        packaged = []
+        binaries = installation.binaries(binary, run)
+        expected_server = os.path.realpath(binary)
+    if os.path.basename(binary) != SERVER or binaries.get(SERVER) != expected_server:
+        message = "{0} is not the installed influxd binary".format(binary)
+        raise FleetError(message, remedy="set influxdb_program to it", reason="input")
+
+    replaceable = (SERVER,) + tar_file.TOOLS[SERVER]
+    ownerships = {name: files.ownership(path) for name, path in binaries.items() if name in replaceable}
+    other_files = [path for path in packaged if os.path.isfile(path) and not _is_binary(path)]
+    own_directories = [path for path in packaged if os.path.isdir(path) and "influx" in path]
+    return {"binaries": ownerships, "files": other_files, "directories": own_directories}
+
+
+def _packaged_paths(package, run):
+    # type: (str, Callable[..., Any]) -> List[str]
+    """Return the files and directories of an installed deb or rpm, without the dispensable ones."""
+    package_format, _wanted = staging.wanted_here(package, "", run=run)
+    return [path for _packed, path in package_format.files(package) if not path.startswith(DISPENSABLE)]
+
+
+def _is_binary(path):
+    # type: (str) -> bool
+    return bool(installation.architecture(path))
 
 
 class Binaries(object):
@@ -74,19 +85,19 @@ class Binaries(object):
     def __init__(self, binaries, backup, run):
         # type: (Dict[str, Any], str, Callable[..., Any]) -> None
         self._binaries = binaries
-        self._paths = {name: one["path"] for name, one in binaries.items()}
+        self._paths = {name: binary["path"] for name, binary in binaries.items()}
         self._manager = ArchiveManager(self._paths[SERVER], backup, run)
 
     def install(self, archive):
         # type: (str) -> None
-        for one in self._binaries.values():
-            if not os.path.exists(one["path"]):
-                _write_placeholder(one)
+        """Install an archive's binaries."""
+        # ArchiveManager replaces binaries, so each missing one first gets a placeholder.
+        for binary in self._binaries.values():
+            if not os.path.exists(binary["path"]):
+                _write_placeholder(binary)
         self._manager.install(archive, self._paths)
         for path in self._paths.values():
-            if (
-                os.path.getsize(path) == len(PLACEHOLDER) and read_bytes(path) == PLACEHOLDER
-            ):  # a tool that the archive lacks
+            if _is_placeholder(path):  # a tool that the archive lacks
                 files.remove_file(path)
 
     def disable(self):
@@ -101,9 +112,16 @@ class Binaries(object):
             files.remove_file(path)
 
 
+def _is_placeholder(path):
+    # type: (str) -> bool
+    return os.path.getsize(path) == len(PLACEHOLDER) and read_bytes(path) == PLACEHOLDER
+
+
 def _write_placeholder(binary):
     # type: (Dict[str, Any]) -> None
-    path, new = binary["path"], binary["path"] + files.NEW
+    """Put a placeholder at a binary's path, with the attributes of the file there, or else with the recorded ones."""
+    path = binary["path"]
+    new = path + files.NEW
     make_parent(path)
     with files.replacing(path, mode=0o700) as stream:
         stream.write(PLACEHOLDER)

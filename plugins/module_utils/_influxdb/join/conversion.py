@@ -4,7 +4,13 @@
 
 """Converts a standalone InfluxDB server into an empty data node, and back.
 
-Directories move only while neither product is installed, so a reboot cannot start one product on the files of the other.
+The record (record.py) holds the phase that the host is in. The requested state and that phase decide the steps, and
+each step can be repeated from its start, so a run that was killed continues with the next call.
+
+Directories move only while neither product is installed, so a reboot cannot start one product on the files of the
+other. No data is deleted in either direction. A rollback is refused before the data node stops if the saved packages,
+files or directories are gone, or if the directories have changed; they are checked only by file names and sizes.
+Adding the node to its cluster, and moving the data, are done elsewhere.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -32,6 +38,7 @@ from ..formats import meta_file
 from ..storage.compaction_guard import CompactionGuard
 from ..transfer.state import State
 from . import archive_install, directories, record, service_files
+from .archive_install import is_archive
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
@@ -39,7 +46,11 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SERVER_CONFIG = "server.conf"
+"""In the backup directory, the configuration that a rollback gives the server instead of its saved one."""
+CONFIG_MODE = 0o640
+LOG_DIRECTORY = "/var/log/influxdb"
 TRANSFER_WAIT = 3600
+"""Seconds to wait for a transfer that was cancelled."""
 
 
 def converge(params, check_mode, make_node=node_from):
@@ -50,115 +61,229 @@ def converge(params, check_mode, make_node=node_from):
         if not check_mode:
             make_dir(params["state_dir"])
             if not store.lock.take({"id": "join", "state": params["state"], "pid": os.getpid()}):
-                raise FleetError(
-                    "Another package change is running on this host", remedy="wait for it to end", reason="running"
-                )
-        known = record.load(params["state_dir"])
-        if not known and params["state"] != "data_node":
-            return {"changed": False, "phase": None, "seconds": None}
-        known = known or _validated(params["plan"], params["state_dir"])
-        old = known["old_packages"][0]
-        binary = known["binary"] if archive_install.is_archive(old) else None
-        node = make_node(
-            dict(known, package=old, rollback_package=None, binary=binary, state_dir=params["state_dir"]), store.log
-        )
-        conversion = Conversion(params["state_dir"], known, node)
-        if params["state"] == "prepared":
-            return conversion.prepare(params["rollback"], check_mode)
-        result = conversion.reach(params["state"], check_mode)
-        if params["state"] == "standalone" and params.get("username") and not check_mode:
-            result["changed"] |= _create_first_administrator(known, params)
-        return result
+                message = "Another package change is running on this host"
+                raise FleetError(message, remedy="wait for it to end", reason="running")
+        return _reach_state(params, check_mode, make_node, store)
     except EnvironmentError as error:
         raise FleetError("The conversion failed: {0}".format(error), remedy="fix the cause and run again", reason="io")
     finally:
         store.lock.release()
 
 
-def _validated(plan, state_dir):
+def _reach_state(params, check_mode, make_node, store):
+    # type: (Dict[str, Any], bool, Callable[..., Any], Store) -> Dict[str, Any]
+    """Continue the recorded join, or begin one. Without a record, only the state data_node has anything to do."""
+    state = params["state"]
+    state_dir = params["state_dir"]
+    join = record.load(state_dir)
+    if not join:
+        if state != "data_node":
+            return {"changed": False, "phase": None, "seconds": None}
+        join = _first_record(params["plan"], state_dir)
+
+    old_package = join["old_packages"][0]
+    binary = join["binary"] if is_archive(old_package) else None
+    node_params = dict(join, package=old_package, rollback_package=None, binary=binary, state_dir=state_dir)
+    conversion = Conversion(state_dir, join, make_node(node_params, store.log))
+    if state == "prepared":
+        return conversion.prepare(params["rollback"], check_mode)
+
+    result = conversion.reach(state, check_mode)
+    if state == "standalone" and params.get("username") and not check_mode:
+        was_created = _create_first_administrator(join, params)
+        if was_created:
+            result["changed"] = True
+    return result
+
+
+def _first_record(plan, state_dir):
     # type: (Optional[Dict[str, Any]], str) -> Dict[str, Any]
-    """Return the first record of a join, or fail before any change."""
+    """Return the record with which a join begins, or fail before any change."""
     if not plan or not plan["old_packages"] or not SAFE_ID.match(plan["id"]):
         raise FleetError("A new join needs plan, with old_packages and an id that can name a directory", reason="input")
-    found = directories.describe(plan)
-    problems = directories.obstacles(found, [state_dir, plan["config_path"]])
-    packages = [plan["package"]] + plan["old_packages"]
-    problems += [
-        "{0} has another SHA-256".format(one["path"])
-        for one in packages
-        if files.digest_of(one["path"]) != one["sha256"]
-    ]
-    if any(map(archive_install.is_archive, packages)) and not (
-        plan["binary"] and archive_install.is_archive(plan["package"])
-    ):
-        problems.append("an archive needs the option binary, and only an archive can replace one")
+    described = directories.describe(plan)
+    problems = directories.obstacles(described, [state_dir, plan["config_path"]])
+    problems += _package_problems(plan)
     if problems:
         raise FleetError("The server cannot be converted: {0}".format("; ".join(problems)), reason="input")
+    return dict(plan, phase=None, directories=described, gid=_group_id(plan["group"]), checksums={}, began=None)
+
+
+def _package_problems(plan):
+    # type: (Dict[str, Any]) -> List[str]
+    problems = []
+    packages = [plan["package"]] + plan["old_packages"]
+    for package in packages:
+        if files.digest_of(package["path"]) != package["sha256"]:
+            problems.append("{0} has another SHA-256".format(package["path"]))
+    has_archive = any(is_archive(package) for package in packages)
+    if has_archive and (not plan["binary"] or not is_archive(plan["package"])):
+        problems.append("an archive needs the option binary, and only an archive can replace one")
+    return problems
+
+
+def _group_id(group):
+    # type: (str) -> int
+    if group.isdigit():
+        return int(group)
     try:
-        gid = int(plan["group"]) if plan["group"].isdigit() else grp.getgrnam(plan["group"]).gr_gid
+        return grp.getgrnam(group).gr_gid
     except KeyError:
-        raise FleetError("The group {0} does not exist".format(plan["group"]), reason="input")
-    return dict(plan, phase=None, directories=found, gid=gid, checksums={}, began=None)
+        raise FleetError("The group {0} does not exist".format(group), reason="input")
 
 
-def _create_first_administrator(known, params):
+def _create_first_administrator(join, params):
     # type: (Dict[str, Any], Dict[str, Any]) -> bool
-    """If authentication was enabled after the join, a server without users would let anyone create the administrator."""
-    stored = meta_file.load(os.path.join(known["directories"]["meta_dir"]["path"], "meta.db"))
-    if stored["users"]:
+    """Create the given user as administrator if the restored server requires a login and has no user.
+
+    That happens if authentication was enabled after the join, and would let anyone create the administrator.
+    Return whether the user was created.
+    """
+    metastore = meta_file.load(os.path.join(join["directories"]["meta_dir"]["path"], "meta.db"))
+    if metastore["users"]:
         return False
-    ready = known["rollback_ready"]
-    api = Api(dict(ready, url=ready["url"].rpartition("/")[0], username=None, password=None))
+    ready = join["rollback_ready"]
+    base_url, _slash, _endpoint = ready["url"].rpartition("/")
+    anonymous = Api(dict(ready, url=base_url, username=None, password=None))
+    if not _requires_login(anonymous):
+        return False
+    template = u"CREATE USER {0} WITH PASSWORD {1} WITH ALL PRIVILEGES"
+    anonymous.query(template.format(quote(params["username"]), literal(params["password"])))
+    return True
+
+
+def _requires_login(anonymous):
+    # type: (Api) -> bool
     try:
-        api.query(u"SHOW USERS")
+        anonymous.query(u"SHOW USERS")
     except FleetError as error:
         if error.facts.get("reason") != "credentials":
             raise
-        api.query(
-            u"CREATE USER {0} WITH PASSWORD {1} WITH ALL PRIVILEGES".format(
-                quote(params["username"]), literal(params["password"])
-            )
-        )
         return True
     return False
 
 
 class Conversion(object):
-    """Each step can be repeated from its start. known: the record; node: the service, the OSS package manager and probes."""
+    """The steps of a join and of its rollback."""
 
-    def __init__(self, state_dir, known, node):
+    def __init__(self, state_dir, join, node):
         # type: (str, Dict[str, Any], Any) -> None
-        self._state_dir, self._known, self._node = state_dir, known, node
-        self._backup = record.backup_dir(state_dir, known)
-        self._old_names = [one["name"] for one in known["old_packages"]]
-        self._to_archive, self._from_archive = map(
-            archive_install.is_archive, (known["package"], known["old_packages"][0])
-        )
-        self._guard = CompactionGuard(node.service.name)
+        """join: the record, which the steps update. node: the service, the OSS package manager and the probes."""
+        self._state_dir = state_dir
+        self._join = join
+        self._node = node
+        self._backup = record.backup_dir(state_dir, join)
+        self._old_names = [package["name"] for package in join["old_packages"]]
+        self._is_to_archive = is_archive(join["package"])
+        self._is_from_archive = is_archive(join["old_packages"][0])
+        self._compaction_guard = CompactionGuard(node.service.name)
         self._conffiles = ConffileGuard(node.packages, os.path.join(self._backup, "packages"))
 
     def reach(self, state, check_mode):
         # type: (str, bool) -> Dict[str, Any]
+        """Perform the steps that lead from the recorded phase to a state, and return the module's result."""
         steps = self._steps(state)
         if not check_mode:
-            # A transfer that waits for the data node can only end once the node is up.
-            if state != "data_node":
-                self._end_transfer()
-            self._perform(steps)
             if state == "data_node":
+                # A transfer that waits for the data node can only end once the node is up.
+                self._perform(steps)
                 self._end_transfer()
-        began = self._known["began"]
-        return {
-            "changed": bool(steps),
-            "phase": self._known["phase"],
-            "seconds": began and round(self._node.now() - began, 3),
+            else:
+                self._end_transfer()
+                self._perform(steps)
+        seconds = None
+        if self._join["began"]:
+            seconds = round(self._node.now() - self._join["began"], 3)
+        return {"changed": bool(steps), "phase": self._join["phase"], "seconds": seconds}
+
+    def prepare(self, rollback, check_mode):
+        # type: (Dict[str, Any], bool) -> Dict[str, Any]
+        """Record the configuration that the server gets instead of its saved one, and how to reach both products."""
+        join = self._join
+        if join["phase"] not in record.INSTALLED:
+            raise FleetError("The state prepared cannot follow the phase {0}".format(join["phase"]), reason="phase")
+        path = os.path.join(self._backup, SERVER_CONFIG)
+        config = to_bytes(rollback["config"] or "")
+        changes = {
+            "ready": rollback["ready"],
+            "rollback_ready": rollback["rollback_ready"],
+            "context": dict(join["context"], **rollback["context"]),
+            "carried": bool(config),
         }
+        is_changed = any(join.get(key) != value for key, value in changes.items())
+        if config and not is_changed:
+            is_changed = read_bytes(path) != config
+        if is_changed and not check_mode:
+            if config:
+                # It can hold secrets that the saved file did not.
+                files.write_file(io.BytesIO(config), path, (os.geteuid(), join["gid"], CONFIG_MODE))
+            self._record(**changes)
+        return {
+            "changed": is_changed,
+            "phase": join["phase"],
+            "seconds": None,
+            "config": path if config else record.saved_config(join),
+        }
+
+    def _steps(self, state):
+        # type: (str) -> List[Callable[[], None]]
+        """Return the steps to a state. Fail if it cannot follow the phase, or is a rollback that cannot succeed."""
+        phase = self._join["phase"]
+        is_running = self._node.service.state().running
+        probe = self._probe()
+        start_unless_ready = []
+        if not is_running or not probe.passes(probe.request()):
+            start_unless_ready.append(self._start)
+        stop_if_running = []
+        if is_running:
+            stop_if_running.append(self._stop)
+
+        steps_by_state = {
+            "data_node": {
+                None: [self._save_server, self._replace_server, self._start],
+                record.REPLACING: [self._replace_server, self._start],
+                record.STARTED: start_unless_ready,
+                record.JOINED: start_unless_ready,
+                record.LEAVING: [self._start, self._cancel_leaving],
+            },
+            "stopped": {
+                record.STARTED: [self._begin_leaving, self._stop],
+                record.JOINED: [self._begin_leaving, self._stop],
+                record.LEAVING: stop_if_running,
+            },
+            "standalone": {
+                record.REPLACING: [self._restore_server, self._start],
+                record.LEAVING: [self._restore_server, self._start],
+                record.RESTORING: [self._restore_server, self._start],
+                record.RESTORED: start_unless_ready,
+            },
+            "verified": {
+                record.STARTED: [self._finish],
+                record.RESTORED: [self._finish],
+                record.JOINED: [],
+            },
+        }  # type: Dict[str, Dict[Optional[str], Any]]
+        steps_by_phase = steps_by_state[state]
+        if phase not in steps_by_phase:
+            raise FleetError("The state {0} cannot follow the phase {1}".format(state, phase), reason="phase")
+        if state in ("stopped", "standalone"):
+            self._require_intact_backup()
+        return steps_by_phase[phase]
+
+    def _require_intact_backup(self):
+        # type: () -> None
+        damaged = record.damaged(self._join)
+        if damaged:
+            message = "Rollback is unavailable. Missing or changed: {0}".format(name_list(damaged))
+            raise FleetError(message, reason="rollback-removed")
 
     def _perform(self, steps):
         # type: (List[Callable[[], None]]) -> None
+        """Run the steps. If any of them stops the service, hold the package manager's lock throughout."""
         node = self._node
+        stops_service = any(step in steps for step in (self._replace_server, self._stop, self._restore_server))
         try:
-            if any(step in steps for step in (self._replace, self._stop, self._restore)):
+            if stops_service:
                 node.packages.lock.acquire(node.sleep)
                 node.packages.restore_links()
             for step in steps:
@@ -167,217 +292,192 @@ class Conversion(object):
             node.service.release()
             node.packages.lock.release()
 
-    def prepare(self, rollback, check_mode):
-        # type: (Dict[str, Any], bool) -> Dict[str, Any]
-        """Record the configuration that the server gets instead of its saved one, and how to reach both products."""
-        known, path = self._known, os.path.join(self._backup, SERVER_CONFIG)
-        if known["phase"] not in record.INSTALLED:
-            raise FleetError("The state prepared cannot follow the phase {0}".format(known["phase"]), reason="phase")
-        text = rollback["config"] and to_bytes(rollback["config"])
-        changes = {"ready": rollback["ready"], "rollback_ready": rollback["rollback_ready"]}
-        changes.update(context=dict(known["context"], **rollback["context"]), carried=bool(text))
-        changed = any(known.get(key) != value for key, value in changes.items()) or bool(
-            text and read_bytes(path) != text
-        )
-        if changed and not check_mode:
-            if text:
-                # It can hold secrets that the saved file did not.
-                files.write_file(io.BytesIO(text), path, (os.geteuid(), known["gid"], 0o640))
-            self._record(**changes)
-        return {
-            "changed": changed,
-            "phase": known["phase"],
-            "seconds": None,
-            "config": path if text else record.saved_config(known),
-        }
-
-    def _steps(self, state):
-        # type: (str) -> List[Callable[[], None]]
-        phase, running = self._known["phase"], self._node.service.state().running
-        start = [] if running and self._probe().passes(self._probe().request()) else [self._start]
-        back = [self._restore, self._start]
-        steps = {
-            "data_node": {
-                None: [self._save, self._replace, self._start],
-                record.REPLACING: [self._replace, self._start],
-                record.STARTED: start,
-                record.JOINED: start,
-                record.LEAVING: [self._start, self._stay],
-            },
-            "stopped": {
-                record.STARTED: [self._leave, self._stop],
-                record.JOINED: [self._leave, self._stop],
-                record.LEAVING: [self._stop] if running else [],
-            },
-            "standalone": {
-                record.REPLACING: back,
-                record.LEAVING: back,
-                record.RESTORING: back,
-                record.RESTORED: start,
-            },
-            "verified": {record.STARTED: [self._finish], record.RESTORED: [self._finish], record.JOINED: []},
-        }  # type: Dict[str, Dict[Any, Any]]
-        if phase not in steps[state]:
-            raise FleetError("The state {0} cannot follow the phase {1}".format(state, phase), reason="phase")
-        damaged = record.damaged(self._known) if state in ("stopped", "standalone") else []
-        if damaged:
-            raise FleetError(
-                "Rollback is unavailable. Missing or changed: {0}".format(name_list(damaged)), reason="rollback-removed"
-            )
-        return list(steps[state][phase])
-
     def _end_transfer(self):
         # type: () -> None
-        """The transfer of a killed run must not outlive a rollback: it would write to the restored server."""
-        if not State({"state_dir": self._state_dir, "data_nodes": []}, False).cancel(TRANSFER_WAIT):
-            raise FleetError(
-                "An earlier transfer is still running", remedy="run again when it has ended", reason="running"
-            )
+        """Cancel the transfer of a killed run. If it outlived a rollback, it would write to the restored server."""
+        transfer_state = State({"state_dir": self._state_dir, "data_nodes": []}, check_mode=False)
+        if not transfer_state.cancel(TRANSFER_WAIT):
+            message = "An earlier transfer is still running"
+            raise FleetError(message, remedy="run again when it has ended", reason="running")
 
     def _record(self, **changes):
         # type: (Any) -> None
-        self._known.update(changes)
-        record.save(self._state_dir, self._known)
+        """Update the record, and save it durably with all changes that were made to it before."""
+        self._join.update(changes)
+        record.save(self._state_dir, self._join)
 
-    def _save(self):
+    def _save_server(self):
         # type: () -> None
-        known, node = self._known, self._node
-        adopted = self._describe_installation() if self._to_archive else {"files": [], "directories": []}
+        """Put the packages and files that both directions need into the backup directory, while the server runs."""
+        join = self._join
+        node = self._node
+        adopted = {"files": [], "directories": []}  # type: Dict[str, Any]
+        if self._is_to_archive:
+            adopted = self._describe_installation()
         files.remove_entry(self._backup)
         make_dir(self._backup)
-        files.copy_entry(known["config_src"], os.path.join(self._backup, record.NODE_CONFIG))
+        files.copy_entry(join["config_src"], os.path.join(self._backup, record.NODE_CONFIG))
         self._conffiles.save(self._old_names)
-        parents = {os.path.dirname(one["path"]) for one in known["directories"].values()} | {"/var/log/influxdb"}
-        parents.update(adopted["directories"])
-        known.update(
-            package=self._keep(known["package"]),
-            old_packages=[self._keep(one) for one in known["old_packages"]],
-            files=service_files.save(node, self._old_names[0], [known["config_path"]] + adopted["files"], self._backup),
-            parents=[dict(files.ownership(path), below=False) for path in sorted(parents) if os.path.isdir(path)],
-            runtime=runtime.record([node.service.name], node.processes),
-            config_file=links.resolve(known["config_path"]),
-            enabled=node.service.enabled(),
-        )
+
+        join["package"] = self._keep_package(join["package"])
+        join["old_packages"] = [self._keep_package(package) for package in join["old_packages"]]
+        other_files = [join["config_path"]] + adopted["files"]
+        join["files"] = service_files.save(node, self._old_names[0], other_files, self._backup)
+        join["parents"] = self._describe_parents(adopted["directories"])
+        join["runtime"] = runtime.record([node.service.name], node.processes)
+        join["config_file"] = links.resolve(join["config_path"])
+        join["enabled"] = node.service.enabled()
         files.sync_tree(self._backup)
         self._record(phase=record.REPLACING, began=node.now())
 
     def _describe_installation(self):
         # type: () -> Dict[str, Any]
-        """Record the binaries that an archive replaces, and return the files and directories that the data node adopts."""
-        found = archive_install.describe(
-            self._known["binary"], "" if self._from_archive else self._old_names[0], self._node.run_command
-        )
-        compacts = any(b"-compact-series-file" in read_bytes(path) for path in found["files"])
-        self._known.update(
-            binaries=found["binaries"], adds_guard=compacts and not self._guard.is_loaded_by(self._guard.loader)
-        )
-        return dict(found, files=found["files"] + service_files.runlevel_links(self._node.service.name))
+        """Note the binaries that an archive replaces. Return the files and directories that the data node adopts."""
+        old_package = "" if self._is_from_archive else self._old_names[0]
+        installation = archive_install.describe(self._join["binary"], old_package, self._node.run_command)
+        compacts_at_start = any(b"-compact-series-file" in read_bytes(path) for path in installation["files"])
+        guard = self._compaction_guard
+        self._join["binaries"] = installation["binaries"]
+        self._join["adds_guard"] = compacts_at_start and not guard.is_loaded_by(guard.loader)
+        runlevel_links = service_files.runlevel_links(self._node.service.name)
+        return {"files": installation["files"] + runlevel_links, "directories": installation["directories"]}
 
-    def _binaries(self):
-        # type: () -> archive_install.Binaries
-        return archive_install.Binaries(self._known["binaries"], self._backup, self._node.run_command)
+    def _describe_parents(self, adopted_directories):
+        # type: (List[str]) -> List[Dict[str, Any]]
+        """Return the ownership of the other directories that must survive the removal of a package."""
+        paths = {os.path.dirname(directory["path"]) for directory in self._join["directories"].values()}
+        paths.add(LOG_DIRECTORY)
+        paths.update(adopted_directories)
+        return [dict(files.ownership(path), below=False) for path in sorted(paths) if os.path.isdir(path)]
 
-    def _keep(self, package):
+    def _keep_package(self, package):
         # type: (Dict[str, Any]) -> Dict[str, Any]
-        """Later runs replace the staged packages."""
+        """Return a package with its file copied to the backup directory. Later runs replace the staged files."""
         path = os.path.join(self._backup, os.path.basename(package["path"]))
         files.copy_entry(os.path.realpath(package["path"]), path)
         return dict(package, path=path)
 
-    def _replace(self):
+    def _replace_server(self):
         # type: () -> None
-        known = self._known
+        """Remove the server, move its directories aside, and install the data node. That is left stopped."""
+        join = self._join
         self._stop()
         self._conffiles.begin(self._old_names)
-        self._remove(known["old_packages"])
-        if not known["checksums"]:
-            self._record(checksums={part: directories.checksum(one) for part, one in known["directories"].items()})
-        for directory in known["directories"].values():
+        self._uninstall(join["old_packages"])
+        if not join["checksums"]:
+            checksums = {part: directories.checksum(directory) for part, directory in join["directories"].items()}
+            self._record(checksums=checksums)
+        for directory in join["directories"].values():
             directories.set_aside(directory)
-        self._install([known["package"]], self._configure_data_node)
+        self._install([join["package"]], self._configure_data_node)
         self._record(phase=record.STARTED)
 
     def _configure_data_node(self):
         # type: () -> None
-        known = self._known
-        kept = [one for one in known["files"] if one["edited"] or self._to_archive]
-        service_files.restore([one for one in kept if one["path"] != known["config_file"]])
-        if known.get("adds_guard"):
-            self._guard.install()
-        service_files.make_parent(known["config_path"])
-        files.replace_file(
-            os.path.join(self._backup, record.NODE_CONFIG), known["config_path"], os.geteuid(), known["gid"], 0o640
-        )
+        """Give the data node its configuration, and the server's other files that the operator had edited."""
+        join = self._join
+        adopted = []
+        for entry in join["files"]:
+            # An archive brings no service files, so it adopts the unedited ones too.
+            is_adopted = entry["edited"] or self._is_to_archive
+            if is_adopted and entry["path"] != join["config_file"]:
+                adopted.append(entry)
+        service_files.restore(adopted)
+        if join.get("adds_guard"):
+            self._compaction_guard.install()
+        service_files.make_parent(join["config_path"])
+        node_config = os.path.join(self._backup, record.NODE_CONFIG)
+        files.replace_file(node_config, join["config_path"], os.geteuid(), join["gid"], CONFIG_MODE)
 
-    def _leave(self):
+    def _begin_leaving(self):
         # type: () -> None
-        known = self._known
-        if os.path.isfile(known["config_path"]):
-            files.mirror_entry(
-                os.path.realpath(known["config_path"]), os.path.join(self._backup, "last_" + record.NODE_CONFIG)
-            )
-        began = self._node.now() if known["phase"] == record.JOINED else known["began"]
-        self._record(phase=record.LEAVING, previous=known["phase"], began=began)
+        """Keep a copy of the data node's configuration, and record that a rollback has begun."""
+        join = self._join
+        if os.path.isfile(join["config_path"]):
+            copy = os.path.join(self._backup, "last_" + record.NODE_CONFIG)
+            files.mirror_entry(os.path.realpath(join["config_path"]), copy)
+        # The rollback of an unfinished join is timed together with that join.
+        began = self._node.now() if join["phase"] == record.JOINED else join["began"]
+        self._record(phase=record.LEAVING, previous=join["phase"], began=began)
 
-    def _stay(self):
+    def _cancel_leaving(self):
         # type: () -> None
-        self._record(phase=self._known["previous"])
+        self._record(phase=self._join["previous"])
 
-    def _restore(self):
+    def _restore_server(self):
         # type: () -> None
-        known = self._known
-        if known["phase"] == record.LEAVING:
-            known["restored"] = self._todays_files()
+        """Remove the data node, move the saved directories back, and install the server. That is left stopped."""
+        join = self._join
+        if join["phase"] == record.LEAVING:
+            join["restored"] = self._files_to_restore()
         self._record(phase=record.RESTORING)
         self._stop()
-        self._remove([known["package"]])
-        for directory in known["directories"].values():
+        self._uninstall([join["package"]])
+        for directory in join["directories"].values():
             directories.restore(directory)
         self._record(checksums={})  # from here on, the server may start and change its files
         self._conffiles.begin(self._old_names)
-        self._install(known["old_packages"], self._configure_server)
+        self._install(join["old_packages"], self._configure_server)
         self._conffiles.finish(self._old_names, True)
         self._record(phase=record.RESTORED)
 
-    def _todays_files(self):
+    def _files_to_restore(self):
         # type: () -> List[Dict[str, Any]]
-        known = self._known
-        skipped = [known["config_path"], known["config_file"]]
-        package = "" if self._to_archive else known["package"]["name"]
-        found = service_files.current(
-            self._node, package, known["files"], skipped, os.path.join(self._backup, "current")
-        )
-        carried = {"copy": os.path.join(self._backup, SERVER_CONFIG)} if known.get("carried") else {}
+        """Return the server's files with the operator's edits since the join, and with a prepared configuration."""
+        join = self._join
+        config_paths = [join["config_path"], join["config_file"]]
+        package = "" if self._is_to_archive else join["package"]["name"]
+        directory = os.path.join(self._backup, "current")
+        current = service_files.current(self._node, package, join["files"], config_paths, directory)
         files.sync_tree(self._backup)
-        return [dict(one, **carried) if one["path"] == known["config_file"] else one for one in found]
+        entries = []
+        for entry in current:
+            if join.get("carried") and entry["path"] == join["config_file"]:
+                entries.append(dict(entry, copy=os.path.join(self._backup, SERVER_CONFIG)))
+            else:
+                entries.append(entry)
+        return entries
 
     def _configure_server(self):
         # type: () -> None
-        service_files.restore(self._known.get("restored") or self._known["files"])
-        if self._known.get("adds_guard"):
-            self._guard.remove()
+        # Only a rollback that went through the phase LEAVING has a newer list than the saved one.
+        service_files.restore(self._join.get("restored") or self._join["files"])
+        if self._join.get("adds_guard"):
+            self._compaction_guard.remove()
 
     def _finish(self):
         # type: () -> None
-        self._record(phase=record.JOINED if self._known["phase"] == record.STARTED else record.ROLLED_BACK)
+        if self._join["phase"] == record.STARTED:
+            self._record(phase=record.JOINED)
+        else:
+            self._record(phase=record.ROLLED_BACK)
 
-    def _remove(self, packages):
+    def _binaries(self):
+        # type: () -> archive_install.Binaries
+        return archive_install.Binaries(self._join["binaries"], self._backup, self._node.run_command)
+
+    def _uninstall(self, packages):
         # type: (List[Dict[str, Any]]) -> None
-        if self._from_archive:
+        """Make sure that the product of these packages cannot start."""
+        if self._is_from_archive:  # then both products are archives
             self._binaries().disable()
-        elif not archive_install.is_archive(packages[0]):
+            return
+        if not is_archive(packages[0]):
             self._remove_packages(packages)
-        elif not self._node.packages.installed(self._old_names[0]).version:  # otherwise the binaries are the package's
+            return
+        # An archive has replaced a package. If that package is installed again, the binaries are its own.
+        if not self._node.packages.installed(self._old_names[0]).version:
             self._binaries().delete()
 
     def _remove_packages(self, packages):
         # type: (List[Dict[str, Any]]) -> None
-        manager, names = self._node.packages, [one["name"] for one in packages]
+        manager = self._node.packages
+        names = [package["name"] for package in packages]
         try:
             manager.remove(names)
         except FleetError:
             # dpkg does not remove a package whose unpacking was interrupted.
-            broken = [one for one in packages if not manager.installed(one["name"]).intact]
+            broken = [package for package in packages if not manager.installed(package["name"]).intact]
             if not broken:
                 raise
             self._install_stopped(broken)
@@ -385,33 +485,44 @@ class Conversion(object):
 
     def _install_stopped(self, packages):
         # type: (List[Dict[str, Any]]) -> None
-        """Some packages start their service."""
-        manager = self._binaries() if archive_install.is_archive(packages[0]) else self._node.packages
-        manager.install(*[one["path"] for one in packages])
+        """Install packages or an archive, and stop the service, which some packages start."""
+        manager = self._binaries() if is_archive(packages[0]) else self._node.packages
+        paths = [package["path"] for package in packages]
+        manager.install(*paths)
         self._stop()
 
     def _install(self, packages, configure):
         # type: (List[Dict[str, Any]], Callable[[], None]) -> None
-        """Configure before the installation, in case of a reboot, and after it, to undo what the package's scripts did."""
-        known, node = self._known, self._node
-        configure()
+        """Install and configure a product, with the directories, ownership and enabled state that the server had."""
+        join = self._join
+        node = self._node
+        configure()  # in case of a reboot during the installation
         self._install_stopped(packages)
-        configure()
-        service_files.remove_leftovers(known["files"])
-        live = list(known["directories"].values())
-        for directory in known["parents"]:  # empty ones are removed with their package
+        configure()  # to undo what the package's scripts did
+        service_files.remove_leftovers(join["files"])
+
+        for directory in join["parents"]:  # empty ones are removed with their package
             directories.create(directory)
-        for directory in live:
+        for directory in join["directories"].values():
             files.restore_owner(directory)
-        runtime.restore(known["runtime"], node.processes)
-        if known["enabled"] is not None:  # removing a package disables or masks its unit, and installing one enables it
+        runtime.restore(join["runtime"], node.processes)
+
+        # Removing a package disables or masks its unit, and installing one enables it.
+        if join["enabled"] is not None:
             node.service.unmask()
-            (node.service.enable if known["enabled"] else node.service.disable)()
-        if any(map(os.path.exists, SELINUX)):
-            node.run_command(["restorecon", "-R"] + [one["path"] for one in known["files"] + live])
+            if join["enabled"]:
+                node.service.enable()
+            else:
+                node.service.disable()
+
+        if any(os.path.exists(path) for path in SELINUX):
+            paths = [entry["path"] for entry in join["files"]]
+            paths += [directory["path"] for directory in join["directories"].values()]
+            node.run_command(["restorecon", "-R"] + paths)
 
     def _stop(self):
         # type: () -> None
+        """Stop the service and keep it from starting. Fail if a process still listens on either product's port."""
         node = self._node
         node.service.hold()
         state = node.service.state()
@@ -419,21 +530,24 @@ class Conversion(object):
             node.service.stop()
         process = node.processes.serving(node.old_probe.port) or node.processes.serving(node.probe.port)
         if process:
-            found = "The service {0} is stopped, but process {1} still listens on its port".format(
-                node.service.name, process.pid
-            )
-            raise FleetError(found, remedy="stop that process and run again")
+            message = "The service {0} is stopped, but process {1} still listens on its port"
+            raise FleetError(message.format(node.service.name, process.pid), remedy="stop that process and run again")
 
     def _probe(self):
         # type: () -> Any
-        return self._node.old_probe if self._known["phase"] == record.RESTORED else self._node.probe
+        """Return the readiness probe of the server once it is restored, and otherwise that of the data node."""
+        return self._node.old_probe if self._join["phase"] == record.RESTORED else self._node.probe
 
     def _start(self):
         # type: () -> None
+        """Start the service unless it runs, and wait until it is ready and stays up."""
         service = self._node.service
         service.extend_start_timeout()
         service.reload()
-        starting = Starting(self._node, None if service.state().running else service.start())
+        start_command = None
+        if not service.state().running:
+            start_command = service.start()
+        starting = Starting(self._node, start_command)
         try:
             starting.wait(self._probe(), lambda: None)
             starting.stay()

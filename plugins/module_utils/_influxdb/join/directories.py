@@ -2,14 +2,20 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Moves a server's directories aside and back. Nothing is deleted, and every function can be repeated after a kill."""
+"""Moves a server's directories aside and back.
+
+A directory is only ever renamed, to PATH.dbfleet-oss and back, so nothing is copied. No file is deleted: on a rollback,
+what the data node has written moves to PATH.dbfleet-newer-N. Every function can be repeated after a kill, because
+the presence of PATH.dbfleet-oss shows whether the rename has happened.
+
+A checksum covers only the names and sizes of files, so it does not show a change of their content.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
 import hashlib
-import itertools
 import os
 
 from ansible.module_utils.common.text.converters import to_bytes
@@ -23,54 +29,65 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 PARTS = ("meta_dir", "data_dir", "wal_dir", "handoff_dir")
 SAVED = ".dbfleet-oss"
-"""Suffix of a saved directory. It is a sibling, because remove-data deletes everything inside a data node's directories."""
+"""Suffix of a saved directory. It is a sibling, because remove-data empties a data node's directories."""
 
 
 def describe(params):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    """Return the real path and ownership of each directory. A missing one gets the ownership of the meta directory."""
-    found = {}
+    """Return the real path and ownership of each part's directory, and whether it exists.
+
+    A missing one gets the ownership of the meta directory.
+    """
+    directories = {}
     for part in PARTS:
         path = links.resolve(params[part])
         existed = os.path.isdir(path)
-        found[part] = dict(
-            files.ownership(path if existed else params["meta_dir"]), path=path, existed=existed, below=True
-        )
-    return found
+        ownership = files.ownership(path if existed else params["meta_dir"])
+        directories[part] = dict(ownership, path=path, existed=existed, below=True)
+    return directories
 
 
 def obstacles(directories, needed):
     # type: (Dict[str, Any], List[str]) -> List[str]
     """Return why the directories cannot be renamed. needed: other paths that must stay where they are."""
-    paths, found = sorted(one["path"] for one in directories.values()), []
-    for number, path in enumerate(paths):
-        others = paths[number + 1 :] + [os.path.realpath(one) for one in needed]
-        found += ["{0} is a mount point".format(mount) for mount in procfs.mounts() if _contains(path, mount)]
-        found += ["{0} contains {1}".format(path, other) for other in others if _contains(path, other)]
+    # Sorted, a directory precedes those that it contains.
+    paths = sorted(directory["path"] for directory in directories.values())
+    needed_paths = [os.path.realpath(path) for path in needed]
+    reasons = []
+    for position, path in enumerate(paths):
+        for mount in procfs.mounts():
+            if _contains(path, mount):
+                reasons.append("{0} is a mount point".format(mount))
+        for other in paths[position + 1 :] + needed_paths:
+            if _contains(path, other):
+                reasons.append("{0} contains {1}".format(path, other))
         if os.path.lexists(path + SAVED):
-            found.append("{0} already exists".format(path + SAVED))
-    return found
+            reasons.append("{0} already exists".format(path + SAVED))
+    return reasons
 
 
 def _contains(directory, path):
     # type: (str, str) -> bool
+    """Return whether a path is a directory itself, or lies below it."""
     return (path + "/").startswith(directory + "/")
 
 
 def location(directory):
     # type: (Dict[str, Any]) -> str
     """Return where the standalone server's files are now."""
-    return str(directory["path"] + SAVED if os.path.isdir(directory["path"] + SAVED) else directory["path"])
+    path = str(directory["path"])
+    return path + SAVED if os.path.isdir(path + SAVED) else path
 
 
 def sizes(top):
     # type: (str) -> Iterator[Tuple[str, int]]
-    """Yield the relative path and size of each file. A running server removes files meanwhile."""
+    """Yield the relative path and size of each file below a directory."""
     for parent, _directories, names in os.walk(top, followlinks=True):
-        for path in (os.path.join(parent, name) for name in names):
+        for name in names:
+            path = os.path.join(parent, name)
             try:
                 yield path[len(top) :], os.path.getsize(path)
-            except OSError:
+            except OSError:  # a running server removes files meanwhile
                 continue
 
 
@@ -83,10 +100,10 @@ def checksum(directory):
 
 def set_aside(directory):
     # type: (Dict[str, Any]) -> None
-    """Replace a directory with an empty one."""
+    """Rename a directory unless that has happened, and put an empty one in its place."""
     path = directory["path"]
     if not os.path.isdir(path + SAVED):
-        create(directory)
+        create(directory)  # so that a missing one is saved as an empty one
         os.rename(path, path + SAVED)
     create(directory)
     files.sync_path(os.path.dirname(path))
@@ -94,6 +111,7 @@ def set_aside(directory):
 
 def create(directory):
     # type: (Dict[str, Any]) -> None
+    """Create a directory if it is missing, and give it the described ownership."""
     links.make_dirs(directory["path"], 0o755)
     files.restore_owner(directory)
 
@@ -103,10 +121,20 @@ def restore(directory):
     """Move the saved directory back. The data node's files are kept in PATH.dbfleet-newer-N."""
     path = directory["path"]
     if os.path.isdir(path + SAVED):
-        if os.path.isdir(path) and os.listdir(path):
-            names = ("{0}.dbfleet-newer-{1}".format(path, number) for number in itertools.count(1))
-            os.rename(path, next(name for name in names if not os.path.lexists(name)))
+        has_newer_files = os.path.isdir(path) and os.listdir(path)
+        if has_newer_files:
+            os.rename(path, _unused_newer_path(path))
         os.rename(path + SAVED, path)
         files.sync_path(os.path.dirname(path))
     if not directory["existed"] and os.path.isdir(path) and not os.listdir(path):
         os.rmdir(path)
+
+
+def _unused_newer_path(path):
+    # type: (str) -> str
+    number = 1
+    while True:
+        candidate = "{0}.dbfleet-newer-{1}".format(path, number)
+        if not os.path.lexists(candidate):
+            return candidate
+        number += 1

@@ -27,45 +27,64 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 CONNECT_TIMEOUT = 5
 COMPACTION_FACTOR = 1.5
-WAL_FACTOR, WAL_BYTES_PER_SHARD = 10, 25 << 20
-"""Imported values stay in the barely compressed WAL until a shard's cache reaches cache-snapshot-memory-size or turns cold."""
+"""The peak size of the data directory, relative to the server's data."""
+
+# Imported values stay in the barely compressed WAL until a shard's cache reaches cache-snapshot-memory-size or turns
+# cold. The WAL's peak is the smaller of two estimates: relative to the server's data, and by shard.
+WAL_FACTOR = 10
+WAL_BYTES_PER_SHARD = 25 << 20
 
 
 def inspect(params):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     """Return the result of influxdb_join_info."""
+    state_dir = params["state_dir"]
+    checks = {}
+    progress = {}
     try:
-        known = record.load(params["state_dir"])
-        checks = params["check"] and _check(params["check"], params["state_dir"])
-        return {"changed": False, "join": known and _progress(known, params["state_dir"]), "checks": checks or {}}
+        join = record.load(state_dir)
+        if params["check"]:
+            checks = _check(params["check"], state_dir)
+        if join:
+            progress = _progress(join, state_dir)
     except EnvironmentError as error:
-        raise FleetError(
-            "The server's directories cannot be read: {0}".format(error), remedy="check the paths and run as root"
-        )
+        message = "The server's directories cannot be read: {0}".format(error)
+        raise FleetError(message, remedy="check the paths and run as root")
+    return {"changed": False, "join": progress, "checks": checks}
 
 
-def _progress(known, state_dir):
+def _progress(join, state_dir):
     # type: (Dict[str, Any], str) -> Dict[str, Any]
-    source = {part: directories.location(one) for part, one in known["directories"].items()}
-    damaged = record.damaged(known)
-    stored = {"databases": [], "users": []} if damaged else meta_file.load(os.path.join(source["meta_dir"], "meta.db"))
-    found = {key: known[key] for key in ("id", "phase", "context")}
-    if known["phase"] in record.INSTALLED and not damaged and os.path.isfile(known["config_path"]):
-        joined = os.path.join(record.backup_dir(state_dir, known), record.NODE_CONFIG)
-        found["configs"] = {"saved": record.saved_config(known), "joined": joined, "current": known["config_path"]}
-        found.update(package=known["old_packages"][0]["path"], timeout=known["ready"]["timeout"])
-    return dict(found, source=source, damaged=damaged, metadata=stored_metadata.to_api_metadata(stored))
+    """Return a join's phase, where the server's data is now, its metadata, and what a rollback starts from."""
+    source = {part: directories.location(directory) for part, directory in join["directories"].items()}
+    damaged = record.damaged(join)
+    if damaged:
+        metastore = {"databases": [], "users": []}  # type: Dict[str, Any]
+    else:
+        metastore = meta_file.load(os.path.join(source["meta_dir"], "meta.db"))
+
+    progress = {key: join[key] for key in ("id", "phase", "context")}
+    if join["phase"] in record.INSTALLED and not damaged and os.path.isfile(join["config_path"]):
+        progress["configs"] = {
+            "saved": record.saved_config(join),
+            "joined": os.path.join(record.backup_dir(state_dir, join), record.NODE_CONFIG),
+            "current": join["config_path"],
+        }
+        progress["package"] = join["old_packages"][0]["path"]
+        progress["timeout"] = join["ready"]["timeout"]
+    return dict(progress, source=source, damaged=damaged, metadata=stored_metadata.to_api_metadata(metastore))
 
 
 def _check(params, state_dir):
     # type: (Dict[str, Any], str) -> Dict[str, Any]
-    found = directories.describe(params)
-    needed = _needed_bytes(found)
+    """Return what the host lacks for a new join. params: the option check."""
+    described = directories.describe(params)
+    needed = _needed_bytes(described)
     missing_files = [path for path in params["files"] if not os.path.isfile(path)]
     unresolved = [name for name in params["names"] if not _resolves(name)]
     foreign_addresses = [address for address in params["addresses"] if not _is_local(address)]
     return {
-        "obstacles": directories.obstacles(found, [state_dir] + params["files"]),
+        "obstacles": directories.obstacles(described, [state_dir] + params["files"]),
         "package_obstacle": _package_obstacle(params["packages"], params["binary"], run_command),
         "missing_files": missing_files,
         "needed_bytes": sum(needed.values()),
@@ -81,42 +100,50 @@ def _package_obstacle(names, binary, run):
     """Return why the packages cannot be removed or an archive cannot replace the binary, or ""."""
     if names:
         is_rpm = installed.package(names[0], run)["manager"] == "rpm"
-        removal = run(
-            (["rpm", "-e", "--test"] if is_rpm else ["dpkg", "--dry-run", "--log=/dev/null", "--remove"]) + names
-        )
+        if is_rpm:
+            removal = run(["rpm", "-e", "--test"] + names)
+        else:
+            removal = run(["dpkg", "--dry-run", "--log=/dev/null", "--remove"] + names)
         if removal.rc:
             return "{0} cannot be removed: {1}".format(names[0], " ".join(removal.err.split()))
-    try:
-        if binary:
-            archive_install.describe(binary, names[0] if names else "", run)
-    except FleetError as error:
-        return str(error)
+    if binary:
+        package = names[0] if names else ""
+        try:
+            archive_install.describe(binary, package, run)
+        except FleetError as error:
+            return str(error)
     return ""
 
 
-def _needed_bytes(found):
+def _needed_bytes(described):
     # type: (Dict[str, Any]) -> Dict[str, int]
-    """Estimate the peak size of the data node's data and WAL directories."""
-    data, wal = found["data_dir"]["path"], found["wal_dir"]["path"]
-    total, shard_directories = 0, set()
-    for top in (data, wal):
-        for name, size in directories.sizes(top):
-            if name.endswith((".tsm", ".wal")):
-                total += size
-                shard_directories.add(os.path.dirname(name))
+    """Estimate the peak size of the data node's data and WAL directories, by path."""
+    data_dir = described["data_dir"]["path"]
+    wal_dir = described["wal_dir"]["path"]
+    stored_bytes = 0
+    shards = set()
+    for top in (data_dir, wal_dir):
+        for relative_path, size in directories.sizes(top):
+            if relative_path.endswith((".tsm", ".wal")):
+                stored_bytes += size
+                shards.add(os.path.dirname(relative_path))
     return {
-        data: int(total * COMPACTION_FACTOR),
-        wal: min(total * WAL_FACTOR, len(shard_directories) * WAL_BYTES_PER_SHARD),
+        data_dir: int(stored_bytes * COMPACTION_FACTOR),
+        wal_dir: min(stored_bytes * WAL_FACTOR, len(shards) * WAL_BYTES_PER_SHARD),
     }
 
 
 def _disks(needed):
     # type: (Dict[str, int]) -> List[Dict[str, Any]]
-    devices = {}  # type: Dict[int, Dict[str, Any]]
+    """Return the free and the needed bytes of each file system, with the first of its paths."""
+    by_device = {}  # type: Dict[int, Dict[str, Any]]
     for path, size in sorted(needed.items()):
         device = os.stat(os.path.dirname(path)).st_dev
-        devices.setdefault(device, {"path": path, "free": disk(path)["free"], "needed": 0})["needed"] += size
-    return list(devices.values())
+        free = disk(path)["free"]
+        if device not in by_device:
+            by_device[device] = {"path": path, "free": free, "needed": 0}
+        by_device[device]["needed"] += size
+    return list(by_device.values())
 
 
 def _resolves(name):
@@ -129,14 +156,15 @@ def _resolves(name):
 
 def _unreachable(endpoints, unresolved):
     # type: (List[str], List[str]) -> List[str]
-    """Return each HOST:PORT that accepts no connection, with the error. A name that does not resolve is reported as that."""
+    """Return each HOST:PORT that accepts no connection, with the error. Unresolved names are reported elsewhere."""
     unreachable = []
     for endpoint in endpoints:
         host, _colon, port = endpoint.rpartition(":")
-        if host.strip("[]") in unresolved:
+        host = host.strip("[]")
+        if host in unresolved:
             continue
         try:
-            socket.create_connection((host.strip("[]"), int(port)), CONNECT_TIMEOUT).close()
+            socket.create_connection((host, int(port)), CONNECT_TIMEOUT).close()
         except EnvironmentError as error:
             unreachable.append("{0} ({1})".format(endpoint, error))
     return unreachable
@@ -144,11 +172,10 @@ def _unreachable(endpoints, unresolved):
 
 def _is_local(address):
     # type: (str) -> bool
-    """Only an address of this host can be bound. Nothing is sent."""
+    """Return whether an address belongs to this host. Only then can it be bound. Nothing is sent."""
+    family = socket.AF_INET6 if ":" in address else socket.AF_INET
     try:
-        with contextlib.closing(
-            socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET, socket.SOCK_DGRAM)
-        ) as probe:
+        with contextlib.closing(socket.socket(family, socket.SOCK_DGRAM)) as probe:
             probe.bind((address, 0))
     except socket.error:
         return False

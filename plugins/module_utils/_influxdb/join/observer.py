@@ -17,7 +17,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 
 class JoinObserver(InfluxdbObserver):
-    """The two products have different settings and units. The plan compares their configuration files instead."""
+    """Leaves out the settings and the unit, in which the products differ. The plan compares the configurations."""
 
     variables = "INFLUXDB_"
 
@@ -27,16 +27,20 @@ class JoinObserver(InfluxdbObserver):
 
     def answer_source(self, observation):
         # type: (Dict[str, Any]) -> Any
-        """A join and its rollback read all data through the API, so they need no sample."""
+        """Return no source of sample reads: a join and its rollback read all data through the API."""
 
     def _metadata_has_advanced(self, after):
         # type: (Dict[str, Any]) -> bool
-        """The cluster has users and jobs of its own. Those of the server are read back by name when they are copied."""
+        """Return True, so that differences in the metadata can be excused."""
+        # The cluster has users and jobs of its own. Those of the server are read back by name when they are copied.
         return True
 
     def observe(self):
         # type: () -> Dict[str, Any]
-        found = super(JoinObserver, self).observe()
-        for name, addresses in found.get("listeners", {}).items():
-            found["listeners"][name] = "::" if addresses == "0.0.0.0" else addresses
-        return found
+        """Return the observation, with a listener on all IPv4 addresses counted as one on all addresses."""
+        observation = super(JoinObserver, self).observe()
+        listeners = observation.get("listeners", {})
+        for name, addresses in listeners.items():
+            if addresses == "0.0.0.0":
+                listeners[name] = "::"
+        return observation

@@ -2,7 +2,24 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The record of a join: join.json in the state directory. A phase is written before the changes that it covers."""
+"""The record of a join: join.json in the state directory. A phase is written before the changes that it covers.
+
+Beside the module's option plan, the record has these keys:
+
+phase        one of the phases below
+previous     the phase before LEAVING
+began        when the join, or the rollback of a finished one, began
+directories  the server's directories; see directories.py
+checksums    their checksums, from just before they are moved aside until they are back
+parents      the ownership of other directories that removing a package may delete
+files        the saved configuration and service files; see service_files.py
+restored     the files that a rollback restores instead of those
+carried      whether a rollback uses a prepared configuration
+config_file  the real path of config_path
+binaries     the binaries that an archive replaces; see archive_install.py
+adds_guard   whether the join installs the compaction guard
+gid, enabled, runtime  the service's group, whether it was enabled, and its runtime directories
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -21,8 +38,22 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 NAME = "join.json"
-REPLACING, STARTED, JOINED = "replacing", "started", "joined"
-LEAVING, RESTORING, RESTORED, ROLLED_BACK = "leaving", "restoring", "restored", "rolled_back"
+
+REPLACING = "replacing"
+"""The backup is complete, and the server is being replaced."""
+STARTED = "started"
+"""The data node is installed and may start."""
+JOINED = "joined"
+"""The join was verified."""
+LEAVING = "leaving"
+"""The data node is stopped for a rollback, which can still be cancelled."""
+RESTORING = "restoring"
+"""The data node is being replaced with the server."""
+RESTORED = "restored"
+"""The server is installed and may start."""
+ROLLED_BACK = "rolled_back"
+"""The rollback was verified."""
+
 INSTALLED = (STARTED, JOINED, LEAVING)
 """The phases in which the host has the data node's package and files."""
 NODE_CONFIG = "data_node.conf"
@@ -35,19 +66,20 @@ def load(state_dir):
     path = os.path.join(state_dir, NAME)
     record = read_json(path)
     if os.path.exists(path) and "phase" not in record:
-        raise FleetError(
-            "{0} is damaged".format(path), remedy="restore it from its copy in {0}/backup".format(state_dir)
-        )
-    return {} if record.get("phase") == ROLLED_BACK else record
+        remedy = "restore it from its copy in {0}/backup".format(state_dir)
+        raise FleetError("{0} is damaged".format(path), remedy=remedy)
+    if record.get("phase") == ROLLED_BACK:
+        return {}
+    return record
 
 
 def save(state_dir, record):
     # type: (str, Dict[str, Any]) -> None
-    """The copy in the backup directory tells the cleanup playbook where the saved directories are."""
+    """Write the record durably, in the backup directory and then in the state directory."""
+    document = dict(record, finished=record["phase"] in (JOINED, ROLLED_BACK))
+    # The copy in the backup directory tells the cleanup playbook where the saved directories are.
     for directory in (backup_dir(state_dir, record), state_dir):
-        write_json(
-            os.path.join(directory, NAME), dict(record, finished=record["phase"] in (JOINED, ROLLED_BACK)), durable=True
-        )
+        write_json(os.path.join(directory, NAME), document, durable=True)
         sync_path(directory)
 
 
@@ -59,13 +91,19 @@ def backup_dir(state_dir, record):
 def saved_config(record):
     # type: (Dict[str, Any]) -> str
     """Return the copy of the server's configuration from before the join."""
-    return str(next(one["copy"] for one in record["files"] if one["path"] == record["config_file"]))
+    copies = (entry["copy"] for entry in record["files"] if entry["path"] == record["config_file"])
+    return next(copies)
 
 
 def damaged(record):
     # type: (Dict[str, Any]) -> List[str]
     """Return the saved directories and files that a rollback needs and that are missing or changed."""
-    saved = [(record["directories"][part], checksum) for part, checksum in sorted(record["checksums"].items())]
-    changed = [one["path"] + directories.SAVED for one, checksum in saved if directories.checksum(one) != checksum]
-    needed = [one["path"] for one in record["old_packages"]] + [one["copy"] for one in record["files"]]
-    return changed + [path for path in needed if not os.path.lexists(path)]
+    paths = []
+    for part, checksum in sorted(record["checksums"].items()):
+        directory = record["directories"][part]
+        if directories.checksum(directory) != checksum:
+            paths.append(directory["path"] + directories.SAVED)
+    needed = [package["path"] for package in record["old_packages"]]
+    needed += [entry["copy"] for entry in record["files"]]
+    paths += [path for path in needed if not os.path.lexists(path)]
+    return paths

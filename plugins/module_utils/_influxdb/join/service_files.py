@@ -2,7 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Saves and restores the configuration, unit and environment files, which package scripts delete or overwrite."""
+"""Saves and restores the configuration, unit and environment files, which package scripts delete or overwrite.
+
+Each file has an entry, which is stored in the record of the join:
+
+path       where the file belongs
+copy       where it is saved
+leftovers  the .rpmsave and similar files that were already beside it
+edited     whether it was the operator's rather than the package's; only in the entries of save()
+
+Files below /run are not saved.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -23,21 +33,26 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def save(node, package, others, backup):
     # type: (Any, str, List[str], str) -> List[Dict[str, Any]]
-    """Copy the files, and the targets of those that are links, into the backup directory. Return their entries."""
-    named = node.service.files() + [one.location for one in node.packages.conffiles().listed(package)] + others
-    return [dict(entry, edited=not node.packages.brought(package, entry["path"])) for entry in _copies(named, backup)]
+    """Copy the service's files, the package's conffiles and some others to a directory. Return their entries."""
+    paths = list(node.service.files())
+    paths += [conffile.location for conffile in node.packages.conffiles().listed(package)]
+    paths += others
+    entries = _copy_all(paths, backup)
+    for entry in entries:
+        entry["edited"] = not node.packages.brought(package, entry["path"])
+    return entries
 
 
-def _copies(named, directory):
+def _copy_all(paths, directory):
     # type: (List[str], str) -> List[Dict[str, Any]]
-    paths = {
-        path
-        for one in named
-        for path in (one, os.path.realpath(one))
-        if os.path.isfile(path) and not path.startswith("/run/")
-    }
+    """Copy the files that exist, and the targets of those that are links. Return their entries."""
+    existing = set()
+    for named_path in paths:
+        for path in (named_path, os.path.realpath(named_path)):
+            if os.path.isfile(path) and not path.startswith("/run/"):
+                existing.add(path)
     entries = []
-    for number, path in enumerate(sorted(paths)):
+    for number, path in enumerate(sorted(existing)):
         copy = os.path.join(directory, "{0}-{1}".format(number, os.path.basename(path)))
         files.copy_entry(path, copy)
         entries.append({"path": path, "copy": copy, "leftovers": _leftovers(path)})
@@ -46,23 +61,38 @@ def _copies(named, directory):
 
 def current(node, package, saved, skipped, directory):
     # type: (Any, str, List[Dict[str, Any]], List[str], str) -> List[Dict[str, Any]]
-    """Return the entries to restore: today's version of each file that the package did not bring, and otherwise the saved one.
+    """Return the entries to restore: today's version of each file that the package did not bring, else the saved one.
 
-    A saved file that the operator had edited survived the join. If it is missing now, it was deleted, and is not restored.
-    package is "" for an archive.
+    package: the data node's; "" for an archive. skipped: paths that keep their saved version in any case.
+    Today's files are copied to the directory.
     """
     files.remove_entry(directory)
     os.mkdir(directory, 0o700)
-    known = {
-        one["path"]: one for one in saved if one["path"] in skipped or os.path.lexists(one["path"]) or not one["edited"]
-    }
-    listed = node.packages.conffiles().listed(package) if package else []
-    shipped = [one.location for one in listed if has_digest(one.location, one.digest)]
-    for entry in _copies(node.service.files() + list(known), directory):
+    entries = {}
+    for entry in saved:
         path = entry["path"]
-        if path not in skipped + shipped and not (package and node.packages.brought(package, path)):
-            known[path] = dict(known.get(path, entry), copy=entry["copy"])
-    return [known[path] for path in sorted(known)]
+        # A file that the operator had edited survived the join. If it is missing now, the operator has deleted it.
+        was_deleted = path not in skipped and not os.path.lexists(path) and entry["edited"]
+        if not was_deleted:
+            entries[path] = entry
+
+    unchanged_conffiles = []
+    if package:
+        for conffile in node.packages.conffiles().listed(package):
+            if has_digest(conffile.location, conffile.digest):
+                unchanged_conffiles.append(conffile.location)
+
+    for todays in _copy_all(node.service.files() + list(entries), directory):
+        path = todays["path"]
+        if path in skipped or path in unchanged_conffiles:
+            continue
+        if package and node.packages.brought(package, path):
+            continue
+        if path in entries:
+            entries[path] = dict(entries[path], copy=todays["copy"])
+        else:
+            entries[path] = todays
+    return [entries[path] for path in sorted(entries)]
 
 
 def runlevel_links(service):
@@ -73,6 +103,7 @@ def runlevel_links(service):
 
 def restore(entries):
     # type: (List[Dict[str, Any]]) -> None
+    """Put each entry's copy in its place, durably."""
     for entry in entries:
         make_parent(entry["path"])
         files.mirror_entry(entry["copy"], entry["path"])
@@ -94,4 +125,5 @@ def make_parent(path):
 
 def _leftovers(path):
     # type: (str) -> List[str]
+    """Return the files that a package manager has left beside a file."""
     return [path + suffix for suffix in LEFT_BESIDE if os.path.lexists(path + suffix)]
