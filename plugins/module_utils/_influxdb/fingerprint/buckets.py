@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import itertools
 
 from ..api.query import literal, quote
 from ..api.selection import Selection, within_limits
@@ -22,8 +23,8 @@ QUERY_LENGTH = 3000
 """Length after which no statement is added to a query. It is sent in the URL, which proxies may truncate."""
 
 FIRST_TIME = -(2**63)
-"""The server's minimum time. Its shard group (September 1677) is not counted, because results vary between queries and restarts
-(observed).
+"""The server's minimum time. Its shard group (September 1677) is not counted, because results vary between queries and
+restarts (observed).
 """
 LAST_TIME = 2**63 - 2
 
@@ -45,15 +46,17 @@ def expired(bucket, now):
 def describe(place, field):
     # type: (Tuple[str, ...], str) -> str
     """Describe a field for a message. place: a bucket's key and a measurement."""
-    return u'Database "{0}", policy "{1}", measurement "{4}", field "{field}", from {2} to {3}'.format(
-        *place, field=field
-    )
+    database, policy, start, end, measurement = place
+    template = u'Database "{0}", policy "{1}", measurement "{2}", field "{3}", from {4} to {5}'
+    return template.format(database, policy, measurement, field, start, end)
 
 
-def selection_of(bucket, measurement, ends, earliest=FIRST_TIME):
+def selection_of(bucket, measurement, end, earliest=FIRST_TIME):
     # type: (Dict[str, Any], str, int, int) -> Selection
-    start, end = max(earliest, parse_time(bucket["start"])), min(ends, parse_time(bucket["end"]))
-    return Selection.of(bucket_key(bucket), measurement, start, end, is_current=False)
+    """Select a measurement in the part of a bucket from earliest until before end, in the syntax of every version."""
+    selected_start = max(earliest, parse_time(bucket["start"]))
+    selected_end = min(end, parse_time(bucket["end"]))
+    return Selection.of(bucket_key(bucket), measurement, selected_start, selected_end, is_current=False)
 
 
 def tag_condition(tags):
@@ -64,22 +67,26 @@ def tag_condition(tags):
 
 def first_rows(client, selection, limits):
     # type: (Any, Selection, str) -> Iterator[Dict[str, Any]]
-    """Yield the first rows of each series. limits: the LIMIT and SLIMIT clauses."""
-    results = within_limits(
-        client, selection, lambda part: client.query(part.select(u"*") + u" GROUP BY * " + limits, part.database)
-    )
-    return (row for rows in results for row in rows)
+    """Iterate over the first rows of each series. limits: the LIMIT and SLIMIT clauses."""
+
+    def query(part):
+        # type: (Selection) -> List[Dict[str, Any]]
+        return client.query(part.select(u"*") + u" GROUP BY * " + limits, part.database)
+
+    return itertools.chain.from_iterable(within_limits(client, selection, query))
 
 
 def batches(items, size, enough):
     # type: (Iterable[Any], Callable[[Any], int], int) -> Iterator[List[Any]]
-    """Group items, ending each group as soon as its size exceeds enough."""
-    batch, total = [], 0
+    """Group items, ending each group as soon as the sum of their sizes exceeds enough."""
+    batch = []
+    total = 0
     for item in items:
         batch.append(item)
         total += size(item)
         if total > enough:
             yield batch
-            batch, total = [], 0
+            batch = []
+            total = 0
     if batch:
         yield batch

@@ -2,17 +2,24 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Collects the results of a comparison by query, for every InfluxDB version."""
+"""Collects the results of a comparison by query, for every InfluxDB version.
+
+A lower count or a changed digest is a difference, and each field has at most one from its digests. A higher count is
+not. Where writes keep a digest from deciding, settled values are listed as not compared, and others only get a note.
+The result is equal if there is no difference, even if something was not compared: the caller must judge that list too.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
+
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
 from ..._text import plural
-from .digests import SETTLED
+from .digests import CHANGED, SAME, SETTLED, Outcome  # noqa: F401 (read by type comments)
 
 try:
     from typing import Any, Dict, Iterable, List, Set  # noqa: F401 (read by type comments)
@@ -34,27 +41,34 @@ def check_options(params):
 def alternating(items):
     # type: (List[Any]) -> List[Any]
     """Order items alternately from the end and the start, so that a limited budget covers both."""
-    half = (len(items) + 1) // 2
-    newest, oldest = items[::-1][:half], items[: len(items) - half]
-    mixed = [item for pair in zip(newest, oldest) for item in pair]
-    return mixed + newest[len(oldest) :]
+    waiting = collections.deque(items)
+    ordered = []
+    while waiting:
+        ordered.append(waiting.pop())
+        if waiting:
+            ordered.append(waiting.popleft())
+    return ordered
 
 
 def uncovered(covered, parts, noun):
     # type: (int, int, str) -> List[str]
-    """Describe what a fingerprint omits, based on its totals."""
-    return [u"{0} of {1}: not in the baseline".format(parts - covered, plural(parts, noun))] if covered < parts else []
+    """Return a sentence on the parts that a fingerprint omits, if it covers fewer than there are."""
+    if covered >= parts:
+        return []
+    return [u"{0} of {1}: not in the baseline".format(parts - covered, plural(parts, noun))]
 
 
 def unread(where, read, counted):
     # type: (str, int, int) -> List[str]
-    """Describe values that a server counts but does not return."""
-    text = u"{0}: {1} compared by count only, because the server does not return them"
-    return [text.format(where, plural(counted - read, "value"))] if read < counted else []
+    """Return a sentence on the values that a server counts but does not return, if there are any."""
+    if read >= counted:
+        return []
+    template = u"{0}: {1} compared by count only, because the server does not return them"
+    return [template.format(where, plural(counted - read, "value"))]
 
 
 class Comparison(object):
-    """Differences are losses, skipped is what could not be compared, and notes are neither."""
+    """Differences are losses, skipped is what could not be compared, and additions and notes are neither."""
 
     def __init__(self, skipped=()):
         # type: (Iterable[str]) -> None
@@ -74,20 +88,23 @@ class Comparison(object):
             self.differences.append(u"{0}: {1} before, {2} after".format(where, plural(before, "value"), after))
 
     def digest(self, where, outcome):
-        # type: (str, Any) -> None
+        # type: (str, Outcome) -> None
         """Record the comparison of two digests, unless the field is known to differ."""
         if where in self._differing:
             return
-        if outcome.state == "same":
+        if outcome.state == SAME:
             self.verified_values += outcome.values
-        elif outcome.state == "changed":
+            return
+        if outcome.state == CHANGED:
             self._differing.add(where)
             self.differences.append(u"{0}: values were changed or replaced".format(where))
+            return
+        template = u"{0}: {1} compared by count only, because of writes to the same time range"
+        sentence = template.format(where, plural(outcome.values, "value"))
+        if outcome.kind == SETTLED:
+            self.skipped.append(sentence)
         else:
-            text = u"{0}: {1} compared by count only, because of writes to the same time range"
-            (self.skipped if outcome.kind == SETTLED else self.notes).append(
-                text.format(where, plural(outcome.values, "value"))
-            )
+            self.notes.append(sentence)
 
     def result(self, most):
         # type: (int) -> Dict[str, Any]
@@ -95,17 +112,24 @@ class Comparison(object):
         return {
             "changed": False,
             "equal": not self.differences,
-            "differences": [to_native(one) for one in self.differences[:most]],
+            "differences": _native(self.differences[:most]),
             "difference_count": len(self.differences),
-            "additions": [to_native(one) for one in self.additions],
-            "not_compared": _listed(self.skipped),
-            "notes": _listed(self.notes),
+            "additions": _native(self.additions),
+            "not_compared": _shortened(self.skipped),
+            "notes": _shortened(self.notes),
             "expired_values": self.expired_values,
             "verified_values": self.verified_values,
         }
 
 
-def _listed(sentences):
+def _native(sentences):
     # type: (List[str]) -> List[str]
-    more = len(sentences) - MAX_LISTED
-    return [to_native(one) for one in sentences[:MAX_LISTED]] + (["and {0} more".format(more)] if more > 0 else [])
+    return [to_native(sentence) for sentence in sentences]
+
+
+def _shortened(sentences):
+    # type: (List[str]) -> List[str]
+    listed = _native(sentences[:MAX_LISTED])
+    if len(sentences) > MAX_LISTED:
+        listed.append("and {0} more".format(len(sentences) - MAX_LISTED))
+    return listed

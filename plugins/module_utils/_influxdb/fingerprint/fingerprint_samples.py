@@ -9,7 +9,6 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import hashlib
-import itertools
 import json
 
 from ansible.module_utils.common.text.converters import to_bytes, to_native
@@ -22,41 +21,52 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SAMPLED = 20
-"""Points per sampled series."""
+SAMPLED_POINTS = 20
 
 
 def take_samples(client, buckets, most, until):
     # type: (Any, List[Dict[str, Any]], int, str) -> Iterator[Dict[str, Any]]
-    """Sample series evenly from the counted measurements and time ranges."""
-    found = [(bucket, measurement) for bucket in buckets for measurement in sorted(bucket["counts"])]
-    for bucket, measurement in found[:: -(-len(found) // most)] if found else []:
-        sample = dict(
-            {key: bucket[key] for key in BUCKET + ("expiry",)}, measurement=measurement, tags={}
-        )  # type: Dict[str, Any]
-        rows = first_rows(client, selection_of(bucket, measurement, parse_time(until)), u"LIMIT 1 SLIMIT 1")
-        for row in itertools.islice(rows, 1):
-            yield sampled(client, dict(sample, tags=row["_tags"] or {}), until)
+    """Yield at most so many samples, spread evenly over the counted measurements and time ranges."""
+    candidates = []
+    for bucket in buckets:
+        for measurement in sorted(bucket["counts"]):
+            candidates.append((bucket, measurement))
+    if not candidates:
+        return
+
+    step = (len(candidates) + most - 1) // most  # rounded up
+    for bucket, measurement in candidates[::step]:
+        selection = selection_of(bucket, measurement, parse_time(until))
+        row = next(first_rows(client, selection, u"LIMIT 1 SLIMIT 1"), None)
+        if row is None:
+            continue
+        sample = {key: bucket[key] for key in BUCKET + ("expiry",)}
+        sample["measurement"] = measurement
+        sample["tags"] = row["_tags"] or {}
+        yield with_checksum(client, sample, until)
 
 
-def sampled(client, sample, until):
+def with_checksum(client, sample, until):
     # type: (Any, Dict[str, Any], str) -> Dict[str, Any]
     """Return the sample with a checksum of its series' first values."""
-    digest = hashlib.sha256()
     selection = selection_of(sample, sample["measurement"], parse_time(until))
-    text = u"{0}{1} LIMIT {2}".format(selection.select(u"*"), tag_condition(sample["tags"]), SAMPLED)
-    for row in client.stream(text, database=sample["database"]):
+    statement = u"{0}{1} LIMIT {2}".format(selection.select(u"*"), tag_condition(sample["tags"]), SAMPLED_POINTS)
+    digest = hashlib.sha256()
+    for row in client.stream(statement, database=sample["database"]):
         # A field that only other series have is null.
-        digest.update(to_bytes(json.dumps({name: row[name] for name in row if row[name] is not None}, sort_keys=True)))
+        own_columns = {name: value for name, value in row.items() if value is not None}
+        digest.update(to_bytes(json.dumps(own_columns, sort_keys=True)))
     return dict(sample, values=digest.hexdigest())
 
 
 def sample_differences(before, after, now):
     # type: (List[Dict[str, Any]], List[Dict[str, Any]], float) -> Iterator[str]
+    """Yield a sentence for each sample that has changed or is gone, unless it has expired."""
+    template = (
+        u'Database "{database}", policy "{policy}", measurement "{measurement}", from {start}, tags {tags}: '
+        u"values differ"
+    )
     for sample in before:
         if sample not in after and not expired(sample, now):
-            yield to_native(
-                u'Database "{database}", policy "{policy}", measurement "{measurement}", from {start}, tags {tags}: values differ'.format(
-                    **dict(sample, tags=json.dumps(sample["tags"], ensure_ascii=False, sort_keys=True))
-                )
-            )
+            tags = json.dumps(sample["tags"], ensure_ascii=False, sort_keys=True)
+            yield to_native(template.format(**dict(sample, tags=tags)))

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Counts the series of each measurement in the index, allowing for those that retention removes."""
+"""Counts the series of each measurement in the index, allowing for those that retention removes.
+
+Fewer series than before are a loss, unless shard groups have expired in between. The baseline therefore also counts the
+series of each shard group that expires within a day, and a measurement may lose that many. If a shard group without
+such a count has expired, retention cannot be told from loss, and the measurement is listed as skipped.
+
+Only numbers are compared: a new series can hide a lost one, and no value is checked.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -14,24 +21,33 @@ import re
 from ..api.query import QueryFailed, quote
 from ..api.timestamps import BILLION, DAY
 from .buckets import LAST_TIME, expired, first_rows, selection_of
+from .comparison import Comparison  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
+NOT_COUNTED = None
+"""In place of the series of a shard group that expires later than a day after the baseline."""
 
 
 def take_series(client, databases, budget):
     # type: (Any, List[Dict[str, Any]], Optional[int]) -> Tuple[Dict[str, Dict[str, int]], List[str]]
-    """Return {database: {measurement: number of series}}, and what was left out. budget: the most series, None for no limit."""
-    series, skipped = {}, []
+    """Return {database: {measurement: number of series}}, and what was left out.
+
+    budget: the most series in all databases together, None for no limit.
+    """
+    series = {}
+    skipped = []
     for database in databases:
         counts = count_series(client, database)
         if budget is not None:
-            if sum(counts.values()) > budget:
+            total = sum(counts.values())
+            if total > budget:
                 skipped.append(u'Database "{0}": its series exceed row_budget'.format(database["name"]))
                 continue
-            budget -= sum(counts.values())
+            budget -= total
         series[database["name"]] = counts
     return series, skipped
 
@@ -40,70 +56,92 @@ def count_series(client, database):
     # type: (Any, Dict[str, Any]) -> Dict[str, int]
     """Return {measurement: number of series}, the largest of any policy.
 
-    The inmem index lists the series of the whole database for each policy that has a shard group; tsi1 lists those of the policy.
+    The inmem index lists the series of the whole database for each policy that has a shard group; tsi1 lists those of
+    the policy.
     """
-    name = database["name"]
-    most = collections.Counter()  # type: Any
+    largest = {}  # type: Dict[str, int]
     for policy in database["retention_policies"]:
-        text = u"SHOW SERIES FROM {0}.".format(quote(name, policy["name"]))
-        try:
-            most |= _listed(client, name, [text + u"/.*/"])
-        except QueryFailed as failure:
-            if not failure.is_limit:
-                raise
-            most |= _listed(
-                client, name, [text + quote(row["name"]) for row in client.query(u"SHOW MEASUREMENTS", name)]
-            )
-    return dict(most)
+        for measurement, count in _count_in_policy(client, database["name"], policy["name"]).items():
+            largest[measurement] = max(count, largest.get(measurement, 0))
+    return largest
 
 
-def _listed(client, database, statements):
-    # type: (Any, str, List[str]) -> Any
-    """0.10 calls the column _key."""
-    rows = (row for text in statements for row in client.stream(text, database))
-    return collections.Counter(measurement_of(row["_key"] if "_key" in row else row["key"]) for row in rows)
+def _count_in_policy(client, database, policy):
+    # type: (Any, str, str) -> Dict[str, int]
+    """Count in one query, or in one for each measurement if that exceeds a limit."""
+    show_series = u"SHOW SERIES FROM {0}.".format(quote(database, policy))
+    try:
+        return _count_listed(client, database, [show_series + u"/.*/"])
+    except QueryFailed as failure:
+        if not failure.is_limit:
+            raise
+    statements = [show_series + quote(row["name"]) for row in client.query(u"SHOW MEASUREMENTS", database)]
+    return _count_listed(client, database, statements)
+
+
+def _count_listed(client, database, statements):
+    # type: (Any, str, List[str]) -> Dict[str, int]
+    """Return how many series of each measurement some SHOW SERIES statements list."""
+    counts = collections.defaultdict(int)  # type: Dict[str, int]
+    for statement in statements:
+        for row in client.stream(statement, database):
+            key = row["_key"] if "_key" in row else row["key"]  # 0.10 calls the column _key
+            counts[measurement_of(key)] += 1
+    return counts
 
 
 def measurement_of(key):
     # type: (str) -> str
     """Return the measurement of a series key, which ends at the first unescaped comma."""
-    measurement = re.sub(r"(?s)^((?:\\.|[^,\\])*),.*", r"\1", key)
-    return re.sub(r"\\([, ])", r"\1", measurement)
+    escaped = re.sub(r"(?s)^((?:\\.|[^,\\])*),.*", r"\1", key)
+    return re.sub(r"\\([, ])", r"\1", escaped)
 
 
 def expiring_series(client, groups, series, now):
     # type: (Any, List[Dict[str, Any]], Dict[str, Dict[str, int]], float) -> List[Dict[str, Any]]
-    """List the shard groups that will expire. Those that do within a day have their series counted; the others have None."""
-    found = []
+    """List the shard groups that will ever expire. Those that do within a day have their series counted."""
+    tomorrow = now + DAY // BILLION
+    expiring = []
     for group in groups:
-        if group["expiry"] is not None and group["database"] in series:
-            counts = None
-            if expired(group, now + DAY // BILLION):
-                selections = [selection_of(group, name, LAST_TIME) for name in series[group["database"]]]
-                counts = {one.measurement: sum(1 for _row in first_rows(client, one, u"LIMIT 1")) for one in selections}
-            found.append({"database": group["database"], "expiry": group["expiry"], "series": counts})
-    return found
+        database = group["database"]
+        if group["expiry"] is None or database not in series:
+            continue
+        counts = NOT_COUNTED  # type: Optional[Dict[str, int]]
+        if expired(group, tomorrow):
+            counts = _count_in_group(client, group, series[database])
+        expiring.append({"database": database, "expiry": group["expiry"], "series": counts})
+    return expiring
+
+
+def _count_in_group(client, group, measurements):
+    # type: (Any, Dict[str, Any], Iterable[str]) -> Dict[str, int]
+    """Return how many series of each measurement have a value in a shard group."""
+    counts = {}
+    for measurement in measurements:
+        one_row_per_series = first_rows(client, selection_of(group, measurement, LAST_TIME), u"LIMIT 1")
+        counts[measurement] = sum(1 for _row in one_row_per_series)
+    return counts
 
 
 def compare_series(comparison, before, after, now):
-    # type: (Any, Dict[str, Any], Dict[str, Any], float) -> None
-    """A measurement may lose as many series as its expired shard groups held."""
+    # type: (Comparison, Dict[str, Any], Dict[str, Any], float) -> None
+    """Record each measurement that has fewer series: as a note, as skipped, or as a difference."""
     for database, counts in sorted(before["series"].items()):
-        gone = [
-            group["series"]
-            for group in before.get("expiring", [])
-            if group["database"] == database and expired(group, now)
-        ]
-        for name, number in sorted(counts.items()):
-            left = after["series"].get(database, {}).get(name, 0)
-            if left >= number:
+        expired_counts = []
+        for group in before.get("expiring", []):
+            if group["database"] == database and expired(group, now):
+                expired_counts.append(group["series"])
+
+        for measurement, count in sorted(counts.items()):
+            remaining = after["series"].get(database, {}).get(measurement, 0)
+            if remaining >= count:
                 continue
-            text = u'Database "{0}", measurement "{1}": {2} series before, {3} after'.format(
-                database, name, number, left
-            )
-            if number - left <= sum(group[name] for group in gone if group):
+            template = u'Database "{0}", measurement "{1}": {2} series before, {3} after'
+            text = template.format(database, measurement, count, remaining)
+            may_have_expired = sum(group_counts[measurement] for group_counts in expired_counts if group_counts)
+            if count - remaining <= may_have_expired:
                 comparison.notes.append(text + u"; shard groups with at least as many series as are gone have expired")
-            elif None in gone:
+            elif NOT_COUNTED in expired_counts:
                 comparison.skipped.append(text + u"; the baseline is too old to tell retention from loss")
             else:
                 comparison.differences.append(text)

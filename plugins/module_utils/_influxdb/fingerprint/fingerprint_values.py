@@ -2,12 +2,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Streams every value of the counted shard groups, with its time and tags, into digests."""
+"""Streams every value of the counted shard groups, with its time and tags, into digests.
+
+Each value gets a kind (see digests.py) from the baseline alone, so that both readings agree on it. Recent values are
+ACTIVE, or REWRITTEN in a measurement that a continuous query resamples; there, recent reaches back by the query's
+periods too. Older values are SETTLED, or ACTIVE if their shard group expires within a day.
+
+A value counts once, even if the server returns it twice. Values that the server counts but does not return have no
+digest; unread_values() lists them.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import functools
 import json
 import re
@@ -15,110 +24,164 @@ import re
 from ..._errors import FleetError
 from ..api.metadata import NAMES_KEPT_SINCE, version_tuple
 from ..api.query import quote
-from ..api.selection import within_limits
+from ..api.selection import Selection, within_limits  # noqa: F401 (read by type comments)
 from ..api.timestamps import BILLION, DAY, parse_time
 from .buckets import bucket_key, describe, selection_of
 from .comparison import unread
-from .digests import ACTIVE, RECENT_SECONDS, REWRITTEN, SETTLED
+from .digests import ACTIVE, RECENT_SECONDS, REWRITTEN, SETTLED, Digests  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 NAME = r'("(?:[^"\\]|\\.)*"|[^\s."]*)'
 RESAMPLING = re.compile(r" RESAMPLE (.*?) BEGIN .*? INTO (?:{0}\.)??(?:{0}\.)?{0} FROM .*time\((\w+)".format(NAME))
+"""Its groups: the RESAMPLE clause; the database, policy and measurement after INTO; the interval of GROUP BY."""
 SECONDS = {"s": 1, "m": 60, "h": 3600, "d": 86400, "w": 604800}
+MISREAD_NAME = re.compile(r"[ ,]|\\$")
+"""A measurement with a space or a comma, or one that the server has cut off at its comma."""
+
+Resampling = collections.namedtuple("Resampling", ["database", "policy", "measurement", "reach"])
+"""Where a continuous query with RESAMPLE writes, and how many nanoseconds back."""
+ANY = u""
+"""In a Resampling, the policy that the query does not name, or the measurement :MEASUREMENT."""
+
+Kinds = collections.namedtuple("Kinds", ["older", "boundary", "recent"])
+"""The kind of the values before a timestamp, that timestamp, and the kind of the values from it on."""
 
 
-def read_values(client, digests, buckets, baseline, span):
-    # type: (Any, Any, List[Dict[str, Any]], Dict[str, Any], Tuple[int, int]) -> None
-    """Add the values of the buckets within span to digests. baseline: its until and metadata decide the kind of each value."""
-    until, targets = parse_time(baseline["until"]), list(resampled(baseline["metadata"]))
-    recent = until - RECENT_SECONDS * BILLION
+def read_values(client, digests, buckets, baseline, earliest, end):
+    # type: (Any, Digests, List[Dict[str, Any]], Dict[str, Any], int, int) -> None
+    """Add the buckets' values from earliest until before end to digests. baseline: has until and metadata."""
+    until = parse_time(baseline["until"])
+    resamplings = list(_resamplings(baseline["metadata"]))
     # In a row of several fields, 0.11 returns zeros after a field's last value. 1.3 is the first version known not to.
-    by_field = [0, 11] <= version_tuple(client.ping()["version"]) < [1, 3]
+    needs_query_per_field = [0, 11] <= version_tuple(client.ping()["version"]) < [1, 3]
     for bucket in buckets:
-        expiring = bucket["expiry"] is not None and parse_time(bucket["expiry"]) < until + DAY
-        for name in sorted(bucket["counts"]):
-            selection = selection_of(bucket, name, span[1], span[0])
-            windows = [
-                window for target, window in targets if all(one in (u"", mine) for one, mine in zip(target, selection))
-            ]
-            kinds = (ACTIVE if expiring else SETTLED, REWRITTEN if windows else ACTIVE)
-            reader = _Reader(client, digests, bucket_key(bucket) + (name,), recent - max(windows + [0]), kinds)
-            for columns in [quote(field) for field in sorted(bucket["counts"][name])] if by_field else [u"*"]:
-                reader.read(columns, selection)
+        for measurement, by_field in sorted(bucket["counts"].items()):
+            selection = selection_of(bucket, measurement, end, earliest)
+            kinds = _kinds(bucket, measurement, until, resamplings)
+            reader = _MeasurementReader(client, digests, bucket_key(bucket) + (measurement,), kinds)
+            if needs_query_per_field:
+                for field in sorted(by_field):
+                    reader.read(quote(field), selection)
+            else:
+                reader.read(u"*", selection)
 
 
-def unread_values(digests, buckets):
-    # type: (Any, List[Dict[str, Any]]) -> List[str]
-    """List the fields of which fewer values were read than counted."""
-    found = []
-    for bucket in buckets:
-        for name, fields in sorted(bucket["counts"].items()):
-            place = bucket_key(bucket) + (name,)
-            for field in sorted(fields):
-                found.extend(unread(describe(place, field), digests.count(place, field), fields[field]))
-    return found
+def _kinds(bucket, measurement, until, resamplings):
+    # type: (Dict[str, Any], str, int, List[Resampling]) -> Kinds
+    expires_soon = bucket["expiry"] is not None and parse_time(bucket["expiry"]) < until + DAY
+    older = ACTIVE if expires_soon else SETTLED
+    recent_since = until - RECENT_SECONDS * BILLION
+    reaches = [resampling.reach for resampling in resamplings if _writes_to(resampling, bucket, measurement)]
+    if reaches:
+        return Kinds(older, recent_since - max(reaches), REWRITTEN)
+    return Kinds(older, recent_since, ACTIVE)
 
 
-def resampled(metadata):
-    # type: (Dict[str, Any]) -> Iterator[Tuple[Tuple[str, str, str], int]]
-    """Yield the target (database, policy, measurement; empty for any) of each RESAMPLE query, and how many nanoseconds back it writes."""
+def _writes_to(resampling, bucket, measurement):
+    # type: (Resampling, Dict[str, Any], str) -> bool
+    return (
+        resampling.database in (ANY, bucket["database"])
+        and resampling.policy in (ANY, bucket["policy"])
+        and resampling.measurement in (ANY, measurement)
+    )
+
+
+def _resamplings(metadata):
+    # type: (Dict[str, Any]) -> Iterator[Resampling]
     for database in metadata["databases"]:
         for query in database["continuous_queries"]:
             match = RESAMPLING.search(query["query"])
-            if match:
-                into, policy, name = (
-                    re.sub(r'\\(.)|"', lambda one: one.group(1) or u"", part or u"") for part in match.group(2, 3, 4)
-                )
-                durations = re.findall(r"(\d+)([smhdw])(?!s)", u" ".join(match.group(1, 5)))
-                seconds = sum(int(number) * SECONDS[unit] for number, unit in durations)
-                yield (into or database["name"], policy, u"" if name == u":MEASUREMENT" else name), seconds * BILLION
+            if not match:
+                continue
+            clause, into_database, into_policy, into_measurement, interval = match.groups()
+            measurement = _unquoted(into_measurement)
+            if measurement == u":MEASUREMENT":
+                measurement = ANY
+            periods = re.findall(r"(\d+)([smhdw])(?!s)", u" ".join([clause, interval]))
+            seconds = sum(int(number) * SECONDS[unit] for number, unit in periods)
+            database_name = _unquoted(into_database) or database["name"]
+            yield Resampling(database_name, _unquoted(into_policy), measurement, seconds * BILLION)
 
 
-class _Reader(object):
-    """Reads one measurement in one bucket. kinds: of the values before the boundary, and of those from it on."""
+def _unquoted(name):
+    # type: (Optional[str]) -> str
+    """Return an identifier without its quotation marks and escapes; empty if the query omits it."""
+    if not name:
+        return u""
+    return re.sub(r'\\(.)|"', lambda match: match.group(1) or u"", name)
 
-    def __init__(self, client, digests, place, boundary, kinds):
-        # type: (Any, Any, Tuple[str, ...], int, Tuple[str, str]) -> None
-        self._client, self._digests, self._place, self._boundary, self._kinds = client, digests, place, boundary, kinds
-        self._latest = {}  # type: Dict[str, int]
+
+class _MeasurementReader(object):
+    """Reads one measurement in one bucket into digests."""
+
+    def __init__(self, client, digests, place, kinds):
+        # type: (Any, Digests, Tuple[str, ...], Kinds) -> None
+        self._client = client
+        self._digests = digests
+        self._place = place
+        self._kinds = kinds
+        self._latest_by_series = {}  # type: Dict[str, int]
 
     def read(self, columns, selection):
-        # type: (str, Any) -> None
-        self._latest = {}
+        # type: (str, Selection) -> None
+        """Read what a SELECT of these columns returns."""
+        self._latest_by_series = {}
         try:
-            list(within_limits(self._client, selection, functools.partial(self._read_part, columns)))
+            for _result in within_limits(self._client, selection, functools.partial(self._read_part, columns)):
+                pass  # iterating sends the queries
         except FleetError as error:
             # 0.10 refuses a measurement with a tag and a field of the same name; unread_values() reports it.
             if "can not use field in GROUP BY clause" not in str(error):
                 raise
 
     def _read_part(self, columns, part):
-        # type: (str, Any) -> None
+        # type: (str, Selection) -> None
         for table in self._client.tables(part.select(columns) + u" GROUP BY *", part.database):
+            tags = table.get("tags") or {}
             # A tag that only other series have is empty.
-            series = json.dumps(sorted((tag, value) for tag, value in (table.get("tags") or {}).items() if value))
-            for kind, rows in zip(self._kinds, self._new_rows(series, table["values"])):
-                for index, field in enumerate(table["columns"][1:] if rows else (), 1):
-                    self._digests.add(
-                        self._place,
-                        field,
-                        kind,
-                        [(row[0], series, row[index]) for row in rows if row[index] is not None],
-                    )
+            series = json.dumps(sorted((tag, value) for tag, value in tags.items() if value))
+            older, recent = self._new_rows(series, table["values"])
+            for kind, rows in ((self._kinds.older, older), (self._kinds.recent, recent)):
+                if not rows:
+                    continue
+                # The first column has the times.
+                for index, field in enumerate(table["columns"][1:], 1):
+                    points = [(row[0], series, row[index]) for row in rows if row[index] is not None]
+                    self._digests.add(self._place, field, kind, points)
 
     def _new_rows(self, series, rows):
-        # type: (str, List[List[Any]]) -> Tuple[List[Any], List[Any]]
-        """Split rows at the boundary, and drop repeats: a query is retried after a limit, and 0.12 and 0.13 may return a series twice."""
-        found = ([], [])  # type: Tuple[List[Any], List[Any]]
+        # type: (str, List[List[Any]]) -> Tuple[List[List[Any]], List[List[Any]]]
+        """Return the rows that were not read before, as the older and the recent ones."""
+        boundary = self._kinds.boundary
+        older = []
+        recent = []
         for row in rows:
-            if series not in self._latest or row[0] > self._latest[series]:
-                self._latest[series] = row[0]
-                found[row[0] >= self._boundary].append(row)
-        return found
+            time = row[0]
+            # A query is retried after a limit, and 0.12 and 0.13 may return a series twice.
+            if series in self._latest_by_series and time <= self._latest_by_series[series]:
+                continue
+            self._latest_by_series[series] = time
+            if time < boundary:
+                older.append(row)
+            else:
+                recent.append(row)
+        return older, recent
+
+
+def unread_values(digests, buckets):
+    # type: (Digests, List[Dict[str, Any]]) -> List[str]
+    """List the fields of which fewer values were read than counted."""
+    sentences = []
+    for bucket in buckets:
+        for measurement, by_field in sorted(bucket["counts"].items()):
+            place = bucket_key(bucket) + (measurement,)
+            for field, counted in sorted(by_field.items()):
+                sentences.extend(unread(describe(place, field), digests.count(place, field), counted))
+    return sentences
 
 
 def unreadable_measurements(client, buckets):
@@ -126,13 +189,17 @@ def unreadable_measurements(client, buckets):
     """List the measurements that versions before 0.13 name, but return nothing of after a restart."""
     if tuple(version_tuple(client.ping()["version"])) >= NAMES_KEPT_SINCE:
         return []
-    counted = {(bucket["database"], name) for bucket in buckets for name in bucket["counts"]}
-    return [
-        u'Database "{0}", measurement "{1}": this version cannot read a name with a space or a comma'.format(
-            database, row["name"]
-        )
-        for database in sorted({bucket["database"] for bucket in buckets})
-        for row in client.query(u"SHOW MEASUREMENTS", database)
-        if re.search(r"[ ,]|\\$", row["name"])
-        and not {(database, row["name"]), (database, row["name"].replace("\\ ", " "))} & counted
-    ]
+    counted_by_database = {}  # type: Dict[str, Set[str]]
+    for bucket in buckets:
+        counted_by_database.setdefault(bucket["database"], set()).update(bucket["counts"])
+
+    template = u'Database "{0}", measurement "{1}": this version cannot read a name with a space or a comma'
+    sentences = []
+    for database, counted in sorted(counted_by_database.items()):
+        for row in client.query(u"SHOW MEASUREMENTS", database):
+            name = row["name"]
+            if not MISREAD_NAME.search(name):
+                continue
+            if name not in counted and name.replace("\\ ", " ") not in counted:
+                sentences.append(template.format(database, name))
+    return sentences

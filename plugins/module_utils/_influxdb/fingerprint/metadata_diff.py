@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Compares two results of read_metadata(). Anything removed or changed is a difference; anything added is not."""
+"""Compares two results of read_metadata().
+
+Databases, retention policies, continuous queries, subscriptions and users are matched by name. One that is gone, or has
+another property, is a difference. A new one is only an addition, and so is a privilege that a user has gained.
+
+A property that either version does not report is not compared. Neither are passwords, which the API does not expose.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -25,56 +31,69 @@ PRIVILEGES = {"NO PRIVILEGES": (), "ALL PRIVILEGES": ("READ", "WRITE")}
 
 def metadata_differences(before, after):
     # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
-    """Return a sentence for each database, policy, continuous query, subscription, user or privilege that is gone or changed."""
-    was, now = _flat(before), _flat(after)
-    found = []
-    for label in sorted(was):
-        if label not in now:
-            found.append(u"{0} is gone".format(label))
+    """Return a sentence for each object that is gone, and for each property that has changed."""
+    old_objects = _objects(before)
+    new_objects = _objects(after)
+    sentences = []
+    for label in sorted(old_objects):
+        if label in new_objects:
+            sentences.extend(_changes(label, old_objects[label], new_objects[label]))
         else:
-            found.extend(_changes(label, was[label], now[label]))
-    return [to_native(sentence) for sentence in found]
+            sentences.append(u"{0} is gone".format(label))
+    return [to_native(sentence) for sentence in sentences]
 
 
 def metadata_additions(before, after):
     # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
     """Return the names of new objects, and the privileges that existing users have gained."""
-    found = sorted(set(_flat(after)) - set(_flat(before)))
-    users = {user["name"]: user for user in before["users"]}
+    labels = sorted(set(_objects(after)) - set(_objects(before)))
+    old_users = {user["name"]: user for user in before["users"]}
     for user in after["users"]:
-        was = users.get(user["name"], user)
-        if user["admin"] and not was["admin"]:
-            found.append(u'Admin privilege of user "{0}"'.format(user["name"]))
-        for database, privilege in sorted(_privileges(user["grants"]) - _privileges(was["grants"])):
-            found.append(u'{0} privilege of user "{1}" on database "{2}"'.format(privilege, user["name"], database))
-    return [to_native(label) for label in found]
+        name = user["name"]
+        if name not in old_users:
+            continue
+        if user["admin"] and not old_users[name]["admin"]:
+            labels.append(u'Admin privilege of user "{0}"'.format(name))
+        gained = _privileges(user["grants"]) - _privileges(old_users[name]["grants"])
+        for database, privilege in sorted(gained):
+            labels.append(u'{0} privilege of user "{1}" on database "{2}"'.format(privilege, name, database))
+    return [to_native(label) for label in labels]
 
 
 def _privileges(grants):
     # type: (Dict[str, str]) -> Set[Tuple[str, str]]
-    return {(database, one) for database, grant in grants.items() for one in PRIVILEGES.get(grant, (grant,))}
+    """Return a user's grants as pairs of a database and READ or WRITE."""
+    pairs = set()
+    for database, grant in grants.items():
+        for privilege in PRIVILEGES.get(grant, (grant,)):
+            pairs.add((database, privilege))
+    return pairs
 
 
-def _changes(label, was, now):
+def _changes(label, old, new):
     # type: (str, Dict[str, Any], Dict[str, Any]) -> List[str]
-    return [
-        u"{0}: {1} was {2}, is {3}".format(label, key, _shown(was[key]), _shown(now[key]))
-        for key in sorted(was)
-        if not _preserved(key, was[key], now.get(key))
-    ]
+    """Return a sentence for each property of one object that is not preserved."""
+    sentences = []
+    for key in sorted(old):
+        if not _is_preserved(key, old[key], new.get(key)):
+            sentences.append(u"{0}: {1} was {2}, is {3}".format(label, key, _shown(old[key]), _shown(new[key])))
+    return sentences
 
 
-def _preserved(key, was, now):
+def _is_preserved(key, old, new):
     # type: (str, Any, Any) -> bool
-    """A property that one of the two versions does not report (None) cannot differ."""
-    if was is None or now is None:
+    # None: that version does not report the property.
+    if old is None or new is None:
         return True
     if key == "grants":
-        return _privileges(was) <= _privileges(now)
+        return _privileges(old) <= _privileges(new)
     if key == "admin":
-        return bool(now or not was)
+        is_demoted = old and not new
+        return not is_demoted
+    if old == new:
+        return True
     # Go before 1.7 prints a zero duration as "0".
-    return bool(was == now or (key == "duration" and {was, now} == {"0", "0s"}))
+    return key == "duration" and {old, new} == {"0", "0s"}
 
 
 def _shown(value):
@@ -82,30 +101,33 @@ def _shown(value):
     return json.dumps(value, ensure_ascii=False, sort_keys=True)
 
 
-def _flat(metadata):
+def _objects(metadata):
     # type: (Dict[str, Any]) -> Dict[str, Dict[str, Any]]
-    """Return the properties of each object by its display name."""
+    """Return the properties of each object by its label in messages."""
     objects = {}  # type: Dict[str, Dict[str, Any]]
     for database in metadata["databases"]:
-        name = database["name"]
-        objects[u'Database "{0}"'.format(name)] = {}
-        for kind, items in (
+        objects[u'Database "{0}"'.format(database["name"])] = {}
+        for kind, entries in (
             (u"Retention policy", database["retention_policies"]),
             (u"Continuous query", database["continuous_queries"]),
             (u"Subscription", database["subscriptions"]),
         ):
-            for item in items:
-                path = u" of policy ".join(u'"{0}"'.format(item[key]) for key in ("name", "policy") if key in item)
-                objects[u'{0} {1} of database "{2}"'.format(kind, path, name)] = _properties(item)
+            for entry in entries:
+                name = u'"{0}"'.format(entry["name"])
+                if "policy" in entry:
+                    name += u' of policy "{0}"'.format(entry["policy"])
+                label = u'{0} {1} of database "{2}"'.format(kind, name, database["name"])
+                objects[label] = _properties(entry)
     for user in metadata["users"]:
         objects[u'User "{0}"'.format(user["name"])] = _properties(user)
     return objects
 
 
-def _properties(item):
+def _properties(entry):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    found = {key: item[key] for key in item if key not in ("name", "policy")}
-    if "destinations" in found:
+    """Return an entry of the metadata without the keys that identify it."""
+    properties = {key: value for key, value in entry.items() if key not in ("name", "policy")}
+    if "destinations" in properties:
         # The fingerprints of earlier releases have the whole URLs.
-        found["destinations"] = masked_destinations(found["destinations"])
-    return found
+        properties["destinations"] = masked_destinations(properties["destinations"])
+    return properties
