@@ -17,7 +17,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.account impo
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.conversion import read_back, snapshots
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats import bolt, integrity
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.formats.meta_file import encode
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control, doubts
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import control, shards_to_count
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.v2 import api2, settings, store
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import job
 from dbfleet_lab.clients import influxdb2_api as api
@@ -348,7 +348,7 @@ def test_a_conversion_and_its_rollback_serve_every_value_despite_changed_duratio
 @pytest.mark.skipif(not os.environ.get(VARIABLE), reason="the simulator has no storage metrics")
 @pytest.mark.parametrize("converts", [False, True])
 def test_a_trial_of_2x_counts_only_the_shard_whose_wal_lacks_a_write(server, server2, tmp_path, monkeypatch, converts):
-    monkeypatch.setattr(doubts, "ALWAYS_COUNTED", 0)
+    monkeypatch.setattr(shards_to_count, "ALWAYS_COUNTED", 0)
     (tmp_path / "config.toml").write_text("reporting-disabled = true\n")
     live, database = (server, "db") if converts else (server2, fixture.BUCKET)
     params = {name: spec.get("default") for name, spec in control.ARGUMENTS.items()}

@@ -18,8 +18,8 @@ from contextlib import contextmanager, suppress
 import pytest
 from trial import Trial, close_segment
 
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import census, doubts
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import served as comparison
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import shards_to_count, value_counts
 from dbfleet_lab.clients.production_clients import Clients
 from dbfleet_lab.shell import LabError
 
@@ -37,8 +37,8 @@ def rounds():
 def served(server, tmp_path, monkeypatch, rounds):
     """A function that runs the trial of an upgrade and returns its comparison. No shard is counted merely because it is small or recent."""
     monkeypatch.setattr(comparison, "ROUNDS", rounds)
-    monkeypatch.setattr(doubts, "ALWAYS_COUNTED", 0)
-    monkeypatch.setattr(doubts, "BUDGET_SECONDS", 0)
+    monkeypatch.setattr(shards_to_count, "ALWAYS_COUNTED", 0)
+    monkeypatch.setattr(shards_to_count, "BUDGET_SECONDS", 0)
     trial, numbers = Trial(server, tmp_path / "state"), itertools.count()
 
     def run(**options):
@@ -85,7 +85,7 @@ def forget(server, lines):
 
 
 def test_points_in_memory_only_are_lost_although_clients_append_to_their_series(server, served, monkeypatch):
-    monkeypatch.setattr(census, "MAX_VALUES", 0)  # the strings only fill the segment
+    monkeypatch.setattr(value_counts, "MAX_VALUES", 0)  # the strings only fill the segment
     now = time.time_ns()
     server.write("db", [f"m,host=a v=1 {now - 2 * 10**10 - moment}" for moment in range(3)])
     closed = close_segment(server, now)
@@ -137,7 +137,7 @@ def test_a_measurement_that_no_query_can_name_hides_no_loss(server, served):
 
 @extra
 def test_strings_that_are_only_counted_are_not_checked(server, served, monkeypatch):
-    monkeypatch.setattr(census, "MAX_VALUES", 1)
+    monkeypatch.setattr(value_counts, "MAX_VALUES", 1)
     server.write("db", ['m v="a" 1', 'm v="b" 2'])
     assert "overwrites of strings and booleans in the shards db/autogen/1" in served(full_census=True)["gaps"]
 
@@ -155,7 +155,7 @@ def test_a_later_change_of_the_directory_does_not_hide_a_lost_tombstone(server, 
     else:
         tombstone.with_suffix(".tmp").touch()
     assert "that no deleted value returns in the shards db/autogen/1" in served()["gaps"]
-    monkeypatch.setattr(doubts, "BUDGET_SECONDS", 1)
+    monkeypatch.setattr(shards_to_count, "BUDGET_SECONDS", 1)
     record = served()
     assert "40 values appear in addition to 60" in record["surplus"][0]
     assert "deleted value" not in record["gaps"]
@@ -194,8 +194,8 @@ def test_large_queries_are_split_without_naming_series(server, served, limit, mo
     if limit == "server":
         server.config["coordinator"] = {"max-select-series": 50, "max-concurrent-queries": 1}
     else:
-        monkeypatch.setattr(census, "KEYS_PER_QUERY", 100)
-        monkeypatch.setattr(census, "SMALL_INDEX", 0)
+        monkeypatch.setattr(value_counts, "KEYS_PER_QUERY", 100)
+        monkeypatch.setattr(value_counts, "SMALL_INDEX", 0)
     server.config["data"]["query-log-enabled"] = True
     server.restart()
     tags = [f",id={'x' * 64}{number}" for number in range(300)] + [f",ü=/{chr(code)}]" for code in range(192, 292)]
@@ -273,7 +273,7 @@ def test_a_delete_that_the_wal_lacks_is_a_surplus(server, served):
 def test_a_lost_tombstone_is_a_surplus_until_the_delete_is_repeated(server, served):
     server.write("db", [f"m,n={name} {name}=1 {moment}" for name in "ab" for moment in range(100)])
     server.flush()
-    time.sleep(4 * doubts.SAME_EVENT)
+    time.sleep(4 * shards_to_count.SAME_EVENT)
     delete = "DELETE FROM m WHERE n = 'b' AND time >= 30 AND time < 70"
     server.query(delete, "db")
     next(server.data_dir.rglob("*.tombstone")).unlink()

@@ -262,7 +262,7 @@ def try_restart(server, change, monkeypatch, tmp_path):
         finally:
             trial.call(state="absent")
 
-    monkeypatch.setattr(served.doubts, "plan_counts", lambda *_: served.CountPlan())
+    monkeypatch.setattr(served.shards_to_count, "plan_counts", lambda *_: served.CountPlan())
     return run
 
 

@@ -29,10 +29,10 @@ from ..._text import plural
 from ..api.metadata import INTERNAL
 from ..api.query import QueryFailed
 from ..formats.shard import find, storage_files
-from . import doubts
-from .census import Census, Metadata, listed_shards, overlaps_any
+from . import shards_to_count
 from .count import Tally, place_of
 from .count_plan import CountPlan
+from .value_counts import Metadata, ValueCounter, listed_shards, overlaps_any
 
 try:
     from typing import (  # noqa: F401 (read by type comments)
@@ -122,8 +122,8 @@ class Served(object):
         self._directory = directory
         self._stored = _stored_shards(dirs)
         self._shards = self._comparable_shards()
-        self._census = Census(api, dirs, self._level, self._shards)
-        self._plan = doubts.plan_counts(api, dirs, sorted(self._shards), params)  # of the next round
+        self._counter = ValueCounter(api, dirs, self._level, self._shards)
+        self._plan = shards_to_count.plan_counts(api, dirs, sorted(self._shards), params)  # of the next round
         self.uncounted = {shard for shard in self._shards if not self._plan.is_counted_whole(shard)}
         self._over_budget = self._plan.over_budget
         self._live_readings = Spool(directory)
@@ -161,13 +161,13 @@ class Served(object):
 
     def _read_live(self, report):
         # type: (Callable[[int, int], None]) -> Iterator[LiveReading]
-        for query, result in self._census.take(self._plan, report):
+        for query, result in self._counter.take(self._plan, report):
             if query.shard not in self.uncounted:
                 self._values += sum(tally.values for tally in result.values())
             yield LiveReading(query, result, None)
 
         for query, names in self._further_queries():
-            repeated = self._census.read(query)
+            repeated = self._counter.read(query)
             if repeated is not None:
                 yield LiveReading(query, repeated, names)
 
@@ -193,7 +193,7 @@ class Served(object):
     def compare(self, trial):
         # type: (Any) -> None
         """End a round: read the trial server, and keep the mismatches that further readings of the live server do not explain."""
-        unlisted = (LiveReading(query, {}, None) for query in self._census.unlisted(self._plan, trial))
+        unlisted = (LiveReading(query, {}, None) for query in self._counter.unlisted(self._plan, trial))
         readings = itertools.chain(self._live_readings, unlisted)
         self._keep(Mismatches(reading.query, self._compared(trial, reading)) for reading in readings)
 
@@ -218,13 +218,13 @@ class Served(object):
         if query.shard and not trial.names(
             *place_of(query.selection)
         ):  # before 2.4, a bucket has no mapping of its own
-            self._census.skip(query.shard, QueryFailed("no DBRP mapping reaches it"))
+            self._counter.skip(query.shard, QueryFailed("no DBRP mapping reaches it"))
             return {}
         try:
             result = query.read(trial)
         except QueryFailed as failure:
             if failure.is_limit:
-                self._census.skip(query.shard, failure)
+                self._counter.skip(query.shard, failure)
                 return {}
             result = {}  # a query that only the trial server rejects returns nothing to clients either
 
@@ -245,7 +245,7 @@ class Served(object):
         # type: () -> Iterator[Mismatches]
         """Yield the mismatches that remain after another reading of the live server."""
         for query, by_name in self._mismatches:
-            result = self._census.read(query)
+            result = self._counter.read(query)
             if result is None:
                 continue
             remaining = {}
@@ -286,7 +286,7 @@ class Served(object):
             "after": {"shards": len(self._shards), unit: self._values - missing},
             "differences": losses + surplus,
             "surplus": surplus,
-            "skipped": sorted(self._census.skipped.values()),
+            "skipped": sorted(self._counter.skipped.values()),
             "notes": [],
             "sentence": self._sentence(differences),
             "lost_shards": sorted({difference.shard for difference in lost if difference.shard}),
@@ -308,11 +308,11 @@ class Served(object):
                 "they are too large to count by default; influxdb_trial_full_census counts them",
             ),
             (
-                self._census.without_checksums,
+                self._counter.without_checksums,
                 "that a restart keeps the overwrites of strings and booleans in the shards {0}",
                 "these values could only be counted",
             ),
-            (self._census.unnameable, "some fields of {0} in the trial", "InfluxQL cannot select them by name"),
+            (self._counter.unnameable, "some fields of {0} in the trial", "InfluxQL cannot select them by name"),
             (
                 self._unreached_shards(),
                 "the shards {0} in the trial",

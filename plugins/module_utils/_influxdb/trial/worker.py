@@ -30,12 +30,12 @@ from ..verify.check import Check
 from ..verify.verify import Verification
 from . import clone, logins, queries, service_limits
 from .continuous import ContinuousQueries
-from .doubts import Caches
 from .limit_watch import attainable
 from .outcome import Outcome
 from .screening import Screening
 from .served import Served
 from .server import Server, Server2
+from .shards_to_count import Caches
 from .subscriptions import Subscriptions
 
 try:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from ansible.module_utils.common.text.formatters import bytes_to_human
 
 from ....module_utils._influxdb.clients.routes import INPUTS
-from ....module_utils._influxdb.trial import doubts
+from ....module_utils._influxdb.trial import shards_to_count
 from ..._node.checks import finding
 from ..._records import Facts, Finding
 
@@ -71,13 +71,13 @@ def upgrade(check: Facts, downtime: float = 0) -> list[Finding]:
     verification = VERIFICATION_SECONDS + _read_seconds(size, progress)
     verification += _query_seconds(size, size.get("sampled_after_trial", 0), is_conversion)
     trial = TRIAL_SECONDS + start + SHARD_SECONDS * progress["shards_total"]
-    census = size["index_bytes"] / doubts.INDEX_RATE + progress["bytes_total"] / doubts.BYTE_RATE
+    census = size["index_bytes"] / shards_to_count.INDEX_RATE + progress["bytes_total"] / shards_to_count.BYTE_RATE
     if check.get("full_census") or not size.get("is_reported", True):
         trial += census
         possible_counts = 0.0
     else:
         # Only the trial finds out which shards have changed since the server's start.
-        possible_counts = min(census, doubts.BUDGET_SECONDS)
+        possible_counts = min(census, shards_to_count.BUDGET_SECONDS)
         trial += _query_seconds(size, size.get("sampled_series", 0), is_conversion)
     message = (
         f"For {gigabytes(progress['bytes_total'])} of data, expect roughly {rough(start)} of downtime and {rough(verification)} of"

@@ -14,7 +14,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.api.timestamps import BILLION, format_time
-from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import doubts
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.trial import shards_to_count
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils import evidence
 
 SHARD = "db/autogen/1"
@@ -35,11 +35,11 @@ class Api(object):
 
 @pytest.fixture
 def plan(tmpdir, monkeypatch):
-    monkeypatch.setattr(doubts, "ALWAYS_COUNTED", 0)
-    monkeypatch.setattr(doubts.job, "ROUNDS", 1)
+    monkeypatch.setattr(shards_to_count, "ALWAYS_COUNTED", 0)
+    monkeypatch.setattr(shards_to_count.job, "ROUNDS", 1)
     tmpdir.join("data", SHARD, "1.tsm").write("data", ensure=True)
     dirs = {"data": str(tmpdir.join("data")), "wal": str(tmpdir.join("wal"))}
-    return lambda answers: doubts.plan_counts(
+    return lambda answers: shards_to_count.plan_counts(
         Api(answers), dirs, [SHARD], {"full_census": False, "process": None, "unserved": {}}
     )
 
@@ -63,13 +63,13 @@ def test_an_old_modification_time_does_not_hide_a_change(plan, tmpdir):
 
 
 def test_a_changed_shard_beyond_the_budget_is_named(plan, monkeypatch):
-    monkeypatch.setattr(doubts, "BUDGET_SECONDS", 0)
+    monkeypatch.setattr(shards_to_count, "BUDGET_SECONDS", 0)
     assert plan(dict(ANSWERS, started=["2001-01-01T00:00:00Z"])).over_budget == {SHARD}
 
 
 def differing(tmpdir, sizes):
     live = Api({"cache": sizes.get("before", {})})
-    caches = doubts.Caches(live, str(tmpdir), [SHARD])
+    caches = shards_to_count.Caches(live, str(tmpdir), [SHARD])
     with caches.measured():
         live.answers = {"cache": sizes.get("after", {})}
     caches.read_trial(Api({"cache": sizes.get("trial", {})}))
@@ -78,5 +78,5 @@ def differing(tmpdir, sizes):
 
 @pytest.mark.parametrize("variant", evidence.spoiled(CACHES), ids=str)
 def test_a_cache_of_unknown_size_differs(tmpdir, monkeypatch, variant):
-    monkeypatch.setattr(doubts, "WRITE_SECONDS", 0)
+    monkeypatch.setattr(shards_to_count, "WRITE_SECONDS", 0)
     assert (differing(tmpdir, CACHES), differing(tmpdir, variant.sources)) == ([], [SHARD])

@@ -26,7 +26,7 @@ from ..formats.errors import Damaged
 from ..formats.shard import Shard, wal_bytes
 from ..verify import catalog
 from .count import COUNT, FIRST, VALUES, Count, Sample, Tally, place_of, sample_of
-from .doubts import index_bytes
+from .shards_to_count import index_bytes
 
 try:
     from typing import (  # noqa: F401 (read by type comments)
@@ -94,7 +94,7 @@ def overlaps_any(selection, others):
     return any(selection.start < other.end and other.start < selection.end for other in same_policy)
 
 
-class Census(object):
+class ValueCounter(object):
     """shards: a result of listed_shards. skipped: what could not be counted, by shard or policy.
 
     without_checksums: the shards whose strings and booleans were only counted. unnameable: the policies with fields that no query can name.
