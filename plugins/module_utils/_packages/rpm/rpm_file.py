@@ -385,21 +385,21 @@ Entry = collections.namedtuple("Entry", ["path", "mode", "inode", "links", "cont
 
 
 class _Content(object):
-    """The next size bytes of a stream, as a stream."""
+    """The next size bytes of a stream, as a stream. left is the number of unread bytes."""
 
     def __init__(self, stream, size):
         # type: (Any, int) -> None
         self._stream = stream
-        self.unread = size
+        self.left = size
 
     def read(self, size=-1):
         # type: (int) -> bytes
-        if size < 0 or size > self.unread:
-            size = self.unread
+        if size < 0 or size > self.left:
+            size = self.left
         data = _read(self._stream, size)
-        if not data and self.unread:
+        if not data and self.left:
             raise ValueError("its archive ends within a file")
-        self.unread -= len(data)
+        self.left -= len(data)
         return data
 
 
@@ -416,7 +416,7 @@ def entries(stream):
             return
         content = _Content(stream, header.size)
         yield Entry("/" + re.sub(r"^\.?/", "", name), header.mode, header.inode, header.links, content)
-        while content.unread:
+        while content.left:
             content.read(CHUNK)
         stream.read(_padding(header.size, CPIO_ALIGNMENT))
 
