@@ -19,6 +19,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.files import
     mirror_entry,
     remove_file,
     replace_file,
+    restore_owner,
     size_of,
     tree_listing,
 )
@@ -172,3 +173,15 @@ class TestCopyAndMirror(object):
 
     def test_size(self, folder):
         assert size_of(str(folder)) >= len("metadata") + len("snapshot")
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can change owners")
+@pytest.mark.parametrize(("below", "owner_of_content"), [(True, 54321), (False, 0)])
+def test_restore_owner(folder, below, owner_of_content):
+    os.chown(str(folder / "meta.db"), 54322, 54322)
+    wanted = {"path": str(folder), "uid": 54321, "gid": 54321, "mode": 0o750, "below": below}
+    assert restore_owner(wanted)
+    owners = [path.stat().st_uid for path in (folder, folder / "snapshots" / "1", folder / "meta.db")]
+    assert owners == [54321, owner_of_content, 54322]
+    assert not restore_owner(wanted)
+    assert not restore_owner(dict(wanted, path=str(folder / "missing")))

@@ -263,3 +263,13 @@ def test_the_holder_of_the_package_lock_is_named(tmp_path, package, path):
     finally:
         process.communicate()
     assert holder() == ""
+
+
+@pytest.mark.parametrize(
+    ("locks", "is_set"),
+    [("solvable_name: influx*\n", True), ("solvable_name: influxdb\nversion: > 2\n", False), ("", False)],
+)
+def test_a_zypper_lock_holds_unless_it_has_a_version(tmpdir, locks, is_set):
+    put(tmpdir, {"/usr/bin/zypper": "", "/etc/zypp/locks": locks})
+    hold = Hold(RPM, str(tmpdir))
+    assert (hold.tool, hold.is_set()) == ("zypper", is_set)
