@@ -4,7 +4,12 @@
 
 """Compares a running service with how systemd would start it now. Read-only.
 
-Changes to the unit, environment and limits take effect at the next start, which an upgrade triggers. Init scripts cannot be compared.
+Changes to the unit, environment and limits take effect at the next start, which an upgrade triggers. This finds another
+user or group, other arguments or variables, a lower limit of open files, a new sandbox, other directives that systemd
+has not loaded, and an edited configuration file. Of the variables' values, only true and false are reported.
+
+A launcher script may change what systemd gives it. Behind one, the arguments are not compared, and the variables and
+the limit only if a file of the unit has changed since the start. Init scripts cannot be compared at all.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -22,10 +27,13 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 VARIABLE = re.compile(r"\$(\$)|\$\{(\w+)\}")
+"""In a unit's command: $$, which stands for a dollar sign, or ${NAME}."""
+TWO_CLOCK_TICKS = 0.02
 CLOCK_SLACK = 2.0
 """Seconds. The boot time, and so a process's start time, has a resolution of one second."""
 EDITED = "{0} was changed since"
 """The difference for a configuration file. Only the product can tell whether a setting differs."""
+ACCOUNT_DIFFERS = "it runs as {0} {1}, and would start as {2}"
 COMPARED_WITH_PROCESS = ("User", "Group", "Environment", "EnvironmentFile", "UnsetEnvironment", "LimitNOFILE")
 SUPERVISION = (
     "Restart",
@@ -51,49 +59,64 @@ SPELLINGS = {
     "0": "no",
     "18446744073709551615": "infinity",
 }
+"""One spelling for the values that a directive and systemctl show may spell differently."""
+SIZE_FACTORS = {"K": 1024, "M": 1024**2, "G": 1024**3, "T": 1024**4}
+ROOT_USERS = ("", "root", "0")
+"""The values of User= with which a service starts as root."""
 
 
 def differences(shown, process, run, root=""):
     # type: (Dict[str, List[str]], Dict[str, Any], Callable[[List[str]], Any], str) -> List[str]
-    """Return how the next start would differ from the running process.
+    """Return how the next start would differ from the running process. shown: the unit's properties."""
+    proc = root + "/proc"
+    pid = process["pid"]
+    unit = unit_files.after_reload(shown, root)
+    needs_reload = unit is not shown
+    args = procfs.command_line(pid, proc)
+    starts_server_directly = _is_server(root + start_command(unit)[0], root + process["exe"])
+    next_variables = unit_environment.of_unit(unit, run, root)
 
-    A launcher script may change what systemd gives it, so a mismatch behind one counts only if a file was written since the start.
-    """
-    proc, unit = root + "/proc", unit_files.after_reload(shown, root)
-    args, program = procfs.command_line(process["pid"], proc), start_command(unit)[0]
-    is_direct = _is_server(root + program, root + process["exe"])
-    then, found = unit_environment.of_unit(unit, run, root), list(_user(unit, shown, process, is_direct))
-    if unit is not shown:
-        then = dict(dict.fromkeys(unit_environment.of_unit(shown, run, root), ""), **then)
-        found += _unloaded(unit, unit_files.properties(run(["systemctl", "show", unit_files.value(shown, "Id")]).out))
-    if is_direct and args:
-        found += _arguments(start_arguments(unit, then), args, process["exe"])
-    now = procfs.try_inspect(process["pid"], "environ", procfs.variables, proc) or {}
-    was_written = unit is not shown or _was_written(shown, process, root)
-    if was_written or is_direct:
-        found += _variables(then, now, is_direct and was_written)
-        found += _limit(
-            unit_files.value(unit, "LimitNOFILE"), procfs.read_text("{0}/{1}/limits".format(proc, process["pid"]))
-        )
-    if was_written:
-        found += _sandbox(shown, process, proc)
-    configs = re.findall(r"\0--?config[=\0](/[^\0]*)", "\0".join(args))
-    return found + [EDITED.format(path) for path in configs if is_newer(path, process["started"])]
+    messages = list(_account_differences(unit, shown, process, starts_server_directly))
+    if needs_reload:
+        # A variable that the reload removes is compared as empty.
+        for name in unit_environment.of_unit(shown, run, root):
+            next_variables.setdefault(name, "")
+        all_properties = unit_files.properties(run(["systemctl", "show", unit_files.value(shown, "Id")]).out)
+        messages += _unloaded_directives(unit, all_properties)
+    if starts_server_directly and args:
+        messages += _argument_differences(start_arguments(unit, next_variables), args, process["exe"])
+
+    running_variables = procfs.try_inspect(pid, "environ", procfs.variables, proc) or {}
+    has_unit_changed = needs_reload or _has_unit_file_changed(shown, process, root)
+    if has_unit_changed or starts_server_directly:
+        is_exact = has_unit_changed and starts_server_directly
+        messages += _variable_differences(next_variables, running_variables, is_exact)
+        limits = procfs.read_text("{0}/{1}/limits".format(proc, pid))
+        messages += _lower_open_file_limit(unit_files.value(unit, "LimitNOFILE"), limits)
+    if has_unit_changed:
+        messages += _new_sandbox(shown, pid, proc)
+
+    # The absolute paths that follow -config or --config, after "=" or as the next argument.
+    config_files = re.findall(r"\0--?config[=\0](/[^\0]*)", "\0".join(args))
+    messages += [EDITED.format(path) for path in config_files if is_newer(path, process["started"])]
+    return messages
 
 
 def is_newer(path, started):
     # type: (str, Optional[float]) -> bool
-    """Return whether a file was modified after a process started. A copy can have a modification time in the future."""
-    return (
-        started is not None
-        and os.path.isfile(path)
-        and min(os.path.getmtime(path), os.path.getctime(path)) > started + CLOCK_SLACK
-    )
+    """Return whether a file was modified after a process started. False if either is gone."""
+    if started is None or not os.path.isfile(path):
+        return False
+    # A copy can have a modification time in the future.
+    modified = min(os.path.getmtime(path), os.path.getctime(path))
+    return modified > started + CLOCK_SLACK
 
 
 def start_command(unit):
     # type: (Dict[str, List[str]]) -> List[str]
-    return (unit_files.commands(unit) or [[""]])[0]
+    """Return the program and the arguments of the first ExecStart, or [""] if there is none."""
+    commands = unit_files.commands(unit)
+    return commands[0] if commands else [""]
 
 
 def start_arguments(unit, variables):
@@ -104,19 +127,26 @@ def start_arguments(unit, variables):
 
 def expanded(words, variables):
     # type: (List[str], Dict[str, str]) -> List[str]
-    """Expand the variables in a unit's command. $NAME is expanded only as a whole word, and then split (systemd.service(5))."""
-    found = []  # type: List[str]
+    """Expand the variables in a unit's command, as in systemd.service(5). An unknown variable is empty."""
+
+    def replacement(match):
+        # type: (Any) -> str
+        dollar_sign, name = match.groups()
+        return dollar_sign or variables.get(name, "")
+
+    arguments = []  # type: List[str]
     for word in words:
         if re.match(r"\$\w+$", word):
-            found += unit_files.words(variables.get(word[1:], ""))
+            # $NAME is expanded only as a whole word, and its value is then split.
+            arguments += unit_files.words(variables.get(word[1:], ""))
         else:
-            found.append(VARIABLE.sub(lambda match: match.group(1) or variables.get(match.group(2), ""), word))
-    return found
+            arguments.append(VARIABLE.sub(replacement, word))
+    return arguments
 
 
 def _is_server(program, exe):
     # type: (str, str) -> bool
-    """A launcher can have the server's name."""
+    """Return whether a unit's program is the server's binary, and not a launcher."""
     if os.path.realpath(program) == os.path.realpath(exe):
         return True
     try:
@@ -124,86 +154,144 @@ def _is_server(program, exe):
             is_script = stream.read(2) == b"#!"
     except EnvironmentError:
         is_script = False
+    # The name alone is not enough, because a launcher script can have the server's name.
     return not is_script and os.path.basename(program) == os.path.basename(exe)
 
 
-def _was_written(shown, process, root):
+def _has_unit_file_changed(shown, process, root):
     # type: (Dict[str, List[str]], Dict[str, Any], str) -> bool
     """Return whether a file of the unit was written, moved or removed since the start."""
+    # procfs.process() has a more exact start time, but only for the real /proc.
     exact = None if root else procfs.process(process["pid"])
-    started = exact.started + 0.02 if exact else process["started"] or 0  # two clock ticks
-    paths = (
-        unit_files.fragment(shown, root) + unit_files.drop_ins(shown, root) + unit_files.environment_files(shown, root)
-    )
-    paths += [os.path.join(root + one, unit_files.value(shown, "Id") + ".d") for one in unit_files.DIRECTORIES]
+    if exact:
+        started = exact.started + TWO_CLOCK_TICKS
+    else:
+        started = process["started"] or 0
+    paths = unit_files.fragment(shown, root)
+    paths += unit_files.drop_ins(shown, root)
+    paths += unit_files.environment_files(shown, root)
+    # The removal of a drop-in shows in its directory.
+    for directory in unit_files.DIRECTORIES:
+        paths.append(os.path.join(root + directory, unit_files.value(shown, "Id") + ".d"))
     return any(os.path.getctime(path) > started for path in paths if os.path.exists(path))
 
 
-def _unloaded(unit, loaded):
+def _unloaded_directives(unit, loaded):
     # type: (Dict[str, List[str]], Dict[str, List[str]]) -> List[str]
-    """Name the other directives on disk that are not among the loaded properties."""
+    """Report the directives on disk that differ from the loaded properties, and that no other check covers."""
     keys = [key for key in sorted(unit) if key not in COMPARED_WITH_PROCESS and not key.startswith(SUPERVISION)]
-    names = [key for key in keys if _normalized(unit, key) != _normalized(loaded, key)]
-    return ["{0} in its unit may change with systemctl daemon-reload".format(", ".join(names))] if names else []
+    differing = [key for key in keys if _normalized(unit, key) != _normalized(loaded, key)]
+    if not differing:
+        return []
+    return ["{0} in its unit may change with systemctl daemon-reload".format(", ".join(differing))]
 
 
 def _normalized(unit, key):
     # type: (Dict[str, List[str]], str) -> Any
+    """Return a setting in a form in which a directive and its property can be compared."""
     if key.startswith("Exec"):
         return unit_files.commands(unit, key)
-    text = " ".join(unit.get(key, [])) if key.endswith(("Paths", "Groups")) else unit_files.value(unit, key)
-    text = re.sub(r"^(\d+)([KMGT])$", lambda size: str(int(size.group(1)) * 1024 ** " KMGT".index(size.group(2))), text)
-    return {
-        SPELLINGS.get(word, word).lstrip("0") for word in unit_files.words(text.lower().replace("/var/run/", "/run/"))
-    }
+    is_list = key.endswith(("Paths", "Groups"))
+    text = " ".join(unit.get(key, [])) if is_list else unit_files.value(unit, key)
+    text = re.sub(r"^(\d+)([KMGT])$", _size_in_bytes, text)
+    text = text.lower().replace("/var/run/", "/run/")
+    # Without leading zeros, the mode 027 equals 0027.
+    return {SPELLINGS.get(word, word).lstrip("0") for word in unit_files.words(text)}
 
 
-def _sandbox(shown, process, proc):
-    # type: (Dict[str, List[str]], Dict[str, Any], str) -> List[str]
-    names = [key for key in SANDBOX if unit_files.value(shown, key) not in ("", "no")]
-    own, host = (procfs.try_inspect(pid, "ns/mnt", os.readlink, proc) for pid in (process["pid"], 1))
-    return ["it runs without {0} of its unit".format(", ".join(names))] if names and own and own == host else []
+def _size_in_bytes(match):
+    # type: (Any) -> str
+    number, suffix = match.groups()
+    return str(int(number) * SIZE_FACTORS[suffix])
 
 
-def _user(unit, shown, process, is_direct):
+def _new_sandbox(shown, pid, proc):
+    # type: (Dict[str, List[str]], int, str) -> List[str]
+    """Report the unit's SANDBOX settings if the process still shares the mount namespace of init."""
+    settings = [key for key in SANDBOX if unit_files.value(shown, key) not in ("", "no")]
+    namespace = procfs.try_inspect(pid, "ns/mnt", os.readlink, proc)
+    host_namespace = procfs.try_inspect(1, "ns/mnt", os.readlink, proc)
+    if settings and namespace and namespace == host_namespace:
+        return ["it runs without {0} of its unit".format(", ".join(settings))]
+    return []
+
+
+def _account_differences(unit, shown, process, starts_server_directly):
     # type: (Dict[str, List[str]], Dict[str, List[str]], Dict[str, Any], bool) -> Iterator[str]
-    if not is_direct and all(unit_files.value(one, "User") in ("", "root", "0") for one in (unit, shown)):
+    """Report another user or group. unit is the unit after a reload, and shown the one that is loaded."""
+    next_user = unit_files.value(unit, "User")
+    is_root_unit = next_user in ROOT_USERS and unit_files.value(shown, "User") in ROOT_USERS
+    if is_root_unit and not starts_server_directly:
         return  # the launcher may drop its privileges
-    for key, name, named in (("User", "user", procfs.user_name), ("Group", "group", procfs.group_name)):
-        wanted = unit_files.value(unit, key) or ("root" if key == "User" and shown.get(key) else process[name])
-        if process[name] not in (wanted, named(int(wanted)) if wanted.isdigit() else wanted):
-            yield "it runs as {0} {1}, and would start as {2}".format(name, process[name], wanted)
+    if not next_user and shown.get("User"):  # the reload removes User=
+        next_user = "root"
+    if next_user and not _is_same_account(process["user"], next_user, procfs.user_name):
+        yield ACCOUNT_DIFFERS.format("user", process["user"], next_user)
+    next_group = unit_files.value(unit, "Group")
+    if next_group and not _is_same_account(process["group"], next_group, procfs.group_name):
+        yield ACCOUNT_DIFFERS.format("group", process["group"], next_group)
 
 
-def _arguments(wanted, args, exe):
+def _is_same_account(running, stated, name_of_id):
+    # type: (str, str, Callable[[int], str]) -> bool
+    """Return whether a process's user or group is the one that a unit states, by name or by id."""
+    if running == stated:
+        return True
+    return stated.isdigit() and running == name_of_id(int(stated))
+
+
+def _argument_differences(next_arguments, command_line, exe):
     # type: (List[str], List[str], str) -> List[str]
-    names, name = [os.path.basename(word) for word in args], os.path.basename(exe)
-    running = args[names.index(name) + 1 if name in names else 1 :]
-    if " ".join(wanted).split() == " ".join(running).split():
+    """Report other arguments than those that follow the server's name in its command line."""
+    base_names = [os.path.basename(word) for word in command_line]
+    server_name = os.path.basename(exe)
+    # The name of a script is the second word, after that of its interpreter.
+    server_position = base_names.index(server_name) if server_name in base_names else 0
+    running_arguments = command_line[server_position + 1 :]
+    # systemctl does not show quotes, so only the words are compared.
+    if " ".join(next_arguments).split() == " ".join(running_arguments).split():
         return []
-    reported = [" ".join(procfs.mask_args(words)) or "no arguments" for words in (running, wanted)]
-    return ["it runs with {0}, and would start with {1}".format(*reported)]
+    return ["it runs with {0}, and would start with {1}".format(_masked(running_arguments), _masked(next_arguments))]
 
 
-def _variables(then, now, is_exact):
+def _masked(arguments):
+    # type: (List[str]) -> str
+    return " ".join(procfs.mask_args(arguments)) or "no arguments"
+
+
+def _variable_differences(next_variables, running_variables, is_exact):
     # type: (Dict[str, str], Dict[str, str], bool) -> List[str]
-    """Compare the environment if it is readable. Values may be secret, so only those of switches are reported.
+    """Report the variables that would get another value.
 
-    Unless is_exact, a value may have been extended: by a launcher, or by the words that an old systemctl shows without quotes.
+    Unless is_exact, the running value need only contain the next one. It may have been extended by a launcher, or by
+    the words that an old systemctl shows without quotes.
     """
-    pattern = r"\A{0}\Z" if is_exact else r"(?:\A|[\s:,;]){0}(?:\Z|[\s:,;])"
-    changed = [
-        name for name in sorted(then) if now and not re.search(pattern.format(re.escape(then[name])), now.get(name, ""))
-    ]
-    switches = [name for name in changed if then[name].lower() in ("true", "false")]
-    others = [name for name in changed if name not in switches]
-    found = ["{0} would become {1}".format(name, then[name]) for name in switches]
-    return found + (["{0} would change".format(", ".join(others))] if others else [])
-
-
-def _limit(stated, limits):
-    # type: (str, str) -> List[str]
-    match, wanted = re.search(r"^Max open files\s+(\d+)", limits, re.MULTILINE), stated.rpartition(":")[2]
-    if not match or not wanted.isdigit() or int(wanted) >= int(match.group(1)):
+    if not running_variables:  # the environment cannot be read
         return []
-    return ["its open file limit is {0}, and would be {1}".format(match.group(1), wanted)]
+    pattern = r"\A{0}\Z" if is_exact else r"(?:\A|[\s:,;]){0}(?:\Z|[\s:,;])"
+    messages = []
+    without_value = []
+    for name, value in sorted(next_variables.items()):
+        if re.search(pattern.format(re.escape(value)), running_variables.get(name, "")):
+            continue
+        # Values may be secret, so only those of switches are reported.
+        if value.lower() in ("true", "false"):
+            messages.append("{0} would become {1}".format(name, value))
+        else:
+            without_value.append(name)
+    if without_value:
+        messages.append("{0} would change".format(", ".join(without_value)))
+    return messages
+
+
+def _lower_open_file_limit(stated, limits):
+    # type: (str, str) -> List[str]
+    """Report a LimitNOFILE, which may be SOFT:HARD, below the soft limit in the text of /proc/PID/limits."""
+    match = re.search(r"^Max open files\s+(\d+)", limits, re.MULTILINE)
+    next_limit = stated.rpartition(":")[2]
+    if not match or not next_limit.isdigit():
+        return []
+    running_limit = match.group(1)
+    if int(next_limit) >= int(running_limit):
+        return []
+    return ["its open file limit is {0}, and would be {1}".format(running_limit, next_limit)]

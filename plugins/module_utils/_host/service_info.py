@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Inspects a service under systemd, sysv, upstart or runit. Read-only; `root` prefixes absolute paths in tests."""
+"""Inspects a service under systemd, sysv, upstart or runit. Read-only; `root` prefixes absolute paths in tests.
+
+Every kind of service is described with the keys of NO_SERVICE, name and unit. `processes` is a result of procfs.find():
+the product's processes, oldest first. A script's service counts as active only if one of them belongs to it. Only for
+a real systemd unit does the key restart say what would prevent a start, and how that start would differ.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -69,73 +74,96 @@ def service(name, init, processes, run, root=""):
 
 def systemd_service(name, shown, processes, by_script, run, root=""):
     # type: (str, Dict[str, List[str]], List[Dict[str, Any]], Dict[str, Any], Callable[[List[str]], Any], str) -> Dict[str, Any]
-    """Describe a service from its unit's properties. A unit generated from an init script is treated as that script."""
-    first = {key: values[0] for key, values in shown.items()}
-    generated = by_script["exists"] and "SourcePath" in first
-    if first.get("LoadState", "not-found") == "not-found":
+    """Describe a service from its unit's properties. by_script is the result of script_service().
+
+    A unit that systemd has generated from an init script is treated as that script.
+    """
+    unit = {key: values[0] for key, values in shown.items()}
+    if unit.get("LoadState", "not-found") == "not-found":
         return dict(NO_SERVICE, name=name, unit=name + ".service", manager="systemd")
-    main = int(first.get("MainPID", 0)) or _unit_process(first["Id"], processes, root)
-    user = first.get("User") or by_script["user"] or _process_value(processes, main, "user")
-    files = [first.get("FragmentPath", "")] + first.get("DropInPaths", "").split()
-    environment_files = [path[len(root) :] for path in unit_files.environment_files(shown, root)]
-    served = [process for process in processes if process["pid"] == main and not generated]
-    denied = [text for one in served for text in unit_start.denied(shown, one, root)]
-    return {
+    main_pid = int(unit.get("MainPID", 0))
+    if not main_pid:  # a generated unit has no main process
+        main_pid = _oldest_in_unit(unit["Id"], processes, root) or 0
+
+    user = unit.get("User") or by_script["user"]
+    if not user:
+        user = _process_value(processes, main_pid, "user")
+    group = unit.get("Group") or by_script["group"]
+    if not group:
+        group = _process_value(processes, main_pid, "group") or primary_group(user)
+
+    files = [unit.get("FragmentPath", "")] + unit.get("DropInPaths", "").split()
+    description = {
         "name": name,
-        "unit": first["Id"],
+        "unit": unit["Id"],
         "manager": "systemd",
         "exists": True,
-        "active": first.get("ActiveState") in ("active", "reloading") and (not generated or bool(main)),
-        "enabled": first.get("UnitFileState", "").startswith("enabled") or (generated and by_script["enabled"]),
-        "pid": main or None,
+        "active": unit.get("ActiveState") in ("active", "reloading"),
+        "enabled": unit.get("UnitFileState", "").startswith("enabled"),
+        "pid": main_pid or None,
         "user": user,
-        "group": first.get("Group")
-        or by_script["group"]
-        or _process_value(processes, main, "group")
-        or primary_group(user),
-        "exec": _command(shown.get("ExecStart", [])) if not generated else None,
-        "environment_files": by_script["environment_files"] if generated else environment_files,
+        "group": group,
+        "exec": None,
+        "environment_files": by_script["environment_files"],
         "unit_files": [path for path in files if path and "/systemd/generator" not in path],
         "scripts": by_script["scripts"],
-        "restart": {
-            "prevented": [] if generated else unit_start.blockers(shown, run, root) or denied,
-            "differs": [text for one in served for text in restart.differences(shown, one, run, root)],
-        },
+        "restart": {"prevented": [], "differs": []},
+    }
+    is_generated = by_script["exists"] and "SourcePath" in unit
+    if is_generated:
+        description["active"] = description["active"] and bool(main_pid)
+        description["enabled"] = description["enabled"] or by_script["enabled"]
+    else:
+        description["exec"] = _masked_command(shown.get("ExecStart", []))
+        description["environment_files"] = [path[len(root) :] for path in unit_files.environment_files(shown, root)]
+        description["restart"] = _next_start(shown, _process(processes, main_pid), run, root)
+    return description
+
+
+def _next_start(shown, server, run, root):
+    # type: (Dict[str, List[str]], Optional[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, List[str]]
+    """Return what would prevent a unit's next start, and how it would differ from the running server, if any."""
+    if server is None:
+        return {"prevented": unit_start.blockers(shown, run, root), "differs": []}
+    denied = unit_start.denied(shown, server, root)
+    return {
+        "prevented": unit_start.blockers(shown, run, root) or denied,
+        "differs": restart.differences(shown, server, run, root),
     }
 
 
 def service_files(found):
     # type: (Dict[str, Any]) -> List[str]
-    """Return the files that define a service, given the result of service()."""
-    return [path for part in ("unit_files", "scripts", "environment_files") for path in found[part]]
+    """Return the files that define a service. found is the result of service()."""
+    paths = []  # type: List[str]
+    for key in ("unit_files", "scripts", "environment_files"):
+        paths += found[key]
+    return paths
 
 
 def script_service(name, processes, run, root=""):
     # type: (str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
-    """Return a service that an init script or an upstart job starts.
-
-    A process must exist too, because a script's status is unreliable: 0.8's exits with 0 for a stopped server.
-    """
+    """Describe a service that an init script or an upstart job starts."""
     candidates = ["/etc/init.d/" + name, "/etc/init/" + name + ".conf"]
     scripts = [path for path in candidates if os.path.exists(root + path)]
     if not scripts:
         return dict(NO_SERVICE, name=name, unit=None, manager="sysv")
-    text = procfs.read_text(root + scripts[0])
-    main = _script_process(name, text, processes, run, root)
+    script_text = procfs.read_text(root + scripts[0])
+    main_pid = _script_process(name, script_text, processes, run, root)
+    defaults_files = ["/etc/default/" + name, "/etc/sysconfig/" + name]
     return {
         "name": name,
         "unit": None,
         "manager": "sysv",
         "exists": True,
-        "active": bool(main),
-        "enabled": _enabled_script(name, root),
-        "pid": main,
-        "user": _process_value(processes, main, "user") or _assigned("user", text),
-        "group": _process_value(processes, main, "group") or _assigned("group", text),
+        # A script's status alone is unreliable: that of InfluxDB 0.8 exits with 0 for a stopped server.
+        "active": bool(main_pid),
+        "enabled": _is_script_enabled(name, root),
+        "pid": main_pid,
+        "user": _process_value(processes, main_pid, "user") or _assigned_name("user", script_text),
+        "group": _process_value(processes, main_pid, "group") or _assigned_name("group", script_text),
         "exec": None,
-        "environment_files": [
-            path for path in ("/etc/default/" + name, "/etc/sysconfig/" + name) if os.path.isfile(root + path)
-        ],
+        "environment_files": [path for path in defaults_files if os.path.isfile(root + path)],
         "unit_files": [],
         "scripts": scripts,
         "restart": NO_SERVICE["restart"],
@@ -144,92 +172,121 @@ def script_service(name, processes, run, root=""):
 
 def runit_service(name, processes, run, root=""):
     # type: (str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Dict[str, Any]
-    """Return a service that runit supervises, as Cloudant Local's. sv status: "run: /etc/sv/cloudant: (pid 812) 45s; run: log: ..."."""
+    """Describe a service that runit supervises, as Cloudant Local's."""
     directory = RUNIT + name
-    state = re.match(r"run: \S+: \(pid (\d+)\)", run(["sv", "status", directory]).out)
-    main = int(state.group(1)) if state else None
-    user = _process_value(processes, main, "user")
+    # For example: "run: /etc/sv/cloudant: (pid 812) 45s; run: log: ..."
+    running = re.match(r"run: \S+: \(pid (\d+)\)", run(["sv", "status", directory]).out)
+    main_pid = int(running.group(1)) if running else None
+    user = _process_value(processes, main_pid, "user")
     return dict(
         NO_SERVICE,
         name=name,
         unit=None,
         manager="runit",
         exists=True,
-        active=bool(main),
+        active=bool(main_pid),
         enabled=not os.path.exists(root + directory + "/down"),
-        pid=main,
+        pid=main_pid,
         user=user,
-        group=_process_value(processes, main, "group") or primary_group(user),
+        group=_process_value(processes, main_pid, "group") or primary_group(user),
         scripts=[directory + "/run"],
     )
 
 
 def belongs(process, found, root=""):
     # type: (Dict[str, Any], Dict[str, Any], str) -> bool
-    """Return whether a process is the service's main process or in its unit's control group."""
-    return process["pid"] == found["pid"] or found["unit"] in procfs.units(process["pid"], root + "/proc")
+    """Return whether a process is a service's main process or in its control group. found: the result of service()."""
+    if process["pid"] == found["pid"]:
+        return True
+    return found["unit"] in procfs.units(process["pid"], root + "/proc")
 
 
 def primary_group(user):
     # type: (Optional[str]) -> Optional[str]
     """Return the group that systemd gives to a unit that names a user and no group (systemd.exec(5))."""
+    if not user:
+        return None
     try:
-        return procfs.group_name(pwd.getpwnam(user).pw_gid) if user else None
+        return procfs.group_name(pwd.getpwnam(user).pw_gid)
     except KeyError:
         return None
 
 
+def _process(processes, pid):
+    # type: (List[Dict[str, Any]], Optional[int]) -> Optional[Dict[str, Any]]
+    for process in processes:
+        if process["pid"] == pid:
+            return process
+    return None
+
+
 def _process_value(processes, pid, key):
     # type: (List[Dict[str, Any]], Optional[int], str) -> Optional[str]
-    return next((process[key] for process in processes if process["pid"] == pid), None)
+    """Return the user or the group of the process with this pid, or None if it is not among the processes."""
+    process = _process(processes, pid)
+    return process[key] if process else None
 
 
-def _unit_process(unit, processes, root):
+def _oldest_in_unit(unit, processes, root):
     # type: (str, List[Dict[str, Any]], str) -> Optional[int]
-    """Return the oldest process in a unit's control group: a unit made from an init script has no main process."""
-    inside = [process["pid"] for process in processes if unit in procfs.units(process["pid"], root + "/proc")]
-    return inside[0] if inside else None
+    """Return the pid of the oldest of the processes that are in a unit's control group."""
+    for process in processes:
+        if unit in procfs.units(process["pid"], root + "/proc"):
+            return process["pid"]
+    return None
 
 
-def _command(values):
+def _masked_command(exec_start):
     # type: (List[str]) -> Optional[str]
-    """Return the command line in { path=... ; argv[]=... ; ... }."""
-    match = re.search(r"argv\[\]=(.*?) ;", values[0] + " ;") if values else None
-    return " ".join(procfs.mask_args(match.group(1).split(" "))) if match else None
+    """Return the command line in the first { path=... ; argv[]=... ; ... }, without its secrets."""
+    if not exec_start:
+        return None
+    match = re.search(r"argv\[\]=(.*?) ;", exec_start[0] + " ;")
+    if not match:
+        return None
+    return " ".join(procfs.mask_args(match.group(1).split(" ")))
 
 
-def _script_process(name, text, processes, run, root):
+def _script_process(name, script_text, processes, run, root):
     # type: (str, str, List[Dict[str, Any]], Callable[[List[str]], Any], str) -> Optional[int]
-    """Return the process that the script started: the one in its pid file, or else the oldest if the script says it runs."""
+    """Return the process that a script started: the one in its PID file, or else the oldest if its status is 0."""
     pids = [process["pid"] for process in processes]
-    noted = [pid for pid in (_pid(root + path) for path in _pid_files(name, text)) if pid in pids]
-    if noted or not pids:
-        return noted[0] if noted else None
-    return pids[0] if run(["service", name, "status"]).rc == 0 else None
+    if not pids:
+        return None
+    for path in _pid_files(name, script_text):
+        pid = _read_pid(root + path)
+        if pid in pids:
+            return pid
+    is_running = run(["service", name, "status"]).rc == 0
+    return pids[0] if is_running else None
 
 
-def _pid_files(name, text):
+def _pid_files(name, script_text):
     # type: (str, str) -> List[str]
     """Return the candidate PID files: those in the script, and those of InfluxDB 0.7 and 0.8."""
-    stated = re.findall(r"^\s*pidfile=[\"']?(/[^\s\"'$]+)", text, re.IGNORECASE | re.MULTILINE)
+    stated = re.findall(r"^\s*pidfile=[\"']?(/[^\s\"'$]+)", script_text, re.IGNORECASE | re.MULTILINE)
     return stated + ["/var/run/{0}.pid".format(name), "/opt/{0}/shared/{0}.pid".format(name)]
 
 
-def _pid(path):
+def _read_pid(path):
     # type: (str) -> int
+    """Return the number in a PID file, or 0."""
     text = procfs.read_text(path).strip()
     return int(text) if text.isdigit() else 0
 
 
-def _enabled_script(name, root):
+def _is_script_enabled(name, root):
     # type: (str, str) -> bool
-    """Return whether a script starts at boot: Debian's and Red Hat's directories of links, or an upstart job."""
-    patterns = ["/etc/rc[2-5].d/S[0-9][0-9]", "/etc/rc.d/rc[2-5].d/S[0-9][0-9]"]
-    links = [path for pattern in patterns for path in glob.glob(root + pattern + name)]
-    return bool(links) or os.path.exists("{0}/etc/init/{1}.conf".format(root, name))
+    """Return whether a script starts at boot: by a link in Debian's or Red Hat's directories, or as an upstart job."""
+    for link_prefix in ("/etc/rc[2-5].d/S[0-9][0-9]", "/etc/rc.d/rc[2-5].d/S[0-9][0-9]"):
+        if glob.glob(root + link_prefix + name):
+            return True
+    return os.path.exists("{0}/etc/init/{1}.conf".format(root, name))
 
 
-def _assigned(variable, text):
+def _assigned_name(variable, script_text):
     # type: (str, str) -> Optional[str]
-    match = re.search(r"^\s*" + variable + r"=[\"']?([a-z_][\w-]*)[\"']?\s*$", text, re.IGNORECASE | re.MULTILINE)
+    """Return the first literal name that a script assigns to a variable, as in USER=influxdb."""
+    pattern = r"^\s*" + variable + r"=[\"']?([a-z_][\w-]*)[\"']?\s*$"
+    match = re.search(pattern, script_text, re.IGNORECASE | re.MULTILINE)
     return match.group(1) if match else None

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Tries what a server needs only when it starts: a running one keeps the files and ports that it has opened. Read-only."""
+"""Tries what a server needs only when it starts: a running one keeps the files and ports that it has opened.
+
+It checks that the server's user can read and write its files, that no file system for writing is full, that its
+addresses can be bound, and that its TLS key belongs to its certificate. No file is changed and no server started.
+
+Addresses are bound with a free port, so a conflict over the server's own port goes unnoticed. So does a certificate
+that has expired or is not trusted.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -23,60 +30,91 @@ from .command import run_command
 from .paths import free_space
 
 try:
-    from typing import Any, Dict, Iterator, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 OVERRIDES_MODES = 0b110
 """CAP_DAC_OVERRIDE and CAP_DAC_READ_SEARCH."""
+PRINT_FAILING_PATHS = 'for path; do [ "$0" "$path" ] || echo "$path"; done'
+"""A shell script. Its arguments are an operator of test(1), and the paths."""
+PATHS_PER_COMMAND = 200
+PATHS_PER_MESSAGE = 3
 
 
 def unmet(needs):
     # type: (Dict[str, Any]) -> List[str]
     """Return a message for each problem, given the options of node_start_info."""
-    found = list(_files(needs))
-    found += ["the file system of {0} is full".format(path) for path in needs["write"] if _is_full(path)][:1]
-    errors = [(host, bind_error(host)) for host in needs["hosts"]]
-    found += ["it cannot listen on {0}: {1}".format(host, error) for host, error in errors if error]
-    return found + list(_key_pair(needs["certificate"], needs["key"] or needs["certificate"]))
+    problems = list(_file_problems(needs))
+    on_full_disk = [path for path in needs["write"] if _is_full(path)]
+    if on_full_disk:
+        problems.append("the file system of {0} is full".format(on_full_disk[0]))
+    for host in needs["hosts"]:
+        error = bind_error(host)
+        if error:
+            problems.append("it cannot listen on {0}: {1}".format(host, error))
+    key = needs["key"] or needs["certificate"]  # one file may hold both
+    problems.extend(_key_pair_problems(needs["certificate"], key))
+    return problems
 
 
-def _files(needs):
+def _file_problems(needs):
     # type: (Dict[str, Any]) -> Iterator[str]
-    read = sorted(set(filter(None, needs["read"] + [needs["certificate"], needs["key"]])))
-    for path in [one for one in read if not os.path.exists(one)]:
-        yield path + " does not exist"
+    """Yield a message for each missing file, one for all unreadable files, and one for all unwritable ones."""
+    named = needs["read"] + [needs["certificate"], needs["key"]]
+    to_read = []
+    for path in sorted({path for path in named if path}):
+        if os.path.exists(path):
+            to_read.append(path)
+        else:
+            yield path + " does not exist"
+
     user = "root" if _overrides_modes(needs["process"]) else needs["user"]
     account = account_for(os.sep, {"user": user, "unit": needs["service"]})
-    written = sorted(
-        {_existing(path) for path in needs["write"]}.union(_data_files(needs["write"], tuple(needs["suffixes"])))
-    )
-    for verb, test, paths in (("read", "-r", list(filter(os.path.exists, read))), ("write to", "-w", written)):
-        script = 'for path; do [ "$0" "$path" ] || echo "$path"; done'
-        batches = [paths[start : start + 200] for start in range(0, len(paths), 200)]
-        denied = "".join(
-            to_native(run_command(["sh", "-c", script, test] + batch, account=account).out) for batch in batches
-        )
-        remaining = list(filter(os.path.lexists, denied.splitlines()))  # the server removes files at any time
-        if remaining:
-            yield "its user {0} cannot {1} {2}".format(needs["user"], verb, name_list(remaining, 3))
+    to_write = {_nearest_existing(path) for path in needs["write"]}
+    to_write.update(_data_files(needs["write"], tuple(needs["suffixes"])))
+
+    for verb, operator, paths in (("read", "-r", to_read), ("write to", "-w", sorted(to_write))):
+        denied = _denied_paths(account, operator, paths)
+        if denied:
+            yield "its user {0} cannot {1} {2}".format(needs["user"], verb, name_list(denied, PATHS_PER_MESSAGE))
+
+
+def _denied_paths(account, operator, paths):
+    # type: (Any, str, List[str]) -> List[str]
+    """Return the paths for which an operator of test(1), such as -r, fails under an account."""
+    output = ""
+    for start in range(0, len(paths), PATHS_PER_COMMAND):
+        batch = paths[start : start + PATHS_PER_COMMAND]
+        output += to_native(run_command(["sh", "-c", PRINT_FAILING_PATHS, operator] + batch, account=account).out)
+    # The test also fails for a file that the server has removed meanwhile.
+    return [path for path in output.splitlines() if os.path.lexists(path)]
 
 
 def _overrides_modes(pid):
-    # type: (Any) -> bool
-    found = re.search(r"(?m)^CapEff:\s+(\w+)", procfs.read_text("/proc/{0}/status".format(pid)))
-    return bool(found and int(found.group(1), 16) & OVERRIDES_MODES)
+    # type: (Optional[int]) -> bool
+    """Return whether a process has a capability that lets it ignore the modes of files."""
+    match = re.search(r"(?m)^CapEff:\s+(\w+)", procfs.read_text("/proc/{0}/status".format(pid)))
+    if not match:
+        return False
+    return bool(int(match.group(1), 16) & OVERRIDES_MODES)
 
 
-def _existing(path):
+def _nearest_existing(path):
     # type: (str) -> str
-    """The server creates what is missing. A link to nothing prevents that."""
-    return path if os.path.lexists(path) else _existing(os.path.dirname(path) or os.sep)
+    """Return path, or the directory in which the server would begin to create it."""
+    # A link to nothing counts as existing, because it prevents the creation.
+    while not os.path.lexists(path):
+        path = os.path.dirname(path) or os.sep
+    return path
 
 
 def _data_files(directories, suffixes):
-    # type: (List[str], Any) -> Iterator[str]
-    for directory in set(directories) if suffixes else ():
+    # type: (List[str], Tuple[str, ...]) -> Iterator[str]
+    """Yield each file below the directories that has one of the suffixes, and the directory that it is in."""
+    if not suffixes:
+        return
+    for directory in set(directories):
         for parent, _directories, names in os.walk(directory):
             for name in names:
                 if name.endswith(suffixes):
@@ -92,20 +130,22 @@ def _is_full(path):
 
 def bind_error(host):
     # type: (str) -> str
-    """Return why no port can be opened on an address or a host name, or ""."""
+    """Return why no port can be opened on an address or a host name, or "". The wildcard "::" always passes."""
+    if host == "::":
+        return ""
     try:
-        if host != "::":
-            family, _kind, _protocol, _name, address = min(socket.getaddrinfo(host, 0))  # the servers prefer IPv4
-            with contextlib.closing(socket.socket(family)) as test:
-                test.bind(address)
+        # The servers prefer IPv4, whose family has the lowest number.
+        family, _kind, _protocol, _name, address = min(socket.getaddrinfo(host, 0))
+        with contextlib.closing(socket.socket(family)) as test_socket:
+            test_socket.bind(address)
     except (EnvironmentError, UnicodeError) as error:
         return str(error)
     return ""
 
 
-def _key_pair(certificate, key):
+def _key_pair_problems(certificate, key):
     # type: (str, str) -> Iterator[str]
-    """OpenSSL refuses more than the servers do, such as short keys, so only its verdict on the pair counts."""
+    """Yield a message for a PEM file that lacks its certificate or key, and for a key that does not match."""
     if not (certificate and os.path.isfile(certificate) and os.path.isfile(key)):
         return
     for path, label in ((certificate, "CERTIFICATE"), (key, "PRIVATE KEY")):
@@ -114,5 +154,6 @@ def _key_pair(certificate, key):
     try:
         ssl.create_default_context(ssl.Purpose.CLIENT_AUTH).load_cert_chain(certificate, key, password="")
     except (EnvironmentError, AttributeError) as error:  # Python has this function from 2.7.9
+        # OpenSSL refuses more than the servers do, such as short keys, so only its verdict on the pair counts.
         if re.search("MISMATCH|NO_CERTIFICATE_ASSIGNED", str(error)):
             yield "{0} is not the key of {1}".format(key, certificate)

@@ -20,62 +20,97 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 PROPERTIES = (
-    "Id,FragmentPath,DropInPaths,SourcePath,NeedDaemonReload,Environment,EnvironmentFiles,EnvironmentFile,UnsetEnvironment"
-    ",Group,SupplementaryGroups"
+    "Id,FragmentPath,DropInPaths,SourcePath,NeedDaemonReload,"
+    "Environment,EnvironmentFiles,EnvironmentFile,UnsetEnvironment,Group,SupplementaryGroups"
 )
+UNKNOWN_VERSION = 0
 
 
 def at_next_start(name, run, root="", files=None):
     # type: (str, Callable[[List[str]], Any], str, Optional[List[str]]) -> Dict[str, str]
-    """files: environment files that apply before the unit's own. For an init script, only they count."""
+    """Return the variables that a service will get.
+
+    files: environment files that apply before the unit's own. For an init script, only they count.
+    """
+    files = files or []
     shown = show(name, run)
-    if "Id" not in shown or "SourcePath" in shown:
-        return unit_files.script_variables(files or [])
-    return of_unit(unit_files.after_reload(shown, root), run, root, dict(of_manager(run), **of_files(files or [], run)))
+    is_init_script = "Id" not in shown or "SourcePath" in shown  # there is no unit, or only a generated one
+    if is_init_script:
+        return unit_files.script_variables(files)
+    unit = unit_files.after_reload(shown, root)
+    inherited = of_manager(run)
+    inherited.update(of_files(files, run))
+    return of_unit(unit, run, root, inherited)
 
 
 def of_unit(unit, run, root="", inherited=None):
     # type: (Dict[str, List[str]], Callable[[List[str]], Any], str, Optional[Dict[str, str]]) -> Dict[str, str]
-    """Return the variables of a unit's properties or directives. Its files override Environment=."""
-    stated, unset = (unit_files.words(" ".join(unit.get(key, []))) for key in ("Environment", "UnsetEnvironment"))
-    found = dict(inherited or {}, **unit_files.assignments(stated))
-    found.update(of_files(unit_files.environment_files(unit, root), run))
-    return {name: value for name, value in found.items() if name not in unset and name + "=" + value not in unset}
+    """Return the variables of a unit's properties or directives.
+
+    Its files override Environment=, which overrides inherited. UnsetEnvironment= then removes a NAME or a NAME=VALUE.
+    """
+    stated = unit_files.words(" ".join(unit.get("Environment", [])))
+    unset = unit_files.words(" ".join(unit.get("UnsetEnvironment", [])))
+    variables = dict(inherited or {})
+    variables.update(unit_files.assignments(stated))
+    variables.update(of_files(unit_files.environment_files(unit, root), run))
+    return {name: value for name, value in variables.items() if name not in unset and name + "=" + value not in unset}
 
 
 def of_manager(run):
     # type: (Callable[[List[str]], Any]) -> Dict[str, str]
-    return unit_files.assignments(unit_files.words(to_native(run(["systemctl", "show-environment"]).out)))
+    """Return the variables that systemd gives to every unit."""
+    output = to_native(run(["systemctl", "show-environment"]).out)
+    return unit_files.assignments(unit_files.words(output))
 
 
 def of_files(paths, run):
     # type: (List[str], Callable[[List[str]], Any]) -> Dict[str, str]
-    """The version of systemd matters only for a backslash."""
-    version = (
-        re.findall(r"\d+", run(["systemctl", "--version"]).out)
-        if any("\\" in procfs.read_text(path) for path in paths)
-        else []
-    )
-    return unit_files.file_variables(paths, int(version[0]) if version else 0)
+    """Return the variables of environment files, as this node's systemd reads them."""
+    # The version matters only for a backslash.
+    has_backslash = any("\\" in procfs.read_text(path) for path in paths)
+    version = _systemd_version(run) if has_backslash else UNKNOWN_VERSION
+    return unit_files.file_variables(paths, version)
+
+
+def _systemd_version(run):
+    # type: (Callable[[List[str]], Any]) -> int
+    match = re.search(r"\d+", run(["systemctl", "--version"]).out)
+    return int(match.group()) if match else UNKNOWN_VERSION
 
 
 def with_another_unit(name, run, overridden, root=""):
     # type: (str, Callable[[List[str]], Any], List[str], str) -> Dict[str, Tuple[str, str]]
-    """Return the value and source of each variable that stays when a package replaces the unit. overridden: those of its new file."""
+    """Return the value and source of each variable that stays when a package replaces the unit's main file.
+
+    These come from the drop-ins, their environment files and systemd itself. overridden: the variables that the new
+    unit's environment file sets. Of those, only the ones in a drop-in's environment file stay.
+    """
     shown = show(name, run)
     if "Id" not in shown:
         return {}
-    drop_ins, unit = unit_files.drop_ins(shown, root), unit_files.value(shown, "Id")
-    merged = unit_files.directives(drop_ins, unit)
-    sources = {one: path for path in drop_ins for one in of_unit(unit_files.directives([path], unit), run, root)}
-    in_files = {one: path for path in unit_files.environment_files(merged, root) for one in of_files([path], run)}
-    return {
-        one: (value, in_files.get(one) or sources.get(one) or "systemctl show-environment")
-        for one, value in of_unit(merged, run, root, of_manager(run)).items()
-        if one in in_files or one not in overridden
-    }
+    unit_name = unit_files.value(shown, "Id")
+    drop_ins = unit_files.drop_ins(shown, root)
+    merged = unit_files.directives(drop_ins, unit_name)
+
+    sources = {}
+    for path in drop_ins:
+        for variable in of_unit(unit_files.directives([path], unit_name), run, root):
+            sources[variable] = path
+    set_by_files = set()
+    for path in unit_files.environment_files(merged, root):
+        for variable in of_files([path], run):
+            sources[variable] = path
+            set_by_files.add(variable)
+
+    remaining = {}
+    for variable, value in of_unit(merged, run, root, of_manager(run)).items():
+        if variable in set_by_files or variable not in overridden:
+            remaining[variable] = (value, sources.get(variable, "systemctl show-environment"))
+    return remaining
 
 
 def show(name, run):
     # type: (str, Callable[[List[str]], Any]) -> Dict[str, List[str]]
+    """Return the PROPERTIES of a unit; none on a node without systemd."""
     return unit_files.properties(run(["systemctl", "show", name, "--property", PROPERTIES]).out)

@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads units and environment files as systemd does: systemd.syntax(7), systemd.exec(5)."""
+"""Reads units and environment files as systemd does: systemd.syntax(7), systemd.exec(5).
+
+A unit is a dictionary with a list of values for each name, from one of two sources: the properties that systemd has
+loaded ("shown", as by systemctl show), or the directives in its files. after_reload() picks the source that will count
+after systemctl daemon-reload. value(), commands(), file_patterns() and environment_files() take either.
+
+Nothing here runs a command or changes a file. A file that cannot be read counts as empty. Of a unit's files, only the
+section [Service] is read, and only the common specifiers are replaced. A template's main file and its drop-ins are
+found only if systemd has loaded them. `root` prefixes absolute paths in tests.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -19,46 +28,87 @@ from .._limits import CONFIGURATION
 from . import procfs
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Dict, List, Match  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 DIRECTORIES = [parent + "/systemd/system" for parent in ("/etc", "/run", "/usr/local/lib", "/lib", "/usr/lib")]
 """In order of precedence."""
-_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*\Z")
-_QUOTED = r"""(?:'([^']*)'?|"((?:[^"\\]|\\.)*)"?)[ \t]*"""
-_ASSIGNMENT = r"(?P<name>[^ \t\r\n][^=\r\n]*)(?:=[ \t]*(?P<quoted>(?:" + _QUOTED + r")*)(?P<bare>(?:[^\\\r\n]|\\.?)*))?"
-_IN_QUOTES = r""""((?:[^"\\]|\\.)*)"|\$?'((?:[^'\\]|\\.)*)'"""
-_CONTROLS = dict(zip("abfnrtvs", "\a\b\f\n\r\t\v "))
 COMMENTS_END_SINCE = 254
-"""In earlier versions, a backslash continues a comment of an environment file on the next line."""
+"""In earlier versions of systemd, a backslash continues a comment of an environment file on the next line."""
+
+_VARIABLE_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*\Z")
+
+# The syntax of an environment file. A value is any number of quoted parts, and then the unquoted rest of the line.
+_COMMENT = r"[#;][^\r\n]*"
+_CONTINUED_COMMENT = r"[#;](?:[^\\\r\n]|\\.)*"
+# The groups are the text in single and in double quotes. A quote that is never closed lasts to the end of the file.
+_QUOTED_PART = r"""(?:'([^']*)'?|"((?:[^"\\]|\\.)*)"?)[ \t]*"""
+_VALUE = r"(?P<quoted>(?:" + _QUOTED_PART + r")*)(?P<bare>(?:[^\\\r\n]|\\.?)*)"
+_ASSIGNMENT = r"(?P<name>[^ \t\r\n][^=\r\n]*)(?:=[ \t]*" + _VALUE + r")?"
+
+# The syntax of a directive or a property. The groups are the text in "..." and in '...' or $'...'.
+_IN_QUOTES = r""""((?:[^"\\]|\\.)*)"|\$?'((?:[^'\\]|\\.)*)'"""
+_WORD = "(?:" + _IN_QUOTES + r"|\\.|\S)+"
+_C_ESCAPE = r"\\(x[0-7][0-9a-fA-F]|[01][0-7]{2}|.)"
+_ESCAPED_LETTERS = {"a": "\a", "b": "\b", "f": "\f", "n": "\n", "r": "\r", "t": "\t", "v": "\v", "s": " "}
+
+_SHOWN_COMMAND = r"\{ path=(.*?) ; argv\[\]=(?:\1(?= )|\S*)(.*?) (?:; \w+=|\}$)"
+"""Matches "{ path=/bin/db ; argv[]=/bin/db -v ; ... }". The groups are the program, and what follows argv[0]."""
+_COMMAND_PREFIXES = "@-:+!"
 
 
 def file_variables(paths, version):
     # type: (List[str], int) -> Dict[str, str]
-    """Return the variables of environment files for a version of systemd. It ignores an invalid name, such as "export GOGC"."""
-    comment = r"[#;][^\r\n]*|" if version >= COMMENTS_END_SINCE else r"[#;](?:[^\\\r\n]|\\.)*|"
-    found = {}
-    for match in [
-        one for path in paths for one in re.finditer(comment + _ASSIGNMENT, _read_variables(path), re.DOTALL)
-    ]:
-        if match.group("bare") is not None and _NAME.match(match.group("name").rstrip(" \t")):
-            quoted = re.findall(_QUOTED, match.group("quoted"), re.DOTALL)
-            parts = [single + re.sub(r'\\\n|\\(["\\`$])', _captured, double) for single, double in quoted]
-            found[match.group("name").rstrip()] = "".join(parts) + re.sub(
-                r"\\[\r\n]|\\(.?)|[ \t]+\Z", _captured, match.group("bare")
-            )
-    return found
+    """Return the variables that a version of systemd reads from environment files. The last assignment counts.
+
+    A line with an invalid name, such as "export GOGC", is ignored.
+    """
+    comment = _COMMENT if version >= COMMENTS_END_SINCE else _CONTINUED_COMMENT
+    variables = {}
+    for path in paths:
+        for match in re.finditer(comment + "|" + _ASSIGNMENT, _read_environment_file(path), re.DOTALL):
+            if match.group("bare") is None:  # a comment, or a line without "="
+                continue
+            name = match.group("name").rstrip(" \t")
+            if _VARIABLE_NAME.match(name):
+                variables[name] = _quoted_text(match.group("quoted")) + _bare_text(match.group("bare"))
+    return variables
+
+
+def _quoted_text(parts):
+    # type: (str) -> str
+    """Return the text of a value's quoted parts. Only between double quotes does a backslash escape anything."""
+    text = ""
+    for single_quoted, double_quoted in re.findall(_QUOTED_PART, parts, re.DOTALL):
+        text += single_quoted
+        text += re.sub(r'\\\n|\\(["\\`$])', _captured_text, double_quoted)
+    return text
+
+
+def _bare_text(rest):
+    # type: (str) -> str
+    """Return the unquoted rest of a value without line continuations, escaping backslashes and trailing blanks."""
+    return re.sub(r"\\[\r\n]|\\(.?)|[ \t]+\Z", _captured_text, rest)
+
+
+def _captured_text(match):
+    # type: (Match[str]) -> str
+    """Return what the groups of a match captured. In re.sub(), this drops the rest of the match."""
+    return "".join(match.groups(""))
 
 
 def script_variables(paths):
     # type: (List[str]) -> Dict[str, str]
     """Return the assignments of files that an init script sources, without expanding variables."""
-    pattern = r"(?m)^[ \t]*(?:export[ \t]+)?(\w+=.*)"
-    return assignments([words(line)[0] for path in paths for line in re.findall(pattern, _read_variables(path))])
+    entries = []
+    for path in paths:
+        for line in re.findall(r"(?m)^[ \t]*(?:export[ \t]+)?(\w+=.*)", _read_environment_file(path)):
+            entries.append(words(line)[0])
+    return assignments(entries)
 
 
-def _read_variables(path):
+def _read_environment_file(path):
     # type: (str) -> str
     """Return the text of an environment file, or "" if it is missing. Raises FleetError if it is too large to parse."""
     if os.path.isfile(path):
@@ -66,132 +116,194 @@ def _read_variables(path):
     return procfs.read_text(path)
 
 
-def _captured(match):
-    # type: (Any) -> str
-    return "".join(match.groups(""))
-
-
 def words(text):
     # type: (str) -> List[str]
-    """Split the value of a directive or a property, which may have quotes and C escapes."""
-    found = [one.group() for one in re.finditer("(?:" + _IN_QUOTES + r"|\\.|\S)+", text)]
-    return [
-        re.sub(r"\\(x[0-7][0-9a-fA-F]|[01][0-7]{2}|.)", _unescaped, re.sub(r"(\\.)|" + _IN_QUOTES, _captured, one))
-        for one in found
-    ]
+    """Split the value of a directive or a property into words, and resolve their quotes and C escapes."""
+    resolved = []
+    for word in re.finditer(_WORD, text):
+        # An escape is matched first and kept, so that an escaped quote opens nothing.
+        unquoted = re.sub(r"(\\.)|" + _IN_QUOTES, _captured_text, word.group())
+        resolved.append(re.sub(_C_ESCAPE, _escaped_character, unquoted))
+    return resolved
 
 
-def _unescaped(match):
-    # type: (Any) -> str
-    code = match.group(1)  # type: str
-    return _CONTROLS.get(code, code) if len(code) == 1 else chr(int(code[1:], 16) if code[0] == "x" else int(code, 8))
+def _escaped_character(match):
+    # type: (Match[str]) -> str
+    """Return the character that a match of _C_ESCAPE stands for. An unknown letter stands for itself."""
+    code = match.group(1)
+    if len(code) == 1:
+        return _ESCAPED_LETTERS.get(code, code)
+    if code.startswith("x"):
+        return chr(int(code[1:], 16))
+    return chr(int(code, 8))
 
 
 def assignments(entries):
     # type: (List[str]) -> Dict[str, str]
-    return {
-        name: value for name, equals, value in (one.partition("=") for one in entries) if equals and _NAME.match(name)
-    }
+    """Return the variables of the entries that have the form NAME=VALUE with a valid name."""
+    variables = {}
+    for entry in entries:
+        name, equals, text = entry.partition("=")
+        if equals and _VARIABLE_NAME.match(name):
+            variables[name] = text
+    return variables
 
 
 def drop_ins(shown, root=""):
     # type: (Dict[str, List[str]], str) -> List[str]
     """Return the drop-ins that a unit has after a reload, in the order in which they apply. shown: its properties."""
-    patterns = [os.path.join(root + one, value(shown, "Id") + ".d", "*.conf") for one in reversed(DIRECTORIES)]
-    paths = [root + path for path in words(value(shown, "DropInPaths"))] + [
-        path for one in patterns for path in glob.glob(one)
-    ]
+    paths = [root + path for path in words(value(shown, "DropInPaths"))]
+    for directory in reversed(DIRECTORIES):
+        paths += glob.glob(os.path.join(root + directory, value(shown, "Id") + ".d", "*.conf"))
+    # Of several files with one name, only the last stays: the one whose directory has precedence.
     by_name = {os.path.basename(path): path for path in paths if os.path.exists(path)}
     return [by_name[name] for name in sorted(by_name)]
 
 
 def fragment(shown, root=""):
     # type: (Dict[str, List[str]], str) -> List[str]
-    """Return the unit's main file after a reload, if it has one."""
-    paths = [os.path.join(one, value(shown, "Id")) for one in DIRECTORIES] + shown.get("FragmentPath", [])
-    return [root + path for path in paths if os.path.isfile(root + path)][:1]
+    """Return a list with the unit's main file after a reload, or [] if it has none."""
+    candidates = [os.path.join(directory, value(shown, "Id")) for directory in DIRECTORIES]
+    candidates += shown.get("FragmentPath", [])
+    for path in candidates:
+        if os.path.isfile(root + path):
+            return [root + path]
+    return []
 
 
 def is_stale(shown, root=""):
     # type: (Dict[str, List[str]], str) -> bool
-    """NeedDaemonReload misses the drop-ins in a new directory."""
-    known = [os.path.basename(path) for path in words(value(shown, "DropInPaths"))]
-    new = [path for path in drop_ins(shown, root) if os.path.basename(path) not in known and os.path.getsize(path)]
-    return value(shown, "NeedDaemonReload") == "yes" or bool(new)
+    """Return whether a unit's files have changes that systemd has not loaded. An empty new drop-in is no change."""
+    # NeedDaemonReload misses the drop-ins in a new directory.
+    loaded_names = [os.path.basename(path) for path in words(value(shown, "DropInPaths"))]
+    new_drop_ins = [path for path in drop_ins(shown, root) if os.path.basename(path) not in loaded_names]
+    has_new_drop_in = any(os.path.getsize(path) for path in new_drop_ins)
+    return has_new_drop_in or value(shown, "NeedDaemonReload") == "yes"
 
 
 def directives(paths, unit):
     # type: (List[str], str) -> Dict[str, List[str]]
-    """Return the values of each directive in [Service]. An empty value resets the list."""
+    """Return the values of each directive in [Service] of the files. An empty value resets the list.
+
+    unit is the unit's name, from which specifiers such as %i are replaced. An unknown specifier stays as it is.
+    """
+    specifiers = _specifiers(unit)
+    values = {}  # type: Dict[str, List[str]]
+    for path in paths:
+        section = ""
+        for line in _logical_lines(path):
+            key, equals, text = line.partition("=")
+            key = key.strip()
+            if key.startswith("["):
+                section = key
+            if not equals or section != "[Service]":
+                continue
+            text = re.sub("%.", lambda match: specifiers.get(match.group(), match.group()), text.strip())
+            if text:
+                values.setdefault(key, []).append(text)
+            else:
+                values[key] = []
+    return values
+
+
+def _logical_lines(path):
+    # type: (str) -> List[str]
+    """Return the lines of a unit file without its comment lines, and with continued lines joined."""
+    without_comments = re.sub(r"(?m)^[ \t]*[#;].*\n?", "", procfs.read_text(path))
+    return re.sub(r"\\\r?\n", " ", without_comments).splitlines()
+
+
+def _specifiers(unit):
+    # type: (str) -> Dict[str, str]
+    """Return what the specifiers of systemd.unit(5) stand for in a system unit with this name."""
     name = unit.rpartition(".")[0]
-    specifiers = {
+    prefix, _at_sign, instance = name.partition("@")
+    return {
         "%%": "%",
         "%n": unit,
         "%N": name,
-        "%p": name.partition("@")[0],
-        "%i": name.partition("@")[2],
+        "%p": prefix,
+        "%i": instance,
         "%t": "/run",
+        "%h": "/root",
+        "%u": "root",
+        "%U": "0",
+        "%g": "root",
+        "%G": "0",
+        "%H": socket.gethostname(),
+        "%E": "/etc",
+        "%S": "/var/lib",
+        "%C": "/var/cache",
+        "%L": "/var/log",
+        "%T": "/tmp",
+        "%V": "/var/tmp",
     }
-    specifiers.update({"%h": "/root", "%u": "root", "%U": "0", "%g": "root", "%G": "0", "%H": socket.gethostname()})
-    specifiers.update(
-        {"%E": "/etc", "%S": "/var/lib", "%C": "/var/cache", "%L": "/var/log", "%T": "/tmp", "%V": "/var/tmp"}
-    )
-    found = {}  # type: Dict[str, List[str]]
-    for path in paths:
-        section = ""
-        for line in re.sub(r"\\\r?\n", " ", re.sub(r"(?m)^[ \t]*[#;].*\n?", "", procfs.read_text(path))).splitlines():
-            key, equals, text = (part.strip() for part in line.partition("="))
-            section = key if key.startswith("[") else section
-            if equals and section == "[Service]":
-                text = re.sub("%.", lambda match: specifiers.get(match.group(), match.group()), text)
-                found[key] = found.get(key, []) + [text] if text else []
-    return found
 
 
 def properties(text):
     # type: (str) -> Dict[str, List[str]]
-    """Parse systemctl show into lists of values by property, because some properties repeat."""
-    found = {}  # type: Dict[str, List[str]]
-    for key, _equals, shown in (line.partition("=") for line in to_native(text).splitlines()):
-        if shown:
-            found.setdefault(key, []).append(shown)
-    return found
+    """Parse systemctl show into lists of values by property, because some repeat. Empty properties are left out."""
+    shown = {}  # type: Dict[str, List[str]]
+    for line in to_native(text).splitlines():
+        key, _equals, content = line.partition("=")
+        if content:
+            shown.setdefault(key, []).append(content)
+    return shown
 
 
 def after_reload(shown, root=""):
     # type: (Dict[str, List[str]], str) -> Dict[str, List[str]]
-    """Return a unit's properties, or its directives if systemd has yet to read them. The functions below take either."""
-    main = fragment(shown, root) if is_stale(shown, root) else []
-    return directives(main + drop_ins(shown, root), value(shown, "Id")) if main else shown
+    """Return the directives of a unit that is stale and has a main file. Otherwise return shown itself."""
+    if not is_stale(shown, root):
+        return shown
+    main_files = fragment(shown, root)
+    if not main_files:
+        return shown
+    return directives(main_files + drop_ins(shown, root), value(shown, "Id"))
 
 
 def value(unit, key):
     # type: (Dict[str, List[str]], str) -> str
-    return "".join(unit.get(key, [])[-1:])
+    """Return the last value of a property or directive, or "" if it has none."""
+    values = unit.get(key)
+    return values[-1] if values else ""
 
 
 def commands(unit, key="ExecStart"):
     # type: (Dict[str, List[str]], str) -> List[List[str]]
-    """Return each command as its program and the words of its arguments. systemctl does not show their quotes."""
-    found = []
-    for text in unit.get(key, []):
-        shown = re.match(r"\{ path=(.*?) ; argv\[\]=(?:\1(?= )|\S*)(.*?) (?:; \w+=|\}$)", text)
-        parts = list(shown.groups()) if shown else words(text)
-        program = parts[0].lstrip("@-:+!")
-        found.append([program] + " ".join(parts[2 if "@" in parts[0][: -len(program)] else 1 :]).split())
-    return found
+    """Return each command as its program, without prefixes such as "-", and the words of its arguments."""
+    return [_command(text) for text in unit.get(key, [])]
+
+
+def _command(text):
+    # type: (str) -> List[str]
+    match = re.match(_SHOWN_COMMAND, text)
+    parts = list(match.groups()) if match else words(text)
+    program = parts[0].lstrip(_COMMAND_PREFIXES)
+    prefixes = parts[0][: -len(program)]
+    arguments = parts[1:]
+    if "@" in prefixes:  # the first argument is the name that the program gets as argv[0]
+        arguments = arguments[1:]
+    # systemctl does not show quotes, so a quoted argument of a directive is split at its blanks too.
+    return [program] + " ".join(arguments).split()
 
 
 def file_patterns(unit):
     # type: (Dict[str, List[str]]) -> List[str]
-    """Return the environment files, optional ones after a "-". systemd before 240 shows them under the singular name."""
-    parts = [
-        one.partition(" (ignore_errors=") for one in unit.get("EnvironmentFiles", []) + unit.get("EnvironmentFile", [])
-    ]
-    return [("-" if ignores == "yes)" else "") + path for path, _mark, ignores in parts]
+    """Return the glob patterns of a unit's environment files. That of an optional file begins with "-"."""
+    patterns = []
+    # systemd before 240 shows the property under the singular name, which is also that of the directive.
+    for text in unit.get("EnvironmentFiles", []) + unit.get("EnvironmentFile", []):
+        path, _separator, ignore_errors = text.partition(" (ignore_errors=")
+        is_optional = ignore_errors == "yes)"
+        patterns.append("-" + path if is_optional else path)
+    return patterns
 
 
 def environment_files(unit, root=""):
     # type: (Dict[str, List[str]], str) -> List[str]
-    """Return the environment files that exist."""
-    return [path for pattern in file_patterns(unit) for path in sorted(glob.glob(root + pattern.lstrip("-")))]
+    """Return the environment files that exist, in the order in which they apply."""
+    paths = []  # type: List[str]
+    for pattern in file_patterns(unit):
+        paths += sorted(glob.glob(root + pattern.lstrip("-")))
+    return paths
