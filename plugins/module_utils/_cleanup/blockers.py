@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds the reasons why a node still needs its backups."""
+"""Finds the reasons why a node still needs its backups. Read-only.
+
+A node needs them while it is locked, while a change is unfinished or has failed, while a role has yet to return it to
+service, and while a change or its rollback is not verified. A damaged change.json or swap.json is a reason too. The
+backup of an earlier attempt, and that of a change whose loss the operator has accepted, need no verification.
+
+fleet_accept can waive a partial comparison, and nothing else. Only the state directory is read: drift.py finds what
+has happened to the node since.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -41,7 +49,9 @@ def _unfinished(state):
     if state["lock"]:
         yield "the node is locked by {0}".format(lock.holder(state["lock"]))
     for change in (state["swap"], state["installation"], state["join"]):
-        if change and (change.get("running") or not change["finished"] or change.get("outcome") == "failed"):
+        if not change:
+            continue
+        if change.get("running") or not change["finished"] or change.get("outcome") == "failed":
             yield "the change {0} is unfinished".format(change["id"] or "(unreadable record)")
     if change_record.NAME in state["unreadable"]:
         yield "{0} cannot be read, so it is unknown whether a change is unfinished".format(change_record.NAME)
@@ -51,38 +61,41 @@ def _unfinished(state):
 
 def _unverified(state_dir, state, accept):
     # type: (str, Dict[str, Any], List[str]) -> Iterator[str]
-    unverified = [change["id"] for change in state["unproved"]] + (
-        [state["swap"]["id"]] if state.get("service_unverified") else []
-    )
+    unverified_ids = [change["id"] for change in state["unproved"]]
+    if state.get("service_unverified"):
+        unverified_ids.append(state["swap"]["id"])
     for name in state["backups"]:
         backup = os.path.join(state_dir, "backup", name)
-        verification = os.path.join(backup, "proved.json")
-        if "~" in name or read_json(os.path.join(backup, "accepted.json")):
+        is_earlier_attempt = "~" in name
+        if is_earlier_attempt or read_json(os.path.join(backup, "accepted.json")):
             continue
+        verification = os.path.join(backup, "proved.json")
         if _is_legacy_rollback(backup):
+            # Such a rollback leaves no proved.json, so only the journal has its result.
             if not _last_comparison_passed(state_dir):
                 yield "the rollback of {0} is not verified".format(name)
-        elif name in unverified:
+        elif name in unverified_ids:
             yield "the change {0} is not verified".format(name)
-        elif os.path.exists(verification) and objection(read_json(verification), accept):
+        elif os.path.exists(verification):
             # Earlier versions of the collection wrote proved.json after a partial comparison too.
-            yield "the change {0} is not fully verified: {1}".format(
-                name, split_remedy(objection(read_json(verification), accept))[0]
-            )
+            message = objection(read_json(verification), accept)
+            if message:
+                problem, _remedy = split_remedy(message)
+                yield "the change {0} is not fully verified: {1}".format(name, problem)
 
 
 def _is_legacy_rollback(backup):
     # type: (str) -> bool
-    """A rollback to InfluxDB 0.7 or 0.8 leaves no proved.json, so only the journal has its result."""
-    begun, started = (os.path.exists(os.path.join(backup, "swap", name)) for name in ("before.json", "started"))
-    return os.path.basename(backup).startswith("influxdb_legacy") and begun and not started
+    """Return whether a backup is that of an upgrade of InfluxDB 0.7 or 0.8 that was rolled back."""
+    is_legacy = os.path.basename(backup).startswith("influxdb_legacy")
+    has_begun = os.path.exists(os.path.join(backup, "swap", "before.json"))
+    is_applied = os.path.exists(os.path.join(backup, "swap", "started"))  # a rollback removes this file
+    return is_legacy and has_begun and not is_applied
 
 
 def _last_comparison_passed(state_dir):
     # type: (str) -> bool
-    lines = [
-        line
-        for line in journal.read_journal(os.path.join(state_dir, journal.NAME))
-        if line.get("phase") in ("verify", "rollback")
-    ]
-    return bool(lines) and lines[-1].get("status") == "ok"
+    """Return whether the journal's last entry of a verification or a rollback reports success."""
+    entries = journal.read_journal(os.path.join(state_dir, journal.NAME))
+    comparisons = [entry for entry in entries if entry.get("phase") in ("verify", "rollback")]
+    return bool(comparisons) and comparisons[-1].get("status") == "ok"

@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import os
 
 from .._container import start_variables
@@ -21,29 +22,39 @@ from .._runtime import view
 from .._runtime.container import Container
 from .._runtime.engine import pid_of
 
-try:
-    from typing import Tuple  # noqa: F401 (read by type comments)
-except ImportError:  # Python 2.7 on the node has no typing
-    pass
+ContainerState = collections.namedtuple("ContainerState", ["version", "is_down"])
+"""version: the one that the definition of a running container names, or "" if that is unknown."""
+
+NO_CONTAINER = ContainerState(version="", is_down=False)
+DOWN = ContainerState(version="", is_down=True)
 
 
 def state(state_dir):
-    # type: (str) -> Tuple[str, bool]
-    """Return the defined version or "", and whether the container is down."""
-    bound = read_json(os.path.join(state_dir, BINDING))
-    if not bound:
-        return "", False
-    container, is_down = Container(bound), True
+    # type: (str) -> ContainerState
+    """Return the state of the container. One that the engine cannot inspect counts as down."""
+    binding = read_json(os.path.join(state_dir, BINDING))
+    if not binding:
+        return NO_CONTAINER
+    container = Container(binding)
     try:
-        is_down = not pid_of(container.inspect())
-        return "" if is_down else defined_version(definition_of(container)), is_down
+        pid = pid_of(container.inspect())
     except FleetError:
-        return "", is_down
+        return DOWN
+    if not pid:
+        return DOWN
+    try:
+        version = defined_version(definition_of(container))
+    except FleetError:
+        version = ""
+    return ContainerState(version, is_down=False)
 
 
 def remove_view(state_dir):
     # type: (str) -> None
+    """Remove the host's view of the container's configuration, and the file with its start variables."""
     name = read_json(os.path.join(state_dir, BINDING)).get("name")
-    if name:
-        remove_entry(os.path.join(view.DIRECTORY, name))
-        remove_entry(start_variables.run_file(os.path.join(view.DIRECTORY, name)))
+    if not name:
+        return
+    directory = os.path.join(view.DIRECTORY, name)
+    remove_entry(directory)
+    remove_entry(start_variables.run_file(directory))

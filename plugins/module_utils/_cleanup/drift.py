@@ -2,12 +2,20 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds the changes from outside after which a backup may be needed, or be the only copy of some data."""
+"""Finds the changes from outside after which a backup may be needed, or be the only copy of some data. Read-only.
+
+For each product with a backup that still offers a rollback, it reports a container that is down, a version that was
+downgraded or data that has diverged (see _node_state.py), and a data directory that has lost all its shards since the
+last snapshot. An InfluxDB server that has joined a cluster is not checked.
+
+No API is queried, so the running version is unknown. A data directory that has lost only some of its shards passes.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import os
 
 from .._host import run_state
@@ -21,46 +29,86 @@ from .._release import number
 from . import container
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+Finding = collections.namedtuple("Finding", ["id", "problem", "remedy"])
+"""id: what fleet_accept must contain for the cleanup to go ahead."""
+
+CONTAINER_DOWN = Finding(
+    "service-not-running", "The container is not running, and may need its saved image", "start it, or roll back"
+)
+DRIFTED_STATES = ("downgraded", "diverged")
+"""The state "removed" is not among them: an archive install has no package, and so looks removed."""
+
 
 def find(state_dir, run):
-    # type: (str, Callable[[List[str]], Any]) -> Iterator[Tuple[str, str, str]]
-    """Yield the finding id, the problem and its remedy. No API is queried, so the running version is unknown."""
+    # type: (str, Callable[[List[str]], Any]) -> Iterator[Finding]
+    """Yield the findings of each product."""
     state = run_state.state(state_dir)
+    has_joined = (state["join"] or {}).get("phase") == "joined"
     for product in ("influxdb", "couchdb", "haproxy"):
-        changes = [one for one in state["changes"] if one["id"].startswith(product)]
-        backups = [os.path.join(state_dir, "backup", one["id"]) for one in changes if one["id"] in state["backups"]]
-        if not backups or (product == "influxdb" and (state["join"] or {}).get("phase") == "joined"):
+        if product == "influxdb" and has_joined:
             continue
-        defined, is_down = container.state(state_dir) if product != "haproxy" else ("", False)
-        if is_down:
-            yield "service-not-running", "The container is not running, and may need its saved image", "start it, or roll back"
-        found = state_of(Evidence(defined or _installed(backups, run), "", None, "", False, changes, state["backups"]))
-        if found.name in ("downgraded", "diverged"):  # an archive install has no package, and so looks removed
-            yield FINDINGS[found.name], found.message, found.remedy
-        for taken in [one for one in snapshot.finished(backups[-1])[-1:] if _is_only_copy(one.manifest)]:
-            problem = "{0} has no shards any more, so {1} may be their only copy".format(
-                taken.manifest["dirs"]["data"], taken.path
-            )
-            yield "data-gone", problem, "mount or restore the directory, unless you moved or dropped the data"
+        changes = [change for change in state["changes"] if change["id"].startswith(product)]
+        ids_with_backup = [change["id"] for change in changes if change["id"] in state["backups"]]
+        if not ids_with_backup:
+            continue
+        latest_backup = os.path.join(state_dir, "backup", ids_with_backup[-1])
+
+        container_state = container.NO_CONTAINER if product == "haproxy" else container.state(state_dir)
+        if container_state.is_down:
+            yield CONTAINER_DOWN
+
+        evidence = Evidence(
+            installed=container_state.version or _installed_version(latest_backup, run),
+            running="",
+            wrote=None,
+            foreign="",
+            unfinished=False,
+            changes=changes,
+            backups=state["backups"],
+        )
+        node_state = state_of(evidence)
+        if node_state.name in DRIFTED_STATES:
+            yield Finding(FINDINGS[node_state.name], node_state.message, node_state.remedy)
+
+        snapshots = snapshot.finished(latest_backup)
+        if snapshots and _is_only_copy(snapshots[-1].manifest):
+            yield _data_gone(snapshots[-1])
 
 
-def _installed(backups, run):
-    # type: (List[str], Callable[[List[str]], Any]) -> str
-    """Return the version of the package that the changes are about. That of InfluxDB 1.x replaces influxdb2."""
-    before = read_json(os.path.join(backups[-1], "swap", "before.json"))
-    names = [name for name in (before.get("successor"), before.get("package", {}).get("name")) if name]
-    versions = (installed.package(name, run)["upstream"] for name in names + ["influxdb"] * (names == ["influxdb2"]))
-    return next((number(version) for version in versions if version), "")
+def _installed_version(backup, run):
+    # type: (str, Callable[[List[str]], Any]) -> str
+    """Return the installed version of the package that a change is about, or "" if there is none."""
+    before = read_json(os.path.join(backup, "swap", "before.json"))
+    new_name = before.get("successor")  # only if the change gave the package another name
+    old_name = before.get("package", {}).get("name")
+    names = [name for name in (new_name, old_name) if name]
+    if names == ["influxdb2"]:
+        # The package of InfluxDB 1.x replaces that of 2.x.
+        names.append("influxdb")
+    for name in names:
+        version = installed.package(name, run)["upstream"]
+        if version:
+            return number(version)
+    return ""
 
 
 def _is_only_copy(manifest):
     # type: (Dict[str, Any]) -> bool
-    """An empty server of 1.x creates _internal by itself."""
+    """Return whether a snapshot has shards, while the data directory that it was taken from has none."""
+    # Shards of _internal do not count, because an empty server of 1.x creates that database by itself.
     if all(is_internal(name) for name in manifest.get("shards", ())):
         return False
-    directory = os_path(manifest["dirs"]["data"])
-    return all(is_internal(os.path.relpath(path, directory)) for path in matches(directory, "*/*/[0-9]*"))
+    data_dir = os_path(manifest["dirs"]["data"])
+    live_shards = matches(data_dir, "*/*/[0-9]*")
+    return all(is_internal(os.path.relpath(path, data_dir)) for path in live_shards)
+
+
+def _data_gone(last_snapshot):
+    # type: (snapshot.Snapshot) -> Finding
+    data_dir = last_snapshot.manifest["dirs"]["data"]
+    problem = "{0} has no shards any more, so {1} may be their only copy".format(data_dir, last_snapshot.path)
+    return Finding("data-gone", problem, "mount or restore the directory, unless you moved or dropped the data")

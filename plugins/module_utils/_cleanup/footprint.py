@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds what the collection still has on a node outside the state directory. docs/security.md says how to remove each item."""
+"""Finds what the collection still has on a node outside the state directory.
+
+docs/security.md says how to remove each item.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -39,32 +42,51 @@ LOCKS = (
     ("transfer", "transfer/lock"),
     ("snapshot", "backup/*/snapshots/*/activity/lock"),
 )
+"""The name of each background process, and the pattern of its lock file in the state directory."""
 
 
 def find(state_dir, run, root=""):
     # type: (str, Callable[[List[str]], Any], str) -> List[Dict[str, str]]
     """Return kind (file, process or package) and name of each item. root prefixes the fixed paths in tests."""
-    directories = {path for backup in leftovers.backups(state_dir) for path in leftovers.service_directories(backup)}
-    paths = [path for pattern in FILES for path in sorted(glob.glob(root + pattern))]
+    items = [{"kind": "file", "name": path_text(path)} for path in _files(state_dir, root)]
+    items += [{"kind": "process", "name": name} for name in _running_processes(state_dir)]
+    items += [{"kind": "package", "name": name + " (rebuilt on this node)"} for name in _rebuilt_packages(run)]
+    return items
+
+
+def _files(state_dir, root):
+    # type: (str, str) -> List[str]
+    """Return the matches of FILES, and our entries beside the service's directories."""
+    directories = set()
+    for backup in leftovers.backups(state_dir):
+        directories.update(leftovers.service_directories(backup))
+    paths = []  # type: List[str]
+    for pattern in FILES:
+        paths += sorted(glob.glob(root + pattern))
     for directory in sorted(directories):
         paths += matches(os.path.dirname(directory), os.path.basename(directory) + ".dbfleet-*")
-    found = [("file", path_text(path)) for path in paths]
+    return paths
+
+
+def _running_processes(state_dir):
+    # type: (str) -> List[str]
+    """Name the background processes that hold their locks."""
+    names = []
     for name, pattern in LOCKS:
-        found += [("process", _process(name, lock)) for lock in matches(state_dir, pattern) if not Lock(lock).is_free()]
-    found += [("package", name + " (rebuilt on this node)") for name in _rebuilt_packages(run)]
-    return [{"kind": kind, "name": name} for kind, name in found]
-
-
-def _process(name, lock):
-    # type: (str, str) -> str
-    return "{0} (pid {1})".format(name, read_json(lock).get("pid")) if name == "snapshot" else name
+        for lock_file in matches(state_dir, pattern):
+            if Lock(lock_file).is_free():
+                continue
+            if name == "snapshot":
+                names.append("{0} (pid {1})".format(name, read_json(lock_file).get("pid")))
+            else:
+                names.append(name)
+    return names
 
 
 def _rebuilt_packages(run):
     # type: (Callable[[List[str]], Any]) -> List[str]
+    """Return the names of the installed packages that the collection has rebuilt."""
     debs = run(["dpkg-query", "-W", "-f", "${Package} ${Status} ${" + REBUILT + "}\n"]).out
     rpms = run(["rpm", "-qa", "--nodigest", "--nosignature", "--qf", "%{NAME} %{BUILDHOST}\n"]).out
-    lines = [
-        line for line in (debs + rpms).splitlines() if line.endswith((" installed dbfleet.upgrade", " " + BUILD_HOST))
-    ]
-    return sorted(line.split()[0] for line in lines)
+    marks = (" installed dbfleet.upgrade", " " + BUILD_HOST)
+    return sorted(line.split()[0] for line in (debs + rpms).splitlines() if line.endswith(marks))

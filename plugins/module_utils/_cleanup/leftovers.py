@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Lists what changes left in the state directory and beside the data directories."""
+"""Lists what changes left in the state directory and beside the service's directories. Read-only.
+
+Leftovers are recognized by place and name: the directories in backup/ that are named like a change, all content of
+stage/ and of the trial's directory, the directories DIR.dbfleet-* with a known suffix, and the data of InfluxDB 1.x
+that a conversion's record names. Nothing else is listed, and no symbolic link inside an item is followed.
+
+Data that a rollback moved aside may exist nowhere else, so it has a kind of its own, NEWER_DATA. Originals whose
+conversion is in doubt are listed with a reason to keep them. This file does not know whether an item is in use, or
+whether the node still needs its backups: removal.py decides that.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -25,20 +34,40 @@ from .._influxdb.storage.shard_conversion import KEPT, Conversion
 from .._influxdb.trial.workspace import Workspace
 
 try:
-    from typing import Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+# The kinds of item, as node_cleanup reports them.
+BACKUP = "backup"
+SNAPSHOT = "snapshot"
+STAGED = "staged"
+CONVERTED_SHARDS = "converted-shards"
+DERIVED = "derived"
 NEWER_DATA = "newer-data"
 
-_CHANGE = re.compile(r"(?:(?:influxdb|couchdb|cloudant|haproxy)\w*-\d[^-~]*|revive)-\d[^-~]*(?:~.+)?$")
+RETIRED_MARK = "~"
+"""In the name of an earlier attempt's backup: CHANGE~RUN."""
 MOVED_BY_ROLLBACK = re.compile(r"\.dbfleet-(?:newer|aside)-\d+$")
-_DERIVED = re.compile(r"(?:index|fields\.idx.*?)(?:-\d+)?$")
-_SERIES = re.compile(r"_series(?:-\d+)?$")
+ASIDE_SUFFIX = ".dbfleet-aside"
+"""Of the directory into which paths.move_aside() moves single entries of a data directory."""
+
+_BACKUP_NAME = re.compile(r"(?:(?:influxdb|couchdb|cloudant|haproxy)\w*-\d[^-~]*|revive)-\d[^-~]*(?:~.+)?$")
+"""PATH-FROM-TO or revive-VERSION, and either with ~RUN."""
+_SWAP_NAME = r"swap(\.\d+)?$"
+# move_aside() appends -N to a name that is taken.
+_SHARD_INDEX_NAME = re.compile(r"(?:index|fields\.idx.*?)(?:-\d+)?$")
+_SERIES_FILE_NAME = re.compile(r"_series(?:-\d+)?$")
+# The depths of DATABASE/POLICY/SHARD below a data directory.
+_POLICY_DEPTH = 2
+_SHARD_DEPTH = 3
 
 
 class Item(object):
-    """One line of the listing. parts are the entries at or below path that belong to it; kept says why it must stay."""
+    """One line of the listing.
+
+    parts: the entries at or below path that belong to it, by default path itself. kept: why it must stay, or "".
+    """
 
     def __init__(self, kind, path, parts=None, kept=""):
         # type: (str, str, Optional[List[str]], str) -> None
@@ -48,10 +77,188 @@ class Item(object):
         self.kept = kept
 
 
+def find(state_dir, directories):
+    # type: (str, List[str]) -> List[Item]
+    """Return all items that have parts, in the order of their removal. directories are those of the service."""
+    # These go first, because only the backup says what they are.
+    items = converted_items(state_dir)
+    for backup in backups(state_dir):
+        items += _items_in_backup(backup)
+    stage = os.path.realpath(os.path.join(state_dir, "stage"))
+    items.append(Item(STAGED, stage, children(stage)))
+    trial = Workspace(state_dir).path
+    items.append(Item(SNAPSHOT, trial, children(trial)))
+    for directory in directories:
+        items.extend(_items_beside(directory))
+    return [item for item in items if item.parts]
+
+
+def backups(state_dir):
+    # type: (str) -> List[str]
+    """Return the backup directories that the collection created."""
+    entries = children(os.path.realpath(os.path.join(state_dir, "backup")))
+    return [path for path in entries if _BACKUP_NAME.match(os.path.basename(path)) and _is_directory(path)]
+
+
+def service_directories(backup):
+    # type: (str) -> Set[str]
+    """Return the directories of the service, as a change's swaps, snapshots, join and conversion recorded them."""
+    paths = []  # type: List[str]
+    for swap in _children_named(backup, _SWAP_NAME):
+        before = read_json(os.path.join(swap, "before.json"))
+        entries = before.get("keep", []) + before.get("folders", [])
+        paths += [entry["path"] for entry in entries if entry.get("below", True)]
+
+    for snapshot in children(os.path.join(backup, "snapshots")):
+        manifest = read_json(os.path.join(snapshot, "manifest.json"))
+        paths += manifest.get("dirs", {}).values()
+        # On another file system than the state directory, the files are in DIR.dbfleet-snapshots, behind a link.
+        storage = os.path.dirname(os.path.realpath(os.path.join(snapshot, "data")))
+        if storage.endswith(SNAPSHOTS_SUFFIX):
+            paths.append(storage[: -len(SNAPSHOTS_SUFFIX)])
+
+    join_record = read_json(os.path.join(backup, "join.json"))
+    paths += [directory["path"] for directory in join_record.get("directories", {}).values()]
+    conversion_record = read_json(os.path.join(backup, conversion.RECORD))
+    paths += conversion_record.get("new", {}).values()
+    return {os_path(path) for path in paths}
+
+
+def converted_items(state_dir):
+    # type: (str) -> List[Item]
+    """Return the data and metadata of InfluxDB 1.x that 2.x has replaced."""
+    items = []  # type: List[Item]
+    for backup in backups(state_dir):
+        if RETIRED_MARK in backup:
+            continue
+        record = read_json(os.path.join(backup, conversion.RECORD))
+        if record.get("phase") == conversion.CONVERTED:
+            items += _items_of_conversion(record)
+    return items
+
+
+def _items_of_conversion(record):
+    # type: (Dict[str, Any]) -> List[Item]
+    """Return the items in the directories of 1.x: "data", "meta" and "wal"."""
+    kept = _reason_to_keep_old_copy(record)
+    items = []  # type: List[Item]
+    for part, recorded_path in sorted(record["old"].items()):
+        directory = os.path.realpath(os_path(recorded_path))
+        entries = [path for path in children(directory) if _belongs_to_old_copy(path, part)]
+        if directory in procfs.mounts():
+            # A mount point stays, so each entry is an item of its own.
+            items += [Item(BACKUP, path, kept=kept) for path in entries]
+        else:
+            items.append(Item(BACKUP, directory, entries, kept))
+    return items
+
+
+def _reason_to_keep_old_copy(record):
+    # type: (Dict[str, Any]) -> str
+    """Return why the data of 1.x must stay after a conversion, or ""."""
+    if old_copy_was_written(record):
+        return "1.x has written to it since the upgrade to 2.x"
+    if not has_new_copy(record):
+        return "the files of 2.x are no longer where the conversion put them"
+    return ""
+
+
+def _belongs_to_old_copy(path, part):
+    # type: (str, str) -> bool
+    """Return whether an entry in a directory of 1.x is meta.db or a database."""
+    name = os.path.basename(path)
+    if name == "meta.db":
+        return True
+    if part == "meta":  # the files of 2.x may be beside meta.db
+        return False
+    return os.path.isdir(path) and name != "lost+found"
+
+
+def _items_in_backup(backup):
+    # type: (str) -> List[Item]
+    """Split a backup directory into the backup proper, its snapshots, and the data that rollbacks moved aside."""
+    snapshots = os.path.join(backup, "snapshots")
+    swaps = _children_named(backup, _SWAP_NAME)
+    newer_data = []  # type: List[str]
+    for swap in swaps:
+        newer_data += _children_named(swap, r"aside-\d+$")
+
+    excluded = [snapshots, os.path.join(backup, CLEANED)] + swaps + newer_data
+    if re.match(r"influxdb_legacy-[^~]+$", os.path.basename(backup)):
+        # Migration state: it permits the removal of the 0.7 shards and the next upgrade.
+        excluded.append(os.path.join(backup, "proved.json"))
+    parts = []  # type: List[str]
+    for directory in [backup] + swaps:
+        parts += [path for path in children(directory) if path not in excluded]
+
+    items = [Item(BACKUP, backup, parts), Item(SNAPSHOT, snapshots, children(snapshots))]
+    items += [Item(NEWER_DATA, path) for path in newer_data]
+    return items
+
+
+def _items_beside(directory):
+    # type: (str) -> Iterator[Item]
+    """Yield the items in the directories that have the name of a service's directory with one of our suffixes."""
+    for path in children(os.path.dirname(directory)):
+        if not path.startswith(directory) or not _is_directory(path):
+            continue
+        suffix = path[len(directory) :]
+        if suffix == SNAPSHOTS_SUFFIX:
+            yield Item(SNAPSHOT, path)
+        elif suffix == SAVED:  # the original data of a joined server
+            yield Item(BACKUP, path)
+        elif suffix == KEPT:  # the original b1 and bz1 shards
+            yield Item(CONVERTED_SHARDS, path, kept=_reason_to_keep_original_shards(directory))
+        elif MOVED_BY_ROLLBACK.match(suffix):
+            yield Item(NEWER_DATA, path)
+        elif suffix == ASIDE_SUFFIX:
+            parts = list(_indivisible_parts(path))
+            yield Item(DERIVED, path, [part for part in parts if _holds_only_indexes(part)])
+            yield Item(NEWER_DATA, path, [part for part in parts if not _holds_only_indexes(part)])
+
+
+def _reason_to_keep_original_shards(data_dir):
+    # type: (str) -> str
+    """Return why the originals of a shard conversion must stay, or ""."""
+    # The inspection needs no WAL, and runs no program.
+    shard_conversion = Conversion({"data_dir": data_dir, "wal_dir": data_dir, "program": None}, lambda *_args: None)
+    return "the shard conversion is not verified" if shard_conversion.is_unverified() else ""
+
+
+def _indivisible_parts(directory, depth=1):
+    # type: (str, int) -> Iterator[str]
+    """Yield what stays or goes as a whole: DATABASE/POLICY/SHARD, DATABASE/_series and stray files.
+
+    depth is that of the directory's entries.
+    """
+    for child in children(directory):
+        is_series_file = depth == _POLICY_DEPTH and _SERIES_FILE_NAME.match(os.path.basename(child))
+        if depth == _SHARD_DEPTH or is_series_file or not _is_directory(child):
+            yield child
+        else:
+            for part in _indivisible_parts(child, depth + 1):
+                yield part
+
+
+def _holds_only_indexes(part):
+    # type: (str) -> bool
+    """Return whether a part is a directory with nothing but indexes, which the server rebuilds from its data."""
+    if not _is_directory(part):
+        return False
+    has_data = any(path.endswith((".tsm", ".wal")) and os.path.getsize(path) for path in walk(part))
+    if has_data:
+        return False
+    if _SERIES_FILE_NAME.match(os.path.basename(part)):
+        return True
+    return all(_SHARD_INDEX_NAME.match(name) for name in list_dir(part))
+
+
 def children(path):
     # type: (str) -> List[str]
-    """Return the entries of a directory; none for a file or a symbolic link."""
-    return [os.path.join(path, name) for name in list_dir(path)] if _is_directory(path) else []
+    """Return the sorted entries of a directory; none for a file or a symbolic link."""
+    if not _is_directory(path):
+        return []
+    return [os.path.join(path, name) for name in list_dir(path)]
 
 
 def walk(path):
@@ -63,135 +270,12 @@ def walk(path):
             yield entry
 
 
-def backups(state_dir):
-    # type: (str) -> List[str]
-    """Return the backup directories that the collection created."""
-    entries = children(os.path.realpath(os.path.join(state_dir, "backup")))
-    return [path for path in entries if _CHANGE.match(os.path.basename(path)) and _is_directory(path)]
-
-
-def service_directories(backup):
-    # type: (str) -> Set[str]
-    """Return the live directories of the service, as a change recorded them."""
-    found = []  # type: List[str]
-    for swap in _named(backup, r"swap(\.\d+)?$"):
-        before = read_json(os.path.join(swap, "before.json"))
-        found += [
-            entry["path"] for entry in before.get("keep", []) + before.get("folders", []) if entry.get("below", True)
-        ]
-    for snapshot in children(os.path.join(backup, "snapshots")):
-        found += read_json(os.path.join(snapshot, "manifest.json")).get("dirs", {}).values()
-        parent = os.path.dirname(os.path.realpath(os.path.join(snapshot, "data")))
-        if parent.endswith(SNAPSHOTS_SUFFIX):
-            found.append(parent[: -len(SNAPSHOTS_SUFFIX)])
-    found += [one["path"] for one in read_json(os.path.join(backup, "join.json")).get("directories", {}).values()]
-    found += read_json(os.path.join(backup, conversion.RECORD)).get("new", {}).values()
-    return {os_path(path) for path in found}
-
-
-def converted_items(state_dir):
-    # type: (str) -> List[Item]
-    """Return the data and metadata of InfluxDB 1.x that 2.x has replaced. A mount point stays, and so do other files beside meta.db."""
-    items = []
-    for record in [
-        read_json(os.path.join(backup, conversion.RECORD)) for backup in backups(state_dir) if "~" not in backup
-    ]:
-        if record.get("phase") == conversion.CONVERTED:
-            kept = "1.x has written to it since the upgrade to 2.x" if old_copy_was_written(record) else ""
-            kept = kept or (
-                "" if has_new_copy(record) else "the files of 2.x are no longer where the conversion put them"
-            )
-            for part, path in sorted((part, os.path.realpath(os_path(path))) for part, path in record["old"].items()):
-                own = [
-                    one
-                    for one in children(path)
-                    if os.path.basename(one) == "meta.db" or (part != "meta" and _is_database(one))
-                ]
-                items += (
-                    [Item("backup", one, kept=kept) for one in own]
-                    if path in procfs.mounts()
-                    else [Item("backup", path, own, kept)]
-                )
-    return items
-
-
-def _is_database(path):
-    # type: (str) -> bool
-    return os.path.isdir(path) and os.path.basename(path) != "lost+found"
-
-
-def find(state_dir, directories):
-    # type: (str, List[str]) -> List[Item]
-    """Return all items; directories are the live directories of the service."""
-    stage = os.path.realpath(os.path.join(state_dir, "stage"))
-    # First, because only the backup says what they are.
-    items = converted_items(state_dir)
-    items += [item for backup in backups(state_dir) for item in _in_backup(backup)]
-    items.append(Item("staged", stage, children(stage)))
-    trial = Workspace(state_dir).path
-    items.append(Item("snapshot", trial, children(trial)))
-    items += [item for directory in directories for item in _beside(directory)]
-    return [item for item in items if item.parts]
-
-
-def _in_backup(backup):
-    # type: (str) -> List[Item]
-    snapshots = os.path.join(backup, "snapshots")
-    swaps = _named(backup, r"swap(\.\d+)?$")
-    newer = [path for swap in swaps for path in _named(swap, r"aside-\d+$")]
-    others = [snapshots, os.path.join(backup, CLEANED)] + swaps + newer
-    if re.match(r"influxdb_legacy-[^~]+$", os.path.basename(backup)):
-        # Migration state: it permits the removal of the 0.7 shards and the next upgrade.
-        others.append(os.path.join(backup, "proved.json"))
-    parts = [path for directory in [backup] + swaps for path in children(directory) if path not in others]
-    return [Item("backup", backup, parts), Item("snapshot", snapshots, children(snapshots))] + [
-        Item(NEWER_DATA, path) for path in newer
-    ]
-
-
-def _beside(directory):
-    # type: (str) -> Iterator[Item]
-    for path in children(os.path.dirname(directory)):
-        suffix = path[len(directory) :] if path.startswith(directory) and _is_directory(path) else ""
-        if suffix == SNAPSHOTS_SUFFIX:
-            yield Item("snapshot", path)
-        elif suffix == SAVED:
-            yield Item("backup", path)
-        elif suffix == KEPT:
-            shards = Conversion({"data_dir": directory, "wal_dir": directory, "program": None}, lambda *_: None)
-            yield Item(
-                "converted-shards", path, kept="the shard conversion is not verified" if shards.is_unverified() else ""
-            )
-        elif MOVED_BY_ROLLBACK.match(suffix):
-            yield Item(NEWER_DATA, path)
-        elif suffix == ".dbfleet-aside":
-            units = list(_units(path, 3))
-            yield Item("derived", path, [unit for unit in units if _is_derived(unit)])
-            yield Item(NEWER_DATA, path, [unit for unit in units if not _is_derived(unit)])
-
-
-def _units(path, levels):
-    # type: (str, int) -> Iterator[str]
-    """Split a directory into what stays or goes as a whole: DATABASE/POLICY/SHARD, DATABASE/_series and stray files."""
-    for child in children(path):
-        whole = levels == 1 or not _is_directory(child) or (levels == 2 and _SERIES.match(os.path.basename(child)))
-        for unit in [child] if whole else list(_units(child, levels - 1)):
-            yield unit
-
-
-def _is_derived(unit):
-    # type: (str) -> bool
-    """Return whether a unit holds only indexes, which the server rebuilds from its data."""
-    if not _is_directory(unit) or any(path.endswith((".tsm", ".wal")) and os.path.getsize(path) for path in walk(unit)):
-        return False
-    return bool(_SERIES.match(os.path.basename(unit))) or all(_DERIVED.match(name) for name in list_dir(unit))
-
-
-def _named(directory, pattern):
+def _children_named(directory, pattern):
     # type: (str, str) -> List[str]
     return [path for path in children(directory) if re.match(pattern, os.path.basename(path))]
 
 
 def _is_directory(path):
     # type: (str) -> bool
+    """Return whether a path is a directory itself, and not a link to one."""
     return os.path.isdir(path) and not os.path.islink(path)

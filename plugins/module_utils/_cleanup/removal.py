@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Measures and removes what verified changes left on a node. Safe to repeat after an interruption."""
+"""Measures and removes what verified changes left on a node.
+
+leftovers.py lists the items. Nothing is removed while blockers.py or drift.py finds that the node needs its backups.
+An item stays if something at or below its path is in use, if it is newer data whose removal was not requested, or if
+the state directory has no record of a change. Check mode returns the same result, and removes nothing.
+
+Every backup is marked as cleaned before the first item goes. An interrupted cleanup thus offers no rollback from half a
+backup, and is safe to repeat. One exception: a trial that a killed run left running is stopped and removed first, if
+blockers.py finds nothing. This file sees one node, not the other members of its cluster.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -32,7 +41,11 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 RECORD = "cleanup.json"
-"""In the state directory: the changes whose backups were removed, and the service directories that those backups named."""
+"""In the state directory: the changes whose backups were removed, and the service directories that those named."""
+CHANGE_RECORDS = (journal.NAME, "swap.json", "influxdb_to_enterprise.json", RECORD)
+"""Any of these files shows that a directory is a state directory, and not one that was named by mistake."""
+BLOCK_BYTES = 512
+"""The unit of st_blocks."""
 
 
 def clean(params, check_mode):
@@ -45,9 +58,11 @@ def clean(params, check_mode):
             )
     state_dir = os.path.realpath(os_path(params["state_dir"]))
     if not os.path.isdir(state_dir):
-        return _result([], [], [])
+        return _result(removable=[], kept=[], changes=[])
+    # Several members may check one peer at the same time.
+    lock_mode = fcntl.LOCK_SH if check_mode else fcntl.LOCK_EX
     try:
-        with _locked(state_dir, fcntl.LOCK_SH if check_mode else fcntl.LOCK_EX):  # several members may check one peer
+        with _locked(state_dir, lock_mode):
             return _clean(state_dir, params, check_mode)
     except EnvironmentError as error:
         raise FleetError("Cleanup failed: {0}".format(error), remedy="fix the cause and run cleanup again", reason="io")
@@ -56,7 +71,8 @@ def clean(params, check_mode):
 def usage(state_dir):
     # type: (str) -> Dict[str, int]
     """Return the size of all leftovers, and the disk space that only they occupy. Takes no lock."""
-    result = _result(leftovers.find(state_dir, _service_directories(state_dir, [])), [], [])
+    items = leftovers.find(state_dir, _service_directories(state_dir, []))
+    result = _result(removable=items, kept=[], changes=[])
     return {"bytes": result["bytes"], "exclusive_bytes": result["freed_bytes"]}
 
 
@@ -77,135 +93,199 @@ def _locked(state_dir, mode):
 
 def _clean(state_dir, params, check_mode):
     # type: (str, Dict[str, Any], bool) -> Dict[str, Any]
-    trial = Workspace(state_dir)
-    if not check_mode and not trial.lock.is_free() and not blockers.find(state_dir, params["accept"]):
-        trial.cancel()  # a killed run left it, because no run holds the node
+    if not check_mode:
+        _cancel_abandoned_trial(state_dir, params["accept"])
+
     directories = _service_directories(state_dir, params["data_dirs"])
     items = leftovers.find(state_dir, directories)
-    converted = {
-        path for item in leftovers.converted_items(state_dir) for path in (item.path, os.path.dirname(item.path))
-    }
-    live = [
-        path
-        for path in directories
-        if os.path.realpath(path) not in converted and not leftovers.MOVED_BY_ROLLBACK.search(path)
-    ]
-    _decide(items, state_dir, in_use.used_paths(live), params["remove_newer_data"])
+    used = in_use.used_paths(_live_directories(state_dir, directories))
+    _mark_items_to_keep(items, state_dir, used, params["remove_newer_data"])
     removable = [item for item in items if not item.kept]
-    # A rollback needs the backup, the snapshot and the staged package; losing any of them ends it.
-    backups = leftovers.backups(state_dir) if removable else []
-    intact = [backup for backup in backups if not os.path.exists(os.path.join(backup, CLEANED))]
-    changes = [path_text(os.path.basename(backup)) for backup in intact if "~" not in os.path.basename(backup)]
-    result = _result(removable, [item for item in items if item.kept], changes)
-    reasons = blockers.find(state_dir, params["accept"])
-    remedy = "finish and verify the change with its playbook or dbfleet.upgrade.recover, then run cleanup again"
-    drifted = [] if reasons else [one for one in drift.find(state_dir, run_command) if one[0] not in params["accept"]]
-    if drifted:
-        reasons, remedy = [drifted[0][1]], "{2}. To remove the backups anyway, add {0} to fleet_accept".format(
-            *drifted[0]
-        )
-    if reasons:
-        result.update(changed=False, reason="blocked", blockers=reasons)
-        raise FleetError("Nothing was removed: " + "; ".join(reasons), None, remedy, **result)
+    kept = [item for item in items if item.kept]
+
+    # A rollback needs the backup, the snapshot and the staged package. So the removal of any item ends all rollbacks.
+    backups = []  # type: List[str]
+    if removable:
+        backups = leftovers.backups(state_dir)
+    intact_backups = [backup for backup in backups if not os.path.exists(os.path.join(backup, CLEANED))]
+    names = [os.path.basename(backup) for backup in intact_backups]
+    changes = [path_text(name) for name in names if leftovers.RETIRED_MARK not in name]
+
+    result = _result(removable, kept, changes)
+    _refuse_if_backups_are_needed(state_dir, params["accept"], result)
     if removable and not check_mode:
-        _record(state_dir, changes, directories, intact)
-        _remove(removable, backups)
+        _withdraw_backups(state_dir, changes, directories, intact_backups)
+        _remove_items(removable)
+        _remove_emptied_backups(backups)
         remove_view(state_dir)
     return result
 
 
-def _service_directories(state_dir, given):
+def _cancel_abandoned_trial(state_dir, accept):
+    # type: (str, List[str]) -> None
+    """Stop and remove a trial that a killed run has left running."""
+    trial = Workspace(state_dir)
+    if trial.lock.is_free():
+        return
+    # A run that is alive holds the node's lock, which is a blocker.
+    if not blockers.find(state_dir, accept):
+        trial.cancel()
+
+
+def _service_directories(state_dir, data_dirs):
     # type: (str, List[str]) -> List[str]
-    """Return the live directories. One that is a symbolic link appears twice: leftovers may be beside the link or its target."""
-    paths = {os_path(path) for path in given + read_json(os.path.join(state_dir, RECORD)).get("directories", [])}
-    paths = paths.union(*map(leftovers.service_directories, leftovers.backups(state_dir)))
-    split = [os.path.split(os.path.normpath(path)) for path in paths if os.path.isabs(path)]
-    paths = {os.path.join(os.path.realpath(parent), name) for parent, name in split if name}
-    return sorted(paths.union(map(os.path.realpath, paths)))
+    """Return the service's directories: data_dirs, and those that the backups or an earlier cleanup recorded.
+
+    One that is a symbolic link appears twice, because leftovers may be beside the link or beside its target.
+    """
+    recorded = read_json(os.path.join(state_dir, RECORD)).get("directories", [])
+    paths = {os_path(path) for path in data_dirs + recorded}
+    for backup in leftovers.backups(state_dir):
+        paths.update(leftovers.service_directories(backup))
+
+    directories = set()
+    for path in paths:
+        if not os.path.isabs(path):
+            continue
+        parent, name = os.path.split(os.path.normpath(path))
+        if not name:  # the root directory
+            continue
+        directory = os.path.join(os.path.realpath(parent), name)
+        directories.add(directory)
+        directories.add(os.path.realpath(directory))
+    return sorted(directories)
 
 
-def _decide(items, state_dir, used, remove_newer_data):
+def _live_directories(state_dir, directories):
+    # type: (str, List[str]) -> List[str]
+    """Return the service's directories, without those that a conversion has replaced or a rollback has moved aside."""
+    replaced = set()
+    for item in leftovers.converted_items(state_dir):
+        replaced.add(item.path)
+        replaced.add(os.path.dirname(item.path))  # of a mount point, the items are its entries
+    not_replaced = [path for path in directories if os.path.realpath(path) not in replaced]
+    return [path for path in not_replaced if not leftovers.MOVED_BY_ROLLBACK.search(path)]
+
+
+def _mark_items_to_keep(items, state_dir, used, remove_newer_data):
     # type: (List[leftovers.Item], str, Dict[str, str], bool) -> None
-    """Give each item that must stay its reason."""
-    records = (journal.NAME, "swap.json", "influxdb_to_enterprise.json", RECORD)
-    is_state_dir = any(os.path.exists(os.path.join(state_dir, name)) for name in records)
+    """Give each item that must stay its reason. used is the result of in_use.used_paths()."""
+    is_state_dir = any(os.path.exists(os.path.join(state_dir, name)) for name in CHANGE_RECORDS)
     for item in items:
         if not is_state_dir:
             item.kept = "no change is recorded in {0}".format(path_text(state_dir))
-        item.kept = item.kept or in_use.reason(item.path, used)
-        if item.kind == leftovers.NEWER_DATA and not remove_newer_data:
-            item.kept = item.kept or "a rollback moved this data aside, and it may exist nowhere else"
+        if not item.kept:
+            item.kept = in_use.reason(item.path, used)
+        if not item.kept and item.kind == leftovers.NEWER_DATA and not remove_newer_data:
+            item.kept = "a rollback moved this data aside, and it may exist nowhere else"
+
+
+def _refuse_if_backups_are_needed(state_dir, accept, result):
+    # type: (str, List[str], Dict[str, Any]) -> None
+    """Raise FleetError with the result: for all blockers, or else for the first drift that is not accepted."""
+    reasons = blockers.find(state_dir, accept)
+    if reasons:
+        remedy = "finish and verify the change with its playbook or dbfleet.upgrade.recover, then run cleanup again"
+        raise _refusal(reasons, remedy, result)
+    findings = [finding for finding in drift.find(state_dir, run_command) if finding.id not in accept]
+    if findings:
+        first = findings[0]
+        remedy = "{0}. To remove the backups anyway, add {1} to fleet_accept".format(first.remedy, first.id)
+        raise _refusal([first.problem], remedy, result)
+
+
+def _refusal(reasons, remedy, result):
+    # type: (List[str], str, Dict[str, Any]) -> FleetError
+    facts = dict(result, changed=False, reason="blocked", blockers=reasons)  # type: Dict[str, Any]
+    return FleetError("Nothing was removed: " + "; ".join(reasons), remedy=remedy, **facts)
 
 
 def _result(removable, kept, changes):
     # type: (List[leftovers.Item], List[leftovers.Item], List[str]) -> Dict[str, Any]
-    links = Counter()  # type: Counter[Tuple[int, int]]
-    removed = [_measure(item, links) for item in removable]
+    """Measure the items, and return the module's result. changes: the ids of those that lose their rollback."""
+    # The removable items are measured first, so that a file with a hard link in a kept item frees nothing.
+    links_seen = Counter()  # type: Counter[Tuple[int, int]]
+    removed = [_measure(item, links_seen) for item in removable]
+    remaining = [dict(_measure(item, links_seen), reason=item.kept) for item in kept]
     return {
         "changed": bool(removed),
         "removed": removed,
-        "kept": [dict(_measure(item, links), reason=item.kept) for item in kept],
-        "bytes": sum(item["bytes"] for item in removed),
-        "freed_bytes": sum(item["freed_bytes"] for item in removed),
+        "kept": remaining,
+        "bytes": sum(entry["bytes"] for entry in removed),
+        "freed_bytes": sum(entry["freed_bytes"] for entry in removed),
         "rollback_removed": changes,
     }
 
 
-def _measure(item, links):
+def _measure(item, links_seen):
     # type: (leftovers.Item, Counter[Tuple[int, int]]) -> Dict[str, Any]
-    """Return the sizes of an item. A file's blocks are freed with its last hard link; links counts those seen so far."""
-    apparent = freed = 0
-    for path in (path for part in item.parts for path in leftovers.walk(part)):
-        info = os.lstat(path)
-        if not stat.S_ISREG(info.st_mode):
-            continue
-        apparent += info.st_size
-        if info.st_nlink > 1:
-            links[info.st_dev, info.st_ino] += 1
-        if info.st_nlink in (1, links[info.st_dev, info.st_ino]):
-            freed += info.st_blocks * 512
-    return {"kind": item.kind, "path": path_text(item.path), "bytes": apparent, "freed_bytes": freed}
+    """Return an item's entry in the result, with the size of its files and the disk space that their removal frees.
+
+    A file's blocks are freed with its last hard link. links_seen counts the links met so far, by device and inode.
+    """
+    apparent_bytes = 0
+    freed_bytes = 0
+    for part in item.parts:
+        for path in leftovers.walk(part):
+            info = os.lstat(path)
+            if not stat.S_ISREG(info.st_mode):
+                continue
+            apparent_bytes += info.st_size
+            inode = (info.st_dev, info.st_ino)
+            if info.st_nlink > 1:
+                links_seen[inode] += 1
+            is_last_link = info.st_nlink == 1 or links_seen[inode] == info.st_nlink
+            if is_last_link:
+                freed_bytes += info.st_blocks * BLOCK_BYTES
+    return {"kind": item.kind, "path": path_text(item.path), "bytes": apparent_bytes, "freed_bytes": freed_bytes}
 
 
-def _record(state_dir, changes, directories, backups):
+def _withdraw_backups(state_dir, changes, directories, backups):
     # type: (str, List[str], List[str], List[str]) -> None
-    """Withdraw the backups before the first file goes, so that no rollback starts on half of one."""
+    """Save what only the backups record, and mark them as cleaned, so that no rollback starts on half of one."""
     change_record.save(state_dir)
     path = os.path.join(state_dir, RECORD)
-    known = read_json(path).get("changes", [])
-    write_json(
-        path,
-        {"changes": sorted(set(known + changes)), "directories": [path_text(one) for one in directories]},
-        durable=True,
-    )
+    earlier_changes = read_json(path).get("changes", [])
+    record = {
+        "changes": sorted(set(earlier_changes + changes)),
+        "directories": [path_text(directory) for directory in directories],
+    }
+    write_json(path, record, durable=True)
     for backup in backups:
         write_json(os.path.join(backup, CLEANED), {}, durable=True)
 
 
-def _remove(items, backups):
-    # type: (List[leftovers.Item], List[str]) -> None
+def _remove_items(items):
+    # type: (List[leftovers.Item]) -> None
+    """Remove the parts of each item, and the directories that this empties. Only the staging directory stays."""
     for item in items:
         for part in item.parts:
             remove_entry(part)
-            if item.kind != "staged":
+            if item.kind != leftovers.STAGED:
                 _remove_empty_parents(part, item.path)
-    for backup in backups:
-        if not any(
-            map(_has_content, (path for path in leftovers.children(backup) if os.path.basename(path) != CLEANED))
-        ):
-            remove_entry(backup)
-        else:
-            # The next attempt renames a backup that has this directory, and deletes any other (copies.retire_attempt).
-            make_dir(os.path.join(backup, "swap"))
-
-
-def _has_content(path):
-    # type: (str) -> bool
-    return not os.path.isdir(path) or bool(list_dir(path))
 
 
 def _remove_empty_parents(path, root):
     # type: (str, str) -> None
+    """Remove the empty directories above a removed path, up to and including root."""
     while path != root and not list_dir(os.path.dirname(path)):
         path = os.path.dirname(path)
         os.rmdir(path)
+
+
+def _remove_emptied_backups(backups):
+    # type: (List[str]) -> None
+    """Remove the backup directories in which nothing was kept, and protect the others from the next attempt."""
+    for backup in backups:
+        entries = [path for path in leftovers.children(backup) if os.path.basename(path) != CLEANED]
+        if any(_has_content(path) for path in entries):
+            # The next attempt renames a backup that has this directory, and deletes any other (copies.retire_attempt).
+            make_dir(os.path.join(backup, "swap"))
+        else:
+            remove_entry(backup)
+
+
+def _has_content(path):
+    # type: (str) -> bool
+    """Return whether a path is anything but an empty directory."""
+    return not os.path.isdir(path) or bool(list_dir(path))

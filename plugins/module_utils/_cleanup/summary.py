@@ -24,20 +24,31 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def summarize(state_dir, accept):
     # type: (str, List[str]) -> Dict[str, Any]
-    """Return the result of node_state_info."""
+    """Return the result of node_state_info. space is None if it could not be measured."""
     state_dir = os.path.realpath(os_path(state_dir))
-    staged = [read_json(path + ".json") for path in leftovers.children(os.path.join(state_dir, "stage"))]
+    staged = _staged_packages(state_dir)
     try:
         space = removal.usage(state_dir)
     except EnvironmentError:  # a concurrent run removed a file
         space = None
+    unfinished = blockers.find(state_dir, accept)
+    current_lock = lock.read(state_dir) or {}
     return {
         "changed": False,
-        "unfinished": blockers.find(state_dir, accept),
-        "lock_target": (lock.read(state_dir) or {}).get("target") or "",
-        "staged": [
-            {"name": record.get("name"), "version": record["version"]} for record in staged if "version" in record
-        ],
+        "unfinished": unfinished,
+        "lock_target": current_lock.get("target") or "",
+        "staged": staged,
         "space": space,
         "footprint": footprint.find(state_dir, run_command),
     }
+
+
+def _staged_packages(state_dir):
+    # type: (str) -> List[Dict[str, Any]]
+    """Return name and version of each file in stage/ that has a record, FILE.json."""
+    packages = []
+    for path in leftovers.children(os.path.join(state_dir, "stage")):
+        record = read_json(path + ".json")
+        if "version" in record:
+            packages.append({"name": record.get("name"), "version": record["version"]})
+    return packages
