@@ -37,34 +37,47 @@ except ImportError:  # Python 2.7 on the node has no typing
 NAME = "change.json"
 FORMAT = 1
 PHASES = {"swapped": APPLIED, "restored": UNDONE}
+"""By the outcome of a swap. Any other outcome leaves the change in the phase BEGUN."""
+MOVED_KEYS = ("old", "new", "time", "buckets")
 MARKERS = {
     "cloudant_db": "maintenance.json",
     "cloudant_lb": "cloudant_lb_out.json",
     "influxdb_enterprise": "influxdb_enterprise_out.json",
     "influxdb_legacy": "influxdb_legacy.json",
 }
+"""By role: the file in which the releases before 0.3.0 kept its entry of open."""
 
 
 def read(state_dir):
     # type: (str) -> Dict[str, Any]
+    """Return the record, brought up to date with MARKERS, swap.json and the conversions.
+
+    A missing or damaged file is derived from the backups. Raises FleetError for another format.
+    """
     path = os.path.join(state_dir, NAME)
-    record = read_json(path) or {"format": FORMAT, "changes": _from_backups(state_dir), "open": {}}
+    record = read_json(path)
+    if not record:
+        record = {"format": FORMAT, "changes": _changes_from_backups(state_dir), "open": {}}
     if record.get("format") != FORMAT:
         raise FleetError("{0} has an unknown format".format(path_text(path)), remedy="update the collection")
     for role, name in MARKERS.items():
-        if os.path.exists(os.path.join(state_dir, name)):
-            record["open"].setdefault(role, read_json(os.path.join(state_dir, name)))
+        marker = os.path.join(state_dir, name)
+        if os.path.exists(marker):
+            record["open"].setdefault(role, read_json(marker))
     _apply_swap(record["changes"], read_json(os.path.join(state_dir, "swap.json")))
     for change in record["changes"]:
         conversion = read_json(os.path.join(state_dir, "backup", change["id"], "conversion.json"))
         if "time" in conversion:
-            change["moved"] = {key: conversion[key] for key in ("old", "new", "time", "buckets") if key in conversion}
+            change["moved"] = {key: conversion[key] for key in MOVED_KEYS if key in conversion}
     return record
 
 
 def save(state_dir, record=None):
     # type: (str, Optional[Dict[str, Any]]) -> None
-    """Without a record, preserve the current one before swap.json or a backup goes."""
+    """Write the record, and remove the MARKERS that it replaces.
+
+    Without a record, write the result of read(). That preserves it before swap.json or a backup goes.
+    """
     make_dir(state_dir)
     write_json(os.path.join(state_dir, NAME), record or read(state_dir), durable=True)
     for name in MARKERS.values():
@@ -73,78 +86,108 @@ def save(state_dir, record=None):
 
 def was_stopped(backup_dir):
     # type: (str) -> bool
-    """Return whether the change of a backup has stopped the service. The record may still describe an earlier attempt."""
-    if os.path.isdir(
-        os.path.join(backup_dir, "swap", "keep")
-    ):  # copied after the stop, also where no record is beside the backup
+    """Return whether the change of a backup has stopped the service."""
+    swap_dir = os.path.join(backup_dir, "swap")
+    # keep/ is copied after the stop, also where no record is beside the backup.
+    if os.path.isdir(os.path.join(swap_dir, "keep")):
         return True
-    parent, name = os.path.split(os.path.normpath(backup_dir))
-    changes = read(os.path.dirname(parent))["changes"] if os.path.isdir(os.path.join(backup_dir, "swap")) else []
-    return any(change["stopped"] for change in changes if change["id"] == name)
+    # No swap has used this backup, so the record can only describe an earlier attempt.
+    if not os.path.isdir(swap_dir):
+        return False
+    backups_dir, change_id = os.path.split(os.path.normpath(backup_dir))
+    changes = read(os.path.dirname(backups_dir))["changes"]
+    return any(change["stopped"] for change in changes if change["id"] == change_id)
 
 
 def _apply_swap(changes, swap):
     # type: (List[Dict[str, Any]], Dict[str, Any]) -> None
+    """Update or add the entry of the change that a swap belongs to, and move it to the end of changes."""
     if not swap.get("id"):
         return
-    change = next((one for one in changes if one["id"] == swap["id"]), {"id": swap["id"], "stopped": False})
-    if change.get("run", swap.get("run")) != swap.get("run"):
+    change = _take_change(changes, swap["id"])
+    is_from_another_run = "run" in change and change["run"] != swap.get("run")
+    if is_from_another_run:
         change.pop("adopted", None)
-        change["stopped"] = change["stopped"] and bool(swap.get("resumed") or swap.get("state") == "restored")
+        # The earlier stop still counts for a swap that resumes the change or rolls it back.
+        is_same_attempt = swap.get("resumed") or swap.get("state") == "restored"
+        if not is_same_attempt:
+            change["stopped"] = False
     has_stopped = any(step["name"].endswith("stop") and step["status"] == "ok" for step in swap.get("steps", ()))
-    change.update(
-        run=swap.get("run"), phase=PHASES.get(swap.get("outcome", ""), BEGUN), stopped=change["stopped"] or has_stopped
-    )
-    changes[:] = [one for one in changes if one is not change] + [change]
+    change["run"] = swap.get("run")
+    change["phase"] = PHASES.get(swap.get("outcome", ""), BEGUN)
+    change["stopped"] = change["stopped"] or has_stopped
+    changes.append(change)
 
 
-def _from_backups(state_dir):
+def _take_change(changes, change_id):
+    # type: (List[Dict[str, Any]], str) -> Dict[str, Any]
+    """Remove the entry of a change from the list and return it, or return a new entry."""
+    for position, change in enumerate(changes):
+        if change["id"] == change_id:
+            return changes.pop(position)
+    return {"id": change_id, "stopped": False}
+
+
+def _changes_from_backups(state_dir):
     # type: (str) -> List[Dict[str, Any]]
-    """Without the file started, a change was rolled back."""
-    found = []
-    for name in [one for one in list_dir(os.path.join(state_dir, "backup")) if "~" not in one]:
-        swap = os.path.join(state_dir, "backup", name, "swap")
-        entries = list_dir(swap)
-        if "before.json" in entries:
-            change = {
-                "id": name,
-                "phase": APPLIED if "started" in entries else UNDONE,
-                "stopped": "keep" in entries or "served" in entries,
-            }
-            found.append((os.path.getmtime(swap), name, change))
-    return [entry[2] for entry in sorted(found)]
+    """Return the changes whose swaps have begun according to the backups, the most recently active last."""
+    changes = []  # type: List[Dict[str, Any]]
+    last_active = {}
+    for name in list_dir(os.path.join(state_dir, "backup")):
+        if "~" in name:  # an earlier attempt
+            continue
+        swap_dir = os.path.join(state_dir, "backup", name, "swap")
+        entries = list_dir(swap_dir)
+        if "before.json" not in entries:
+            continue
+        # Without the file started, a change was rolled back.
+        phase = APPLIED if "started" in entries else UNDONE
+        changes.append({"id": name, "phase": phase, "stopped": "keep" in entries or "served" in entries})
+        last_active[name] = os.path.getmtime(swap_dir)
+    return sorted(changes, key=lambda change: (last_active[change["id"]], change["id"]))
 
 
 def history(record):
     # type: (Dict[str, Any]) -> List[Dict[str, Any]]
-    """Return the changes. moved also says whether the new copy exists, and whether the old one was written to."""
+    """Return copies of the changes. Only an applied one has moved, in the form that _describe_move() gives it."""
     changes = [dict(change) for change in record["changes"]]
     for change in changes:
         moved = change.pop("moved", None)
         if moved and change["phase"] == APPLIED:
-            change["moved"] = {
-                "old": moved["old"],
-                "new": moved["new"],
-                "has_new": has_new_copy(moved),
-                "old_written": old_copy_was_written(moved),
-                "buckets": ["/".join([key] + names) for key, names in sorted(moved.get("buckets", {}).items())],
-            }
+            change["moved"] = _describe_move(moved)
     return changes
+
+
+def _describe_move(moved):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    """Return the paths of both copies of the data, their present state, and each bucket as ID/DATABASE/POLICY."""
+    buckets = sorted(moved.get("buckets", {}).items())
+    return {
+        "old": moved["old"],
+        "new": moved["new"],
+        "has_new": has_new_copy(moved),
+        "old_written": old_copy_was_written(moved),
+        "buckets": ["/".join([bucket_id] + names) for bucket_id, names in buckets],
+    }
 
 
 def has_new_copy(moved):
     # type: (Dict[str, Any]) -> bool
+    """Return whether the bolt file and the data directory of InfluxDB 2 are where a conversion put them."""
     return all(os.path.exists(os_path(moved["new"][part])) for part in ("bolt", "data"))
 
 
 def old_copy_was_written(moved):
     # type: (Dict[str, Any]) -> bool
+    """Return whether a data file, a WAL file or meta.db of InfluxDB 1.x was modified after a conversion stopped it."""
     old = {part: os_path(path) for part, path in moved["old"].items()}
-    paths = [
-        os.path.join(top, name)
-        for part in ("data", "wal")
-        for top, _directories, names in os.walk(old[part])
-        for name in names
-    ]
-    found = (status(path, True) for path in paths + [os.path.join(old["meta"], "meta.db")])
-    return any(info and info.st_mtime > moved["time"] for info in found)
+    paths = []  # type: List[str]
+    for part in ("data", "wal"):
+        for parent, _directories, names in os.walk(old[part]):
+            paths += [os.path.join(parent, name) for name in names]
+    paths.append(os.path.join(old["meta"], "meta.db"))
+    for path in paths:
+        info = status(path, follow=True)
+        if info and info.st_mtime > moved["time"]:
+            return True
+    return False

@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Atomic, checksummed backups of files and directories."""
+"""Atomic, checksummed backups of files and directories.
+
+keep() copies regular files, with owner and mode, into a directory that appears only once it is complete and has been
+read back. Its manifest has the SHA-256 of each copy, so verify() finds later damage. The digests are those of the
+copies: a file that changes while it is copied goes unnoticed. Links and empty directories are not kept.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -31,14 +36,19 @@ CLEANED = "cleaned.json"
 
 def regular_files(path, follow=False):
     # type: (str, bool) -> List[str]
-    """Return the regular files at or below path, in order; sockets, pipes and links are not data. With follow, path may be a link."""
+    """Return the regular files at or below path, in order. Sockets, pipes and links are not data.
+
+    With follow, path itself may be a link.
+    """
     if os.path.islink(path) and not follow:
         return []
-    if os.path.isdir(path):
-        return [found for name in sorted(os.listdir(path)) for found in regular_files(os.path.join(path, name))]
     if os.path.isfile(path):
         return [path]
-    return []
+    files = []  # type: List[str]
+    if os.path.isdir(path):
+        for name in sorted(os.listdir(path)):
+            files += regular_files(os.path.join(path, name))
+    return files
 
 
 def read(dest):
@@ -57,12 +67,11 @@ def verify(dest):
     for entry in manifest["files"]:
         copy = os.path.join(dest, entry["copy"])
         if not os.path.isfile(copy) or digest_of(copy) != entry["sha256"]:
+            remedy = "move {0} aside and run again: a new copy is taken while the node still runs the old version"
             raise FleetError(
                 "The backup {0} of {1} is missing or damaged".format(copy, entry["path"]),
                 "sha256 " + entry["sha256"],
-                "move {0} aside and run again: a new copy is taken while the node still runs the old version".format(
-                    dest
-                ),
+                remedy.format(dest),
             )
     return manifest
 
@@ -78,10 +87,10 @@ def retire_attempt(directory, attempt):
 
 def keep(paths, dest, follow=False):
     # type: (List[str], str, bool) -> Dict[str, Any]
-    """Back up the regular files at or below paths to the new directory dest, with owner and mode, and return the manifest.
+    """Back up the regular files at or below paths to the new directory dest, and return the manifest.
 
-    Missing paths are listed as absent. dest appears atomically, and an interrupted dest.partial is replaced. Raises FleetError if dest
-    contains other files. With follow, a path that is itself a link gets its target's content.
+    Missing paths are listed as absent. dest appears atomically, and an interrupted dest.partial is replaced. Raises
+    FleetError if dest contains other files. With follow, a path that is itself a link gets its target's content.
     """
     if os.path.isdir(dest) and os.listdir(dest):
         raise FleetError(
@@ -92,12 +101,15 @@ def keep(paths, dest, follow=False):
     partial = dest.rstrip("/") + ".partial"
     shutil.rmtree(partial, ignore_errors=True)
     os.makedirs(partial, 0o700)
-    files = [_copy(path, partial) for base in paths for path in regular_files(base, follow)]
-    manifest = {"files": files, "absent": [path for path in paths if not os.path.exists(path)]}  # type: Dict[str, Any]
-    replace(
-        os.path.join(partial, MANIFEST), json.dumps(manifest, indent=1, sort_keys=True).encode("ascii"), durable=True
-    )
+    entries = []  # type: List[Dict[str, Any]]
+    for top in paths:
+        entries += [_copy(path, partial) for path in regular_files(top, follow)]
+    absent = [path for path in paths if not os.path.exists(path)]
+    manifest = {"files": entries, "absent": absent}  # type: Dict[str, Any]
+    manifest_text = json.dumps(manifest, indent=1, sort_keys=True)
+    replace(os.path.join(partial, MANIFEST), manifest_text.encode("ascii"), durable=True)
     verify(partial)
+    # A change's directory that was cleaned offers a rollback again with the new backup.
     remove_file(os.path.join(os.path.dirname(partial), CLEANED))
     os.rename(partial, dest)
     return manifest
@@ -105,18 +117,19 @@ def keep(paths, dest, follow=False):
 
 def _copy(path, dest):
     # type: (str, str) -> Dict[str, Any]
+    """Copy a file to its own path below dest, and return its entry in the manifest."""
     copy = os.path.join(dest, path.lstrip("/"))
     if not os.path.isdir(os.path.dirname(copy)):
         os.makedirs(os.path.dirname(copy), 0o700)
-    before = os.stat(path)
+    original = os.stat(path)
     shutil.copy2(path, copy)
-    os.chown(copy, before.st_uid, before.st_gid)
+    os.chown(copy, original.st_uid, original.st_gid)
     return {
         "path": path,
         "copy": os.path.relpath(copy, dest),
         "sha256": digest_of(copy),
         "bytes": os.path.getsize(copy),
-        "mode": "%04o" % stat.S_IMODE(before.st_mode),
-        "uid": before.st_uid,
-        "gid": before.st_gid,
+        "mode": "%04o" % stat.S_IMODE(original.st_mode),
+        "uid": original.st_uid,
+        "gid": original.st_gid,
     }

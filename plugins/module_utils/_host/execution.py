@@ -24,6 +24,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 NOEXEC = 8  # ST_NOEXEC of statvfs(3)
 TEMPORARY = "/tmp"
+KEEP_OWNER = -1  # as uid or gid of chown(2)
 COPIES = "/usr/lib/dbfleet"
 """On the file system that the package is installed to. It has one directory for each process that uses it."""
 
@@ -38,7 +39,7 @@ def is_noexec(path):
 
 def is_executable(path):
     # type: (str) -> bool
-    """Unlike os.access, this ignores noexec."""
+    """Return whether a path is a file with any execute bit. Unlike os.access, this ignores noexec."""
     return os.path.isfile(path) and bool(os.stat(path).st_mode & 0o111)
 
 
@@ -62,7 +63,8 @@ def _copy(path, copy):
     # type: (str, str) -> None
     require_space(path)
     links.make_dirs(os.path.dirname(copy), 0o755)
-    files.replace_file(path, copy, -1, -1, stat.S_IMODE(os.stat(path).st_mode) & 0o755)
+    mode = stat.S_IMODE(os.stat(path).st_mode) & 0o755
+    files.replace_file(path, copy, KEEP_OWNER, KEEP_OWNER, mode)
 
 
 @contextlib.contextmanager
@@ -84,21 +86,28 @@ def self_extracting(argv):
 
 def require_space(path, copies=1):
     # type: (str, int) -> None
-    """Raise FleetError unless COPIES can hold and run a file of this size several times."""
-    directory = COPIES if os.path.isdir(COPIES) else os.path.dirname(COPIES)
-    problems = (
-        (is_noexec(directory), "it is mounted noexec too"),
-        (not os.access(directory, os.W_OK), "it cannot be written"),
-        (free_space(directory)["free"] < copies * os.path.getsize(path), "it is full"),
-    )
-    for problem in [text for applies, text in problems if applies]:
+    """Raise FleetError unless COPIES can hold and run so many copies of a file."""
+    problem = _problem_of_copies(copies * os.path.getsize(path))
+    if problem:
+        message = "{0} needs a file system that is not mounted noexec, and cannot run from {1}: {2}"
         raise FleetError(
-            "{0} needs a file system that is not mounted noexec, and cannot run from {1}: {2}".format(
-                path, COPIES, problem
-            ),
+            message.format(path, COPIES, problem),
             remedy="allow programs in fleet_state_dir and {0} for the run".format(TEMPORARY),
             reason="installer",
         )
+
+
+def _problem_of_copies(needed_bytes):
+    # type: (int) -> str
+    """Return why binaries of this size cannot run from COPIES, or ""."""
+    directory = COPIES if os.path.isdir(COPIES) else os.path.dirname(COPIES)
+    if is_noexec(directory):
+        return "it is mounted noexec too"
+    if not os.access(directory, os.W_OK):
+        return "it cannot be written"
+    if free_space(directory)["free"] < needed_bytes:
+        return "it is full"
+    return ""
 
 
 def remove_abandoned():
@@ -114,14 +123,15 @@ def remove_abandoned():
 def shared_temporary_directory(prefix):
     # type: (str) -> str
     """Create a directory that can be handed to another user, who must be able to enter its parents."""
-    usable = [
-        path
-        for path in (tempfile.gettempdir(), TEMPORARY, "/var/tmp")
-        if os.path.isdir(path) and _is_public(os.path.realpath(path))
-    ]
-    return tempfile.mkdtemp(prefix=prefix, dir=usable[0] if usable else None)
+    for parent in (tempfile.gettempdir(), TEMPORARY, "/var/tmp"):
+        if os.path.isdir(parent) and _is_public(os.path.realpath(parent)):
+            return tempfile.mkdtemp(prefix=prefix, dir=parent)
+    return tempfile.mkdtemp(prefix=prefix)
 
 
 def _is_public(path):
     # type: (str) -> bool
-    return bool(os.stat(path).st_mode & stat.S_IXOTH) and (path == os.sep or _is_public(os.path.dirname(path)))
+    """Return whether every user may enter a directory and all its parents."""
+    if not os.stat(path).st_mode & stat.S_IXOTH:
+        return False
+    return path == os.sep or _is_public(os.path.dirname(path))

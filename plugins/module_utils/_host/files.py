@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Files and directories of a node: copied with owner and mode, compared, and replaced atomically."""
+"""Files and directories of a node: copied with owner and mode, compared, and replaced atomically.
+
+A replaced file has its old or its new content, never a part of either, because it is written under another name and
+then renamed. The copy, mirror or removal of a directory is not atomic, and reaches the disk only with sync_tree().
+
+Whatever changes files here goes through links.py, so that a service's user cannot redirect root with a symbolic link.
+Only replacing() and discard_new() take a path as it is. Copies keep owners, modes and times, but neither extended
+attributes nor hard links, and skip sockets, pipes and devices.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -30,15 +38,19 @@ NEW = ".dbfleet-new"
 TIME_SLACK = 0.001
 """Tolerance in seconds for a copy's mtime, because Python 2.7 lacks nanosecond precision."""
 
+CHUNK_BYTES = 1 << 20
+
 
 def digest_of(path):
     # type: (str) -> str
     """Return the SHA-256 of a file in hexadecimal."""
-    found = hashlib.sha256()
+    digest = hashlib.sha256()
     with open(path, "rb") as source:
-        for piece in iter(lambda: source.read(1 << 20), b""):
-            found.update(piece)
-    return found.hexdigest()
+        while True:
+            chunk = source.read(CHUNK_BYTES)
+            if not chunk:
+                return digest.hexdigest()
+            digest.update(chunk)
 
 
 def properties(path):
@@ -50,6 +62,7 @@ def properties(path):
 
 def ownership(path):
     # type: (str) -> Dict[str, Any]
+    """Return a path with its owner and mode, for restore_owner()."""
     info = os.stat(path)
     return {"path": path, "uid": info.st_uid, "gid": info.st_gid, "mode": stat.S_IMODE(info.st_mode)}
 
@@ -58,15 +71,19 @@ def restore_owner(wanted):
     # type: (Dict[str, Any]) -> bool
     """Restore a directory's recorded owner and mode; return whether they had changed.
 
-    With below, its content is restored too. Safe links are followed, as by chown -R -L.
+    wanted is a result of ownership() with the key below. If that is true, the entries below the directory that have its
+    present owner get the recorded one too. Safe links are followed, as by chown -R -L.
     """
-    now = ownership(wanted["path"]) if os.path.isdir(wanted["path"]) else wanted
-    changed = [name for name in ("uid", "gid", "mode") if now[name] != wanted[name]]
-    if not changed:
+    if not os.path.isdir(wanted["path"]):
+        return False
+    present = ownership(wanted["path"])
+    present_owner = (present["uid"], present["gid"])
+    wanted_owner = (wanted["uid"], wanted["gid"])
+    if present_owner == wanted_owner and present["mode"] == wanted["mode"]:
         return False
     with links.held(wanted["path"]) as directory:
-        if wanted["below"] and changed != ["mode"]:
-            _chown_tree(directory, (now["uid"], now["gid"]), (wanted["uid"], wanted["gid"]), set())
+        if wanted["below"] and present_owner != wanted_owner:
+            _chown_tree(directory, present_owner, wanted_owner, set())
         os.chown(directory, wanted["uid"], wanted["gid"])
         os.chmod(directory, wanted["mode"])
     return True
@@ -74,21 +91,24 @@ def restore_owner(wanted):
 
 def _chown_tree(directory, old_owner, new_owner, seen):
     # type: (str, Tuple[int, int], Tuple[int, int], Set[Tuple[int, int]]) -> None
-    """Change the owner of old_owner's files to new_owner, recursively. A running server may add and remove files meanwhile."""
+    """Give old_owner's entries below a directory to new_owner. seen: device and inode of the directories visited."""
+    new_uid, new_gid = new_owner
     for name in os.listdir(directory):
         path = os.path.join(directory, name)
         try:
             with links.held(path, follow=os.path.islink(path)) as entry:
                 info = os.stat(entry)
                 if (info.st_uid, info.st_gid) == old_owner:
-                    os.chown(entry, new_owner[0], new_owner[1])
-                if stat.S_ISDIR(info.st_mode) and (info.st_dev, info.st_ino) not in seen:
-                    seen.add((info.st_dev, info.st_ino))
+                    os.chown(entry, new_uid, new_gid)
+                inode = (info.st_dev, info.st_ino)
+                if stat.S_ISDIR(info.st_mode) and inode not in seen:
+                    seen.add(inode)
                     _chown_tree(entry, old_owner, new_owner, seen)
         except FleetError:  # an unsafe link
             continue
         except OSError as error:
-            if error.errno not in (errno.ENOENT, errno.ENXIO):  # the second for a socket
+            # A running server may remove files meanwhile (ENOENT), and a socket cannot be opened (ENXIO).
+            if error.errno not in (errno.ENOENT, errno.ENXIO):
                 raise
 
 
@@ -101,9 +121,10 @@ def close_on_exec(descriptor):
 @contextlib.contextmanager
 def replacing(path, suffix=NEW, mode=0o600, durable=True):
     # type: (str, str, int, bool) -> Iterator[Any]
-    """Yield a new file, path + suffix, that atomically replaces path unless the block fails. durable flushes it to disk first.
+    """Yield a new file, path + suffix, that atomically replaces path unless the block fails.
 
-    The umask applies to mode. In a directory that a service can write to, use write_file(), which also holds the directory.
+    durable flushes it to disk first. The umask applies to mode. In a directory that a service can write to, use
+    write_file(), which also holds the directory.
     """
     partial = path + suffix
     _discard(partial)
@@ -133,12 +154,13 @@ def replace_file(source, dest, uid, gid, mode, mtime=None):
 
 def write_file(stream, dest, owner, mtime=None):
     # type: (Any, str, Tuple[int, int, int], Optional[float]) -> None
-    """The same with the content of a stream. owner: uid, gid and mode."""
+    """Like replace_file(), with the content of a stream. owner: uid, gid and mode."""
+    uid, gid, mode = owner
     with links.inside(links.resolve(dest)) as safe, replacing(safe) as target:
         shutil.copyfileobj(stream, target)
         target.flush()
-        os.fchown(target.fileno(), owner[0], owner[1])
-        os.fchmod(target.fileno(), owner[2])
+        os.fchown(target.fileno(), uid, gid)
+        os.fchmod(target.fileno(), mode)
         if mtime is not None:
             with links.held(safe + NEW, follow=False) as written:
                 os.utime(written, (mtime, mtime))
@@ -152,6 +174,7 @@ def discard_new(dest):
 
 def remove_file(dest):
     # type: (str) -> None
+    """Remove a file or a link, if it exists."""
     if os.path.lexists(dest):
         with links.inside(dest) as safe:
             _discard(safe)
@@ -159,6 +182,7 @@ def remove_file(dest):
 
 def _discard(path):
     # type: (str) -> None
+    """Unlink a path, if it exists."""
     try:
         os.unlink(path)
     except OSError as error:
@@ -170,12 +194,15 @@ def copy_entry(source, target):
     # type: (str, str) -> None
     """Copy a file, link or directory with owners, modes and times. Sockets and pipes are skipped."""
     with links.inside(source) as origin, links.inside(target) as copy:
-        _copy(origin, copy, None)
+        _copy(origin, copy, before=None)
 
 
 def copy_settled(source, target, before):
     # type: (str, str, float) -> None
-    """Copy the files last modified before a Unix time. The directory is in use, so files may disappear."""
+    """Copy the directories, and the files last modified before a Unix time, but no links.
+
+    The source is in use, so files that disappear meanwhile are skipped.
+    """
     if os.path.lexists(source):
         with links.inside(source) as origin, links.inside(target) as copy:
             _copy(origin, copy, before)
@@ -183,32 +210,39 @@ def copy_settled(source, target, before):
 
 def _copy(source, target, before):
     # type: (str, str, Optional[float]) -> None
-    """Both paths are in held directories."""
+    """Copy as copy_settled() does, or as copy_entry() if before is None. Both paths are in held directories."""
+    copies_everything = before is None
     try:
         info = os.lstat(source)
-        if stat.S_ISLNK(info.st_mode) and before is None:
-            os.symlink(os.readlink(source), target)
-            os.lchown(target, info.st_uid, info.st_gid)
-        elif stat.S_ISDIR(info.st_mode) or (stat.S_ISREG(info.st_mode) and (before is None or info.st_mtime < before)):
+        if stat.S_ISLNK(info.st_mode):
+            if copies_everything:
+                os.symlink(os.readlink(source), target)
+                os.lchown(target, info.st_uid, info.st_gid)
+            return
+        is_due_file = stat.S_ISREG(info.st_mode) and (before is None or info.st_mtime < before)
+        if is_due_file or stat.S_ISDIR(info.st_mode):
             with links.held(source, follow=False) as origin:
                 _copy_content(origin, target, before)
     except EnvironmentError as error:
-        if error.errno != errno.ENOENT or before is None:
+        if copies_everything or error.errno != errno.ENOENT:
             raise
 
 
 def _copy_content(origin, target, before):
     # type: (str, str, Optional[float]) -> None
+    """Copy a held file or directory. Only root can read the copy until it is complete."""
     info = os.stat(origin)
-    if stat.S_ISDIR(info.st_mode):
+    is_directory = stat.S_ISDIR(info.st_mode)
+    if is_directory:
         os.mkdir(target, 0o700)
     else:
         _discard(target)
         os.close(os.open(target, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))
     with links.held(target, follow=False) as copy:
-        for name in os.listdir(origin) if stat.S_ISDIR(info.st_mode) else ():
-            _copy(os.path.join(origin, name), os.path.join(copy, name), before)
-        if stat.S_ISREG(info.st_mode):
+        if is_directory:
+            for name in os.listdir(origin):
+                _copy(os.path.join(origin, name), os.path.join(copy, name), before)
+        elif stat.S_ISREG(info.st_mode):
             shutil.copyfile(origin, copy)
         _copy_metadata(copy, info)
 
@@ -232,16 +266,24 @@ def mirror_entry(source, target, settled=None):
 
 def _mirror(source, target, settled):
     # type: (str, str, Optional[float]) -> None
+    """Mirror one entry. Both paths are in held directories."""
     info = os.lstat(source)
-    if not stat.S_ISDIR(info.st_mode):
-        if (stat.S_ISREG(info.st_mode) or stat.S_ISLNK(info.st_mode)) and not _is_settled(info, target, settled):
-            _remove(target + NEW)
-            _copy(source, target + NEW, None)
-            if os.path.isdir(target) and not os.path.islink(target):
-                _remove(target)
-            os.rename(target + NEW, target)
+    if stat.S_ISDIR(info.st_mode):
+        _mirror_directory(source, target, settled, info)
         return
-    if os.path.islink(target) or not os.path.isdir(target):
+    is_file_or_link = stat.S_ISREG(info.st_mode) or stat.S_ISLNK(info.st_mode)
+    if not is_file_or_link or _has_settled_copy(info, target, settled):
+        return
+    _remove(target + NEW)
+    _copy(source, target + NEW, before=None)
+    if _is_directory(target):  # a rename cannot replace it
+        _remove(target)
+    os.rename(target + NEW, target)
+
+
+def _mirror_directory(source, target, settled, info):
+    # type: (str, str, Optional[float], os.stat_result) -> None
+    if not _is_directory(target):
         _remove(target)
         os.mkdir(target, 0o700)
     with links.held(source, follow=False) as origin, links.held(target, follow=False) as copy:
@@ -253,17 +295,30 @@ def _mirror(source, target, settled):
         _copy_metadata(copy, info)
 
 
-def _is_settled(info, target, settled):
+def _has_settled_copy(info, target, settled):
     # type: (os.stat_result, str, Optional[float]) -> bool
-    if settled is None or not stat.S_ISREG(info.st_mode) or info.st_mtime >= settled or not os.path.isfile(target):
+    """Return whether a file was last modified before settled, and target has its size, mode, owner and mtime."""
+    if settled is None or info.st_mtime >= settled:
+        return False
+    if not stat.S_ISREG(info.st_mode) or not os.path.isfile(target):
         return False
     copy = os.stat(target)
-    same = all(getattr(copy, name) == getattr(info, name) for name in ("st_size", "st_mode", "st_uid", "st_gid"))
-    return same and abs(copy.st_mtime - info.st_mtime) < TIME_SLACK
+    if copy.st_size != info.st_size or copy.st_mode != info.st_mode:
+        return False
+    if copy.st_uid != info.st_uid or copy.st_gid != info.st_gid:
+        return False
+    return abs(copy.st_mtime - info.st_mtime) < TIME_SLACK
+
+
+def _is_directory(path):
+    # type: (str) -> bool
+    """Return whether a path is a directory itself, and not a link to one."""
+    return os.path.isdir(path) and not os.path.islink(path)
 
 
 def remove_entry(path):
     # type: (str) -> None
+    """Remove a file, a link, or a directory with all below it, if it exists. A link's target stays."""
     if os.path.lexists(path):
         with links.inside(path) as safe:
             _remove(safe)
@@ -271,34 +326,48 @@ def remove_entry(path):
 
 def _remove(path):
     # type: (str) -> None
-    for entry in links.tree(path) if os.path.lexists(path) else ():
-        (os.rmdir if os.path.isdir(entry) and not os.path.islink(entry) else _discard)(entry)
+    """Like remove_entry(), for a path in a held directory."""
+    if not os.path.lexists(path):
+        return
+    for entry in links.tree(path):
+        if _is_directory(entry):
+            os.rmdir(entry)
+        else:
+            _discard(entry)
 
 
 def tree_listing(path):
     # type: (str) -> List[List[Any]]
-    """Return a sorted listing with types, digests, owners and modes; [] if the path does not exist."""
-    return sorted(_listing(path, "")) if os.path.lexists(path) else []
+    """Return a sorted listing of path and all below it, or [] if it does not exist. Backups store these rows:
+
+    [NAME, "file", DIGEST, UID, GID, MODE], [NAME, "folder", "", UID, GID, MODE] or [NAME, "link", TARGET, UID, GID]
+    """
+    if not os.path.lexists(path):
+        return []
+    return sorted(_listing(path, ""))
 
 
 def _listing(path, name):
     # type: (str, str) -> List[List[Any]]
+    """Return the rows of path and all below it. name is its path relative to the top of the listing."""
     info = os.lstat(path)
-    owner = [info.st_uid, info.st_gid, stat.S_IMODE(info.st_mode)]
+    mode = stat.S_IMODE(info.st_mode)
     if stat.S_ISLNK(info.st_mode):
-        return [[name, "link", os.readlink(path)] + owner[:2]]
+        return [[name, "link", os.readlink(path), info.st_uid, info.st_gid]]
     if stat.S_ISREG(info.st_mode):
-        return [[name, "file", digest_of(path)] + owner]
+        return [[name, "file", digest_of(path), info.st_uid, info.st_gid, mode]]
     if not stat.S_ISDIR(info.st_mode):
         return []
-    children = [_listing(os.path.join(path, child), os.path.join(name, child)) for child in os.listdir(path)]
-    return [[name, "folder", ""] + owner] + [found for child in children for found in child]
+    rows = [[name, "folder", "", info.st_uid, info.st_gid, mode]]
+    for child in os.listdir(path):
+        rows += _listing(os.path.join(path, child), os.path.join(name, child))
+    return rows
 
 
 def size_of(path):
     # type: (str) -> int
     """Return the total size of the files below path."""
-    if not os.path.isdir(path) or os.path.islink(path):
+    if not _is_directory(path):
         return os.lstat(path).st_size
     return sum(size_of(os.path.join(path, name)) for name in os.listdir(path))
 
@@ -308,8 +377,9 @@ def sync_tree(path):
     """Flush everything below path to disk."""
     if os.path.islink(path):
         return
-    for name in os.listdir(path) if os.path.isdir(path) else []:
-        sync_tree(os.path.join(path, name))
+    if os.path.isdir(path):
+        for name in os.listdir(path):
+            sync_tree(os.path.join(path, name))
     sync_path(path)
 
 

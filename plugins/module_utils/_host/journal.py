@@ -54,13 +54,13 @@ def mask_secrets(data):
 def entry(run_id, phase, state, detail, data, now):
     # type: (str, str, str, str, Dict[str, Any], float) -> Dict[str, Any]
     """Return a line of the journal. Its event is started, ended or note; an ended phase has a status."""
-    ended = state in ("ok", "failed", "skipped")
+    has_ended = state in ("ok", "failed", "skipped")
     return {
         "time": round(now, 3),
         "run_id": run_id,
-        "event": "ended" if ended else state,
+        "event": "ended" if has_ended else state,
         "phase": phase,
-        "status": state if ended else None,
+        "status": state if has_ended else None,
         "detail": detail,
         "data": mask_secrets(data),
     }
@@ -77,7 +77,9 @@ def append(path, line):
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX)
         size = os.fstat(descriptor).st_size
-        _write(descriptor, path, size, (b"\n" if _torn(descriptor, size) else b"") + text)
+        if _ends_with_partial_line(descriptor, size):
+            text = b"\n" + text
+        _write_all_or_nothing(descriptor, path, size, text)
     finally:
         os.close(descriptor)
 
@@ -88,11 +90,11 @@ def read_journal(path):
     if not os.path.exists(path):
         return []
     with io.open(path, encoding="utf-8", errors="replace") as stream:
-        lines = [_parse(line) for line in stream]
-    return [line for line in lines if line]
+        entries = [_parse(line) for line in stream]
+    return [parsed for parsed in entries if parsed]
 
 
-def _torn(descriptor, size):
+def _ends_with_partial_line(descriptor, size):
     # type: (int, int) -> bool
     if not size:
         return False
@@ -100,8 +102,9 @@ def _torn(descriptor, size):
     return os.read(descriptor, 1) != b"\n"
 
 
-def _write(descriptor, path, size, text):
+def _write_all_or_nothing(descriptor, path, size, text):
     # type: (int, str, int, bytes) -> None
+    """Append text and flush it. If only a part fits, cut the file back to size and raise FleetError."""
     if os.write(descriptor, text) != len(text):
         os.ftruncate(descriptor, size)
         raise FleetError(
@@ -112,8 +115,11 @@ def _write(descriptor, path, size, text):
 
 def _parse(line):
     # type: (str) -> Dict[str, Any]
+    """Return the entry on a line, or {} if the line is not a JSON object."""
     try:
-        found = json.loads(line)
+        parsed = json.loads(line)
     except ValueError:
         return {}
-    return found if isinstance(found, dict) else {}
+    if not isinstance(parsed, dict):
+        return {}
+    return parsed

@@ -2,10 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Lets root work in directories that a service's user can write to, without being redirected by that user's symbolic links.
+"""Lets root work in directories that a service's user can write to, without being redirected by that user's links.
 
-A link of another user is followed only to what that user owns. A directory is then held open and addressed through /proc, so that
-replacing a part of its path has no effect.
+A symbolic link of another user is followed only to what that user owns; links of root and of this process's user lead
+anywhere. A directory is then held open and addressed through /proc, so that replacing a part of its path has no effect.
+
+Without /proc, links are still checked, but a path can be replaced after the check. Hard links are not checked.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -20,7 +22,7 @@ import stat
 from .._errors import FleetError
 
 try:
-    from typing import Any, Iterator, List  # noqa: F401 (read by type comments)
+    from typing import Any, Iterator, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -30,30 +32,38 @@ DESCRIPTORS = "/proc/self/fd"
 
 def resolve(path, depth=0):
     # type: (str, int) -> str
-    """Return the real path, which need not exist. Raise FleetError for a link that leads out of its owner's files."""
+    """Return the real path, which need not exist. Raise FleetError for a link that leads out of its owner's files.
+
+    depth counts the links that have led to path.
+    """
     if depth > MAX_LINKS:
         raise OSError(errno.ELOOP, os.strerror(errno.ELOOP), path)
-    found = os.sep
-    for name in os.path.join(os.getcwd() if not os.path.isabs(path) else "", path).split(os.sep):
-        found = os.path.normpath(os.path.join(found, name))
-        if os.path.islink(found):
-            link, owner = found, os.lstat(found).st_uid
-            found = resolve(os.path.join(os.path.dirname(link), os.readlink(link)), depth + 1)
-            if owner not in (0, os.geteuid()) and owner != _owner(found):
-                raise FleetError(
-                    "The symbolic link {0} belongs to uid {1}, and leads to {2}, which does not".format(
-                        link, owner, found
-                    ),
-                    remedy="remove it; or, if the service may own the target, give the link to root: chown -h root {0}".format(
-                        link
-                    ),
-                    reason="link-unsafe",
-                )
-    return found
+    if not os.path.isabs(path):
+        path = os.path.join(os.getcwd(), path)
+    resolved = os.sep
+    for name in path.split(os.sep):
+        resolved = os.path.normpath(os.path.join(resolved, name))
+        if os.path.islink(resolved):
+            resolved = _follow(resolved, depth)
+    return resolved
+
+
+def _follow(link, depth):
+    # type: (str, int) -> str
+    """Return the real path that a link leads to. Raise FleetError if the link is unsafe."""
+    link_owner = os.lstat(link).st_uid
+    target = resolve(os.path.join(os.path.dirname(link), os.readlink(link)), depth + 1)
+    is_trusted = link_owner in (0, os.geteuid())
+    if is_trusted or link_owner == _owner(target):
+        return target
+    problem = "The symbolic link {0} belongs to uid {1}, and leads to {2}, which does not"
+    remedy = "remove it; or, if the service may own the target, give the link to root: chown -h root {0}"
+    raise FleetError(problem.format(link, link_owner, target), remedy=remedy.format(link), reason="link-unsafe")
 
 
 def _owner(path):
     # type: (str) -> int
+    """Return the uid of a path, or of its nearest parent that exists."""
     while not os.path.lexists(path):
         path = os.path.dirname(path)
     return os.lstat(path).st_uid
@@ -62,24 +72,32 @@ def _owner(path):
 def unsafe(paths):
     # type: (List[str]) -> List[str]
     """Return the error for each link that resolve() refuses, in these paths or below them."""
-    found, due, seen = set(), list(paths), set()  # type: Any, List[str], Any
-    while due:
+    errors = set()
+    pending = list(paths)
+    searched = set()  # type: Set[str]
+    while pending:
         try:
-            path = resolve(due.pop())
-            for top, directories, names in os.walk(path) if path not in seen else ():
-                due += filter(os.path.islink, [os.path.join(top, name) for name in directories + names])
-            seen.add(path)
+            path = resolve(pending.pop())
+            if path in searched:
+                continue
+            for parent, directories, files in os.walk(path):
+                entries = [os.path.join(parent, name) for name in directories + files]
+                pending += [entry for entry in entries if os.path.islink(entry)]
+            searched.add(path)
         except FleetError as error:
-            found.add(str(error))
+            errors.add(str(error))
         except OSError:  # a loop, or removed meanwhile
             continue
-    return sorted(found)
+    return sorted(errors)
 
 
 @contextlib.contextmanager
 def held(path, follow=True):
     # type: (str, bool) -> Iterator[str]
-    """Yield a path that keeps naming this file or directory. Without follow, the path must be below a held one, and not a link."""
+    """Yield a path that keeps naming this file or directory.
+
+    Without follow, the path must be below a held one, and not a link.
+    """
     real = resolve(path) if follow else path
     descriptor = os.open(real, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
     pinned = "{0}/{1}".format(DESCRIPTORS, descriptor) if os.path.isdir(DESCRIPTORS) else real
@@ -88,6 +106,7 @@ def held(path, follow=True):
             raise OSError(errno.ENOENT, "It was moved or replaced while it was opened", real)
         yield pinned
     except EnvironmentError as error:
+        # An error shall name the path that the user knows, not the one in /proc.
         if error.filename and "{0}/".format(error.filename).startswith(pinned + "/"):
             error.filename = real + error.filename[len(pinned) :]
         raise
@@ -117,6 +136,7 @@ def create(path, mode=0o600):
 
 def rename(path, dest):
     # type: (str, str) -> None
+    """Rename an entry while the directories of both paths are held."""
     with inside(path) as source, inside(dest) as target:
         os.rename(source, target)
 
@@ -125,12 +145,14 @@ def make_dirs(path, mode):
     # type: (str, int) -> None
     """Create a directory and its missing parents with a mode, whatever the umask."""
     path = resolve(path)
-    if not os.path.isdir(path):
-        make_dirs(os.path.dirname(path), mode)
-        with inside(path) as safe:
-            os.mkdir(safe, 0o700)
-            with held(safe, follow=False) as created:
-                os.chmod(created, mode | os.stat(created).st_mode & stat.S_ISGID)
+    if os.path.isdir(path):
+        return
+    make_dirs(os.path.dirname(path), mode)
+    with inside(path) as safe:
+        os.mkdir(safe, 0o700)
+        with held(safe, follow=False) as created:
+            inherited_setgid = os.stat(created).st_mode & stat.S_ISGID
+            os.chmod(created, mode | inherited_setgid)
 
 
 def tree(path):
@@ -146,6 +168,7 @@ def tree(path):
 
 def chown_tree(path, uid, gid):
     # type: (str, int, int) -> None
+    """Change the owner of an entry and of all below it. A link is changed itself, and not followed."""
     with inside(path) as safe:
         for entry in tree(safe):
             os.lchown(entry, uid, gid)

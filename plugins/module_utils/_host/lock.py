@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The lock that allows one run per node. The controller decides whether a lock is stale."""
+"""The lock that allows one run per node: a file in the state directory that describes the run that holds it.
+
+acquire() and release() read and change that file under an flock of the state directory, so two runs cannot both get
+the lock. It never expires by itself. Another run gets it only by naming the run that it takes over from, and only with
+the same target or none, unless it sets break_lock. A damaged file counts as the lock of a run whose id is "".
+
+The node cannot see whether the holder still runs. A refusal has the age of its last heartbeat, and the controller
+decides whether the lock is stale.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -30,6 +38,7 @@ NAME = "lock"
 FORMER_CACHE = "bytecode"
 """Version 0.3.0 keeps compiled modules here while it holds the lock, so a killed run leaves them."""
 GUARD_SECONDS = 10
+"""How long to wait for the flock of the state directory."""
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "state": {"type": "str", "choices": ["held", "free"], "default": "held"},
@@ -48,14 +57,14 @@ def private_dir(path):
     # type: (str) -> None
     """Create a directory and its parents with mode 0700, or restrict an existing one to its owner."""
     links.make_dirs(path, 0o700)
-    found = os.stat(path)
-    if found.st_uid != os.geteuid():
+    info = os.stat(path)
+    if info.st_uid != os.geteuid():
         raise FleetError(
-            "{0} belongs to uid {1}".format(path, found.st_uid),
+            "{0} belongs to uid {1}".format(path, info.st_uid),
             "the user who runs the upgrade, {0}".format(os.geteuid()),
             "run with become, or review the directory and make root its owner",
         )
-    if stat.S_IMODE(found.st_mode) != 0o700:
+    if stat.S_IMODE(info.st_mode) != 0o700:
         os.chmod(path, 0o700)
 
 
@@ -70,15 +79,18 @@ def read(state_dir):
             lock = json.load(stream)
     except ValueError:
         lock = None
-    return lock if isinstance(lock, dict) and "run_id" in lock else {"run_id": "", "unreadable": True}
+    if isinstance(lock, dict) and "run_id" in lock:
+        return lock
+    return {"run_id": "", "unreadable": True}
 
 
 def last_heartbeat(state_dir, lock):
     # type: (str, Dict[str, Any]) -> float
     """Return the time of the holder's last renewal or journal entry, by the node's clock."""
     journal = os.path.join(state_dir, JOURNAL)
-    written = os.path.getmtime(journal) if os.path.exists(journal) else 0.0
-    return max(float(lock.get("renewed") or 0.0), written)
+    journal_written = os.path.getmtime(journal) if os.path.exists(journal) else 0.0
+    renewed = float(lock.get("renewed") or 0.0)
+    return max(renewed, journal_written)
 
 
 def is_ours(lock, claim):
@@ -91,8 +103,8 @@ def acquire(state_dir, claim, now, takeover_from=None, break_lock=False, check_m
     # type: (str, Dict[str, Any], float, Optional[str], bool, bool) -> Dict[str, Any]
     """Acquire or renew the lock for claim (run_id, target, path, controller, user).
 
-    A takeover succeeds only if the run takeover_from still holds the lock. A refusal is a FleetError with reason (lock-held or
-    lock-target), held_by and age.
+    A takeover succeeds only if the run takeover_from still holds the lock. A refusal is a FleetError with held_by, and
+    with the reason lock-held and an age, or the reason lock-target.
     """
     if check_mode:
         return _acquisition(read(state_dir), state_dir, claim, now, takeover_from, break_lock)
@@ -122,36 +134,47 @@ def release(state_dir, claim, check_mode=False):
     # type: (str, Dict[str, Any], bool) -> Dict[str, Any]
     """Release the lock if the claim's run holds it."""
     if not os.path.isdir(state_dir):
-        return {"changed": False, "lock": None, "resumed": False, "former": None}
+        return _result(changed=False, lock=None)
     guard = _guard(state_dir)
     try:
         lock = read(state_dir)
-        ours = lock is not None and is_ours(lock, claim)
-        if ours and not check_mode:
+        if lock is None or not is_ours(lock, claim):
+            return _result(changed=False, lock=lock)
+        if not check_mode:
             shutil.rmtree(os.path.join(state_dir, FORMER_CACHE), ignore_errors=True)
             os.unlink(os.path.join(state_dir, NAME))
+        return _result(changed=True, lock=None, former=lock)
     finally:
         os.close(guard)
-    return {"changed": ours, "lock": None if ours else lock, "resumed": False, "former": lock if ours else None}
+
+
+def _result(changed, lock, resumed=False, former=None):
+    # type: (bool, Optional[Dict[str, Any]], bool, Optional[Dict[str, Any]]) -> Dict[str, Any]
+    """Return the module's result. lock: the one that exists afterwards. former: the one that was taken or released."""
+    return {"changed": changed, "lock": lock, "resumed": resumed, "former": former}
 
 
 def _acquisition(lock, state_dir, claim, now, takeover_from, break_lock):
     # type: (Optional[Dict[str, Any]], str, Dict[str, Any], float, Optional[str], bool) -> Dict[str, Any]
-    """Return the result of acquiring the lock. Raises FleetError if another run holds it."""
-    wanted = dict(claim, acquired=round(now, 3), renewed=round(now, 3))
+    """Return the result of acquiring the lock, given the present one. Raises FleetError if another run holds it."""
+    new_lock = dict(claim, acquired=round(now, 3), renewed=round(now, 3))
     if lock is None:
-        return {"changed": True, "lock": wanted, "resumed": False, "former": None}
+        return _result(changed=True, lock=new_lock)
     if is_ours(lock, claim):
-        wanted["acquired"] = lock["acquired"]
-        return {"changed": False, "lock": wanted, "resumed": False, "former": None}
+        new_lock["acquired"] = lock["acquired"]
+        return _result(changed=False, lock=new_lock)
     if takeover_from is None or lock["run_id"] != takeover_from:
-        raise _refusal(lock, max(0.0, now - last_heartbeat(state_dir, lock)))
-    same = claim.get("target") in (None, lock.get("target"))
-    if not same and not break_lock:
-        raise _other_target(lock, claim)
+        age = max(0.0, now - last_heartbeat(state_dir, lock))
+        raise _refusal(lock, age)
+
     if claim.get("target") is None:
-        wanted.update(target=lock.get("target"), path=claim.get("path") or lock.get("path"))
-    return {"changed": True, "lock": wanted, "resumed": same, "former": lock}
+        # A run without a target continues that of the run before it.
+        new_lock["target"] = lock.get("target")
+        new_lock["path"] = claim.get("path") or lock.get("path")
+    has_same_target = new_lock["target"] == lock.get("target")
+    if not has_same_target and not break_lock:
+        raise _other_target(lock, claim)
+    return _result(changed=True, lock=new_lock, resumed=has_same_target, former=lock)
 
 
 def _refusal(lock, age):
@@ -173,8 +196,8 @@ def _other_target(lock, claim):
             holder(lock), claim["target"]
         ),
         "the same target, {0}: only that run can be resumed".format(lock.get("target")),
-        "finish with the former target, or run the playbook dbfleet.upgrade.recover, or set fleet_break_lock=true once you have checked "
-        "the node yourself",
+        "finish with the former target, or run the playbook dbfleet.upgrade.recover, "
+        "or set fleet_break_lock=true once you have checked the node yourself",
         reason="lock-target",
         held_by=lock,
     )

@@ -28,7 +28,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 def os_path(text):
     # type: (str) -> str
     """Convert a path for the os module. Python 3.6 assumes ASCII in the C locale."""
-    return os.fsdecode(to_bytes(text)) if hasattr(os, "fsdecode") else to_bytes(text)
+    if hasattr(os, "fsdecode"):
+        return os.fsdecode(to_bytes(text))
+    return to_bytes(text)  # Python 2.7
 
 
 def path_text(path):
@@ -39,6 +41,7 @@ def path_text(path):
 
 def list_dir(directory):
     # type: (str) -> List[str]
+    """Return the sorted names in a directory, or [] if it does not exist. Raises FleetError if it cannot be read."""
     try:
         return sorted(os.listdir(directory))
     except OSError as error:
@@ -49,7 +52,10 @@ def list_dir(directory):
 
 def status(path, follow):
     # type: (str, bool) -> Optional[os.stat_result]
-    """Return the stat result of a path, or None if it does not exist."""
+    """Return the stat result of a path, or None if it does not exist.
+
+    Raises FleetError if it cannot be read, and with follow also for a link to nothing.
+    """
     try:
         return os.stat(path) if follow else os.lstat(path)
     except OSError as error:
@@ -69,14 +75,18 @@ def unreadable(path, error):
 
 def move_aside(path, directory):
     # type: (str, str) -> str
-    """Move an entry to a sibling of its directory, usually on the same file system, and return the new path."""
+    """Move an entry below directory to the same place below DIRECTORY.dbfleet-aside, and return the new path.
+
+    That sibling is usually on the same file system. A name that is taken gets the suffix -2, -3 and so on.
+    """
     aside = "{0}.dbfleet-aside".format(directory.rstrip(os.sep))
-    dest = wanted = os.path.join(aside, os.path.relpath(path, directory))
-    links.make_dirs(os.path.dirname(dest), 0o700)
+    first_choice = os.path.join(aside, os.path.relpath(path, directory))
+    links.make_dirs(os.path.dirname(first_choice), 0o700)
+    dest = first_choice
     number = 1
     while os.path.lexists(dest):
         number += 1
-        dest = "{0}-{1}".format(wanted, number)
+        dest = "{0}-{1}".format(first_choice, number)
     with links.inside(path) as source, links.inside(dest) as target:
         shutil.move(source, target)
     return path_text(dest)
@@ -90,8 +100,9 @@ def move_matches_aside(directory, pattern):
 
 def matches(directory, pattern):
     # type: (str, str) -> List[str]
-    """Return what a glob pattern matches below a directory. Python 2.7 has no glob.escape."""
-    return sorted(glob.glob(os.path.join(re.sub(r"([*?[])", r"[\1]", directory), pattern)))
+    """Return what a glob pattern matches below a directory, sorted."""
+    escaped_directory = re.sub(r"([*?[])", r"[\1]", directory)  # Python 2.7 has no glob.escape
+    return sorted(glob.glob(os.path.join(escaped_directory, pattern)))
 
 
 def free_space(path):
@@ -99,9 +110,9 @@ def free_space(path):
     """Return the free and total bytes and the device of the file system for path, which need not exist."""
     while not os.path.exists(path) and path != os.path.dirname(path):
         path = os.path.dirname(path)
-    found = os.statvfs(path)
+    file_system = os.statvfs(path)
     return {
-        "free": found.f_bavail * found.f_frsize,
-        "total": found.f_blocks * found.f_frsize,
+        "free": file_system.f_bavail * file_system.f_frsize,
+        "total": file_system.f_blocks * file_system.f_frsize,
         "device": os.stat(path).st_dev,
     }

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads the state that earlier runs left in the state directory."""
+"""Reads the state that earlier runs left in the state directory. Read-only.
+
+It reports which changes were made, which are unfinished, and which have yet to be verified. A damaged swap.json or
+join.json counts as unfinished, and a damaged verdict or service baseline as not verified. A backup that cleanup has
+begun to remove counts as absent.
+
+It reads only these records, and does not inspect the node's packages, processes or data.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -23,12 +30,14 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 ALWAYS_COMPARED = ("influxdb-", "influxdb_metastore-")
 """The ids of the changes that a playbook never makes without a comparison of the node's own data."""
+SWAP_KEYS = ("id", "state", "step", "finished", "outcome", "downtime", "was_down")
+SWAP_POLL_SECONDS = 0.5
 
 
 def state(state_dir):
     # type: (str) -> Dict[str, Any]
     """Summarize the state directory."""
-    lines = journal.read_journal(os.path.join(state_dir, journal.NAME))
+    entries = journal.read_journal(os.path.join(state_dir, journal.NAME))
     record = change_record.read(state_dir)
     return {
         "changes": change_record.history(record),
@@ -40,7 +49,7 @@ def state(state_dir):
         "service_unverified": service_is_unverified(state_dir),
         "installation": installation(state_dir),
         "join": join(state_dir),
-        "journal": {"entries": len(lines), "last": lines[-1]} if lines else None,
+        "journal": {"entries": len(entries), "last": entries[-1]} if entries else None,
         "backups": backups(os.path.join(state_dir, "backup")),
         "unproved": unverified(os.path.join(state_dir, "backup")),
         "unreadable": unreadable(state_dir),
@@ -50,8 +59,12 @@ def state(state_dir):
 def unreadable(state_dir):
     # type: (str) -> List[str]
     """Return the names of the records of changes that exist, but are empty or damaged."""
-    paths = {name: os.path.join(state_dir, name) for name in (change_record.NAME, "swap.json")}
-    return sorted(name for name, path in paths.items() if os.path.exists(path) and not read_json(path))
+    names = []
+    for name in (change_record.NAME, "swap.json"):
+        path = os.path.join(state_dir, name)
+        if os.path.exists(path) and not read_json(path):
+            names.append(name)
+    return sorted(names)
 
 
 def swap(state_dir):
@@ -60,52 +73,60 @@ def swap(state_dir):
     path = os.path.join(state_dir, "swap.json")
     if not os.path.exists(path):
         return None
-    found = read_json(path)
-    keys = ("id", "state", "step", "finished", "outcome", "downtime", "was_down")
-    return dict(
-        ((key, found.get(key)) for key in keys), running=not Lock(os.path.join(state_dir, "swap.lock")).is_free()
-    )
+    record = read_json(path)
+    progress = {key: record.get(key) for key in SWAP_KEYS}
+    progress["running"] = not _swap_lock(state_dir).is_free()
+    return progress
+
+
+def _swap_lock(state_dir):
+    # type: (str) -> Lock
+    return Lock(os.path.join(state_dir, "swap.lock"))
 
 
 def service_is_unverified(state_dir):
     # type: (str) -> bool
     """Return whether the last swap ran after the service was recorded, and no comparison has passed since."""
-    last = (swap(state_dir) or {}).get("id")
-    if not last:
+    last_swap = swap(state_dir)
+    if not last_swap or not last_swap.get("id"):
         return False
-    path = os.path.join(state_dir, "backup", last, "service.json")
+    path = os.path.join(state_dir, "backup", last_swap["id"], "service.json")
     if not os.path.exists(path):  # a cleanup has removed it, or the first release made the change
         return False
     baseline = read_json(path)
     if baseline.get("verified"):
         return False
-    if "time" not in baseline.get("observation", {}):
+    observation = baseline.get("observation", {})
+    if "time" not in observation:  # the baseline is damaged
         return True
-    return bool(baseline["observation"]["time"] < os.path.getmtime(os.path.join(state_dir, "swap.json")))
+    swap_time = os.path.getmtime(os.path.join(state_dir, "swap.json"))
+    return bool(observation["time"] < swap_time)
 
 
 def installation(state_dir):
     # type: (str) -> Optional[Dict[str, Any]]
     """Return id and completion of the last installer run that uninstalled the old version, or None."""
-    found = read_json(os.path.join(state_dir, "installer.json"))
-    steps = found.get("steps", {})
-    return {"id": found.get("id"), "finished": steps.get("configure") == "ended"} if "uninstall" in steps else None
+    record = read_json(os.path.join(state_dir, "installer.json"))
+    steps = record.get("steps", {})
+    if "uninstall" not in steps:
+        return None
+    return {"id": record.get("id"), "finished": steps.get("configure") == "ended"}
 
 
 def join(state_dir):
     # type: (str) -> Optional[Dict[str, Any]]
-    """Return the progress of the module influxdb_join, or None if it never ran. A damaged record counts as unfinished."""
+    """Return the progress of the module influxdb_join, or None if it never ran. A damaged record is unfinished."""
     path = os.path.join(state_dir, "join.json")
     if not os.path.exists(path):
         return None
-    found = read_json(path)
-    return {key: found.get(key) for key in ("id", "phase", "finished")}
+    record = read_json(path)
+    return {key: record.get(key) for key in ("id", "phase", "finished")}
 
 
 def wait_for_swap(state_dir, seconds, sleep):
     # type: (str, int, Callable[[float], Any]) -> None
     """Wait up to this many seconds for a running swap to finish."""
-    wait_until(Lock(os.path.join(state_dir, "swap.lock")).is_free, seconds, sleep, 0.5)
+    wait_until(_swap_lock(state_dir).is_free, seconds, sleep, SWAP_POLL_SECONDS)
 
 
 def backups(directory):
@@ -113,20 +134,24 @@ def backups(directory):
     """Return the ids of the complete backups."""
     if not os.path.isdir(directory):
         return []
-    names = [name for name in os.listdir(directory) if not os.path.exists(os.path.join(directory, name, CLEANED))]
-    return sorted(
-        name for name in names if os.path.isdir(os.path.join(directory, name)) and not name.endswith(".partial")
-    )
+    ids = []
+    for name in os.listdir(directory):
+        backup = os.path.join(directory, name)
+        is_cleaned = os.path.exists(os.path.join(backup, CLEANED))
+        if os.path.isdir(backup) and not is_cleaned and not name.endswith(".partial"):
+            ids.append(name)
+    return sorted(ids)
 
 
 def unverified(directory):
     # type: (str) -> List[Dict[str, Any]]
-    """Return id and time (epoch) of each change whose data was never verified, oldest first. Retired backups do not count."""
+    """Return id and Unix time of each change whose data was never verified, oldest first."""
     changes = []  # type: List[Dict[str, Any]]
     for name in backups(directory):
         backup = os.path.join(directory, name)
         has_begun = any(os.path.exists(os.path.join(backup, "swap", marker)) for marker in ("before.json", "served"))
-        if "~" in name or not has_begun or _has_verdict(backup):
+        is_earlier_attempt = "~" in name
+        if is_earlier_attempt or not has_begun or _has_verdict(backup):
             continue
         baselines = _baselines(backup)
         if baselines:
@@ -136,7 +161,7 @@ def unverified(directory):
 
 def _baselines(backup):
     # type: (str) -> List[str]
-    """Return the files which show that a comparison of the data is due. Any of them is enough, in case another is lost."""
+    """Return the files which show that a comparison of the data is due. One is enough, in case another is lost."""
     names = ["fingerprint.json", "checked.json"]
     if os.path.basename(backup).startswith(ALWAYS_COMPARED):
         names.append("service.json")

@@ -24,6 +24,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def make_dir(path):
     # type: (str) -> None
+    """Create a directory and its missing parents, for their owner only."""
     links.make_dirs(path, 0o700)
 
 
@@ -42,14 +43,17 @@ def read_json(path):
     """Return a file's JSON object, or {} if it is missing or unreadable, as after a power failure."""
     try:
         with io.open(path, encoding="utf-8") as source:
-            found = native(json.load(source))
+            content = native(json.load(source))
     except (IOError, OSError, ValueError):
         return {}
-    return found if isinstance(found, dict) else {}
+    if not isinstance(content, dict):
+        return {}
+    return content
 
 
 def write_json(path, value, durable=False):
     # type: (str, Dict[str, Any], bool) -> None
+    """Write a JSON object with replace()."""
     replace(path, json.dumps(value, sort_keys=True).encode("utf-8"), durable)
 
 
