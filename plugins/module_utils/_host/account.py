@@ -36,6 +36,7 @@ class Account(collections.namedtuple("Account", ["uid", "gid", "groups"])):
 
     def run(self, argv, environ=None):
         # type: (List[str], Optional[Dict[str, str]]) -> Any
+        """Run a command under this account, and return its Result."""
         return run_command(argv, environ, account=self)
 
 
@@ -43,20 +44,34 @@ def account_for(binary, service=None):
     # type: (str, Optional[Dict[str, Any]]) -> Account
     """Return the account of the service, else of a process that runs the binary, else of the file's owner.
 
-    service is the result of service_info.service(). The owner can change the file, so running it grants that user nothing.
+    service is the result of service_info.service().
     """
-    real, info, service = os.path.realpath(binary), os.stat(binary), service or {}
-    sources = [service] + [one for one in procfs.find(os.path.basename(real)) if one["exe"] == real]
-    if not service.get("user") and os.path.basename((service.get("exec") or "").partition(" ")[0]) == os.path.basename(
-        binary
-    ):
+    file_owner = os.stat(binary).st_uid
+    for source in _account_sources(binary, service or {}):
+        uid = _numeric_id(source.get("user"), pwd.getpwnam)
+        if uid is None:
+            continue
+        gid = _numeric_id(source.get("group"), grp.getgrnam)
+        if gid is None:
+            gid = _primary_group(uid)
+        unit = source.get("unit")
+        if not unit and source.get("pid"):
+            unit = procfs.service_unit(source["pid"])
+        return Account(uid, gid, unit_groups(unit))
+    # The owner can change the file, so running it grants that user nothing.
+    return Account(file_owner, _primary_group(file_owner), [])
+
+
+def _account_sources(binary, service):
+    # type: (str, Dict[str, Any]) -> List[Dict[str, Any]]
+    """Return the service and the binary's processes, in order of precedence. Each may have user, group, unit, pid."""
+    real_path = os.path.realpath(binary)
+    sources = [service]
+    sources += [process for process in procfs.find(os.path.basename(real_path)) if process["exe"] == real_path]
+    unit_program = (service.get("exec") or "").partition(" ")[0]
+    if not service.get("user") and os.path.basename(unit_program) == os.path.basename(binary):
         sources.append({"user": "root"})  # a stopped unit without User=
-    for source in sources:
-        uid, gid = _number(source.get("user"), pwd.getpwnam), _number(source.get("group"), grp.getgrnam)
-        if uid is not None:
-            unit = source.get("unit") or (procfs.service_unit(source["pid"]) if source.get("pid") else None)
-            return Account(uid, _primary_group(uid) if gid is None else gid, unit_groups(unit))
-    return Account(info.st_uid, _primary_group(info.st_uid), [])
+    return sources
 
 
 def has_access(account, mode, path):
@@ -67,22 +82,32 @@ def has_access(account, mode, path):
 
 def unit_groups(name):
     # type: (Optional[str]) -> List[int]
-    """Return the groups that a systemd unit names for its next start."""
-    unit = unit_files.after_reload(unit_environment.show(name, run_command)) if name else {}
-    names = [unit_files.value(unit, "Group")] + " ".join(unit.get("SupplementaryGroups", [])).split()
-    return [gid for gid in (_number(one, grp.getgrnam) for one in names) if gid is not None]
+    """Return the existing groups that a systemd unit names for its next start; none without a unit."""
+    if not name:
+        return []
+    unit = unit_files.after_reload(unit_environment.show(name, run_command))
+    groups = [unit_files.value(unit, "Group")] + " ".join(unit.get("SupplementaryGroups", [])).split()
+    gids = [_numeric_id(group, grp.getgrnam) for group in groups]
+    return [gid for gid in gids if gid is not None]
 
 
-def _number(name, lookup):
+def _numeric_id(name, lookup):
     # type: (Optional[str], Callable[[str], Any]) -> Optional[int]
+    """Return the id of a user or group that is given by name or number, or None if the name is empty or unknown."""
+    if not name:
+        return None
+    if name.isdigit():
+        return int(name)
     try:
-        return int(name if name.isdigit() else lookup(name)[2]) if name else None
+        _name, _password, number = lookup(name)[:3]  # the entries of pwd and of grp begin alike
     except KeyError:
         return None
+    return int(number)
 
 
 def _primary_group(uid):
     # type: (int) -> int
+    """Return the gid of a user, or the uid itself if the user is unknown."""
     try:
         return pwd.getpwuid(uid).pw_gid
     except KeyError:

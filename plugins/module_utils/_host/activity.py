@@ -21,13 +21,18 @@ except ImportError:  # Python 2.7 on the node has no typing
 SAMPLE_PAUSE = 5.0
 """Seconds before the first sample and between samples. Sampling must not slow down a start."""
 MEMORY_STEP = 8 << 20
+MEMORY_STEP_DIVISOR = 64
+"""A new peak of memory must exceed the last one by MEMORY_STEP bytes, and by the last one divided by this."""
+INIT_PID = 1
+MEBIBYTE = 1 << 20
 
 
 class StartProgress(object):
     """Detects that a starting server has opened another of its existing files, or has reached a new peak of memory.
 
-    Both are finite, unlike CPU time and I/O, so a server that spins, logs, restarts or serves on another port stops showing progress.
-    pids() returns the server's processes. since: the Unix time of the start. timeout: the seconds that the caller waits for a sign.
+    Both are finite, unlike CPU time and I/O, so a server that spins, logs, restarts or serves on another port stops
+    showing progress. pids() returns the server's processes. since: the Unix time of the start. timeout: the seconds
+    that the caller waits for a sign.
     """
 
     def __init__(self, pids, since, timeout, clock):
@@ -36,23 +41,40 @@ class StartProgress(object):
         self._since = since
         self._clock = clock
         self._pause = min(SAMPLE_PAUSE, timeout / 3)
-        self._next = clock() + self._pause
-        self._files = set()  # type: Set[Tuple[int, int]]
-        self._peak = 0
+        self._next_sample = clock() + self._pause
+        self._opened_inodes = set()  # type: Set[Tuple[int, int]]
+        self._peak_memory = 0
 
     def advanced(self):
         # type: () -> bool
         """Return whether a sample was due and showed progress."""
-        if self._clock() < self._next:
+        if self._clock() < self._next_sample:
             return False
-        pids, before = self._pids(), (len(self._files), self._peak)
+        pids = self._pids()
+        has_new_file = self._sample_files(pids)
+        has_new_peak = self._sample_memory(pids)
+        self._next_sample = self._clock() + self._pause
+        return has_new_file or has_new_peak
+
+    def _sample_files(self, pids):
+        # type: (List[int]) -> bool
+        """Note the open files that are older than the start, and return whether one was not seen before."""
+        count_before = len(self._opened_inodes)
         for pid in pids:
-            self._files.update((one.st_dev, one.st_ino) for one in _open_files(pid) if one.st_mtime < self._since)
+            for info in _open_files(pid):
+                if info.st_mtime < self._since:
+                    self._opened_inodes.add((info.st_dev, info.st_ino))
+        return len(self._opened_inodes) > count_before
+
+    def _sample_memory(self, pids):
+        # type: (List[int]) -> bool
+        """Note the peak of resident memory if it has grown by a step, and return whether it has."""
         peak = sum(_numbers(pid, "status").get("VmHWM", 0) for pid in pids)
-        if peak >= self._peak + max(MEMORY_STEP, self._peak // 64):
-            self._peak = peak
-        self._next = self._clock() + self._pause
-        return (len(self._files), self._peak) != before
+        step = max(MEMORY_STEP, self._peak_memory // MEMORY_STEP_DIVISOR)
+        if peak < self._peak_memory + step:
+            return False
+        self._peak_memory = peak
+        return True
 
 
 def launched_since(moment):
@@ -61,37 +83,53 @@ def launched_since(moment):
 
     Without control groups, this identifies a daemon and its start script. It excludes the work of cron and of logins.
     """
-    stats, boot = _stats(), procfs.numbers(procfs.read("/proc/stat"))["btime"]
-    ticks = (moment - boot - 1) * os.sysconf("SC_CLK_TCK")  # btime is rounded
-    return _with_descendants(
-        [pid for pid, one in stats.items() if one.parent in (1, os.getpid()) and one.ticks >= ticks], stats
-    )
+    stats = _stats_by_pid()
+    boot_time = procfs.numbers(procfs.read("/proc/stat"))["btime"]
+    earliest_ticks = (moment - boot_time - 1) * os.sysconf("SC_CLK_TCK")  # btime is rounded to seconds
+    parents = (INIT_PID, os.getpid())
+    launched = [pid for pid, status in stats.items() if status.parent in parents and status.ticks >= earliest_ticks]
+    return _with_descendants(launched, stats)
 
 
 def io_mebibytes(pid):
     # type: (int) -> int
-    """Return how much a process and its descendants have read and written. The unit is too coarse for status messages to count."""
-    counters = [_numbers(one, "io") for one in _with_descendants([pid], _stats())]
-    return sum(one.get("rchar", 0) + one.get("wchar", 0) for one in counters) >> 20
+    """Return how much a process and its descendants have read and written.
+
+    The unit is too coarse for status messages to count.
+    """
+    total = 0
+    for member in _with_descendants([pid], _stats_by_pid()):
+        counters = _numbers(member, "io")
+        total += counters.get("rchar", 0) + counters.get("wchar", 0)
+    return total // MEBIBYTE
 
 
-def _stats():
+def _stats_by_pid():
     # type: () -> Dict[int, procfs.Stat]
-    found = {pid: procfs.stat(pid) for pid in procfs.pids()}
-    return {pid: one for pid, one in found.items() if one}
+    stats = {}
+    for pid in procfs.pids():
+        status = procfs.stat(pid)
+        if status:
+            stats[pid] = status
+    return stats
 
 
 def _with_descendants(pids, stats):
     # type: (List[int], Dict[int, procfs.Stat]) -> List[int]
-    return pids and pids + _with_descendants([pid for pid, one in stats.items() if one.parent in pids], stats)
+    if not pids:
+        return []
+    children = [pid for pid, status in stats.items() if status.parent in pids]
+    return pids + _with_descendants(children, stats)
 
 
 def _open_files(pid):
     # type: (int) -> List[os.stat_result]
-    found = procfs.try_inspect(pid, "fd", lambda directory: procfs.descriptors(directory, os.stat)) or {}
-    return [one for one in found.values() if stat.S_ISREG(one.st_mode)]
+    """Return the stat results of the regular files that a process has open; none if it cannot be inspected."""
+    by_descriptor = procfs.try_inspect(pid, "fd", lambda directory: procfs.descriptors(directory, os.stat)) or {}
+    return [info for info in by_descriptor.values() if stat.S_ISREG(info.st_mode)]
 
 
 def _numbers(pid, name):
     # type: (int, str) -> Dict[str, int]
+    """Return the counters in /proc/PID/NAME; none if it cannot be read."""
     return procfs.numbers(procfs.try_inspect(pid, name, procfs.read) or "")

@@ -28,10 +28,20 @@ Result = collections.namedtuple("Result", ["rc", "out", "err"])
 
 TIMED_OUT = 124
 """The exit code of timeout(1)."""
+NOT_FOUND = 127
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 PROXIES = [
-    spelling(name + "_proxy") for name in ("http", "https", "ftp", "all", "no") for spelling in (str.lower, str.upper)
+    "http_proxy",
+    "HTTP_PROXY",
+    "https_proxy",
+    "HTTPS_PROXY",
+    "ftp_proxy",
+    "FTP_PROXY",
+    "all_proxy",
+    "ALL_PROXY",
+    "no_proxy",
+    "NO_PROXY",
 ]
 
 
@@ -45,9 +55,10 @@ def run_command(argv, environ=None, data=None, account=None, stall_timeout=None)
     # type: (List[str], Optional[Dict[str, str]], Optional[str], Any, Optional[float]) -> Result
     """Run argv without a shell, in the C locale, with a clean environment plus environ. data is its standard input.
 
-    The caller's INFLUXDB_* variables would otherwise change the defaults that influxd prints. account is the Account to run as.
-    After stall_timeout seconds without I/O, the command is terminated and the exit code is TIMED_OUT.
+    account is the Account to run as. After stall_timeout seconds without I/O, the command is terminated and the exit
+    code is TIMED_OUT.
     """
+    # The caller's INFLUXDB_* variables would change the defaults that influxd prints.
     env = {"PATH": PATH, "LC_ALL": "C", "HOME": os.path.expanduser("~"), "DEBIAN_FRONTEND": "noninteractive"}
     env.update(environ or {})
     try:
@@ -65,23 +76,22 @@ def run_command(argv, environ=None, data=None, account=None, stall_timeout=None)
             with _watchdog(process, stall_timeout) as stalled:
                 out, err = process.communicate(None if data is None else data.encode("utf-8"))
     except OSError as error:
-        return Result(127, "", "{0}: {1}".format(argv[0], error.strerror))
-    return Result(
-        TIMED_OUT if stalled.is_set() else process.returncode,
-        out.decode("utf-8", "replace"),
-        err.decode("utf-8", "replace"),
-    )
+        return Result(NOT_FOUND, "", "{0}: {1}".format(argv[0], error.strerror))
+    exit_code = TIMED_OUT if stalled.is_set() else process.returncode
+    return Result(exit_code, out.decode("utf-8", "replace"), err.decode("utf-8", "replace"))
 
 
 @contextlib.contextmanager
 def _watchdog(process, stall_timeout):
     # type: (Any, Optional[float]) -> Iterator[threading.Event]
     """Yield an event that is set if the process was terminated for lack of progress."""
-    stalled, done = threading.Event(), threading.Event()
+    stalled = threading.Event()
+    ended = threading.Event()
 
     def watch(deadline):
         # type: (Deadline) -> None
-        while not done.wait(min(SAMPLE_PAUSE, deadline.seconds / 3)):
+        pause = min(SAMPLE_PAUSE, deadline.seconds / 3)
+        while not ended.wait(pause):
             deadline.observe(io_mebibytes(process.pid))
             if not deadline.left():
                 stalled.set()
@@ -93,4 +103,4 @@ def _watchdog(process, stall_timeout):
     try:
         yield stalled
     finally:
-        done.set()
+        ended.set()

@@ -18,19 +18,30 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
+CONTAINER_CGROUP = r"(docker|libpod)[-/](?:payload-)?([0-9a-f]{64})"
+"""The groups are the engine and the container's id."""
+SHORT_ID_LENGTH = 12
+
+
 def names(program, run, proc="/proc"):
     # type: (str, Callable[[List[str]], Any], str) -> List[str]
-    return sorted({_name(one["pid"], run, proc) for one in procfs.find(program, proc, contained=True)})
+    """Return the sorted names of the containers that have a process of the program."""
+    processes = procfs.find(program, proc, contained=True)
+    return sorted({_container_name(process["pid"], run, proc) for process in processes})
 
 
-def _name(pid, run, proc):
+def _container_name(pid, run, proc):
     # type: (int, Callable[[List[str]], Any], str) -> str
-    """Only the engine that runs the container is asked, because a request would start an idle one."""
-    found = re.findall(r"(docker|libpod)[-/](?:payload-)?([0-9a-f]{64})", "/".join(procfs.units(pid, proc)))
-    if not found or found[-1][1] in procfs.read_text(proc + "/self/cgroup"):
-        return "of process {0}".format(pid)
-    engine, container = found[-1]
-    result = run(
-        ["timeout", "10", "docker" if engine == "docker" else "podman", "inspect", "--format", "{{.Name}}", container]
-    )
-    return (result.rc == 0 and result.out.strip().lstrip("/")) or container[:12]
+    """Return the name of a process's container, else its short id, else "of process PID"."""
+    unknown = "of process {0}".format(pid)
+    containers = re.findall(CONTAINER_CGROUP, "/".join(procfs.units(pid, proc)))
+    if not containers:
+        return unknown
+    engine, container_id = containers[-1]
+    if container_id in procfs.read_text(proc + "/self/cgroup"):  # the container in which this node itself runs
+        return unknown
+    # Only the engine that runs the container is queried, because a request would start an idle one.
+    client = "docker" if engine == "docker" else "podman"
+    result = run(["timeout", "10", client, "inspect", "--format", "{{.Name}}", container_id])
+    name = result.out.strip().lstrip("/") if result.rc == 0 else ""
+    return name or container_id[:SHORT_ID_LENGTH]

@@ -26,6 +26,9 @@ DPKG_PROGRESS = re.compile(
     r"|Removing |Created symlink |dpkg: warning: )"
 )
 DPKG_HEADING = re.compile("^dpkg: (?:dependency problems prevent|regarding )")
+"""Precedes the indented lines that explain an unmet dependency or a conflict."""
+SCRIPT_LINES = 2
+"""How many of a package script's last lines are quoted."""
 
 ERROR_PATTERNS = (
     re.compile(r"^(?:run|panic|fatal error|backup|restore|\w+ failed): "),  # fatal errors of Go binaries
@@ -45,18 +48,25 @@ def excerpt(lines, count):
     """Return count lines of a log: the beginning of its last crash report, or else its end."""
     lines = [line for line in lines if line.strip()]
     crashes = [number for number, line in enumerate(lines) if CRASH.match(line)]
-    return lines[crashes[-1] :][:count] if crashes else lines[-count:]
+    if not crashes:
+        return lines[-count:]
+    last_report = lines[crashes[-1] :]
+    return last_report[:count]
 
 
 def error_line(lines):
     # type: (List[str]) -> str
-    """Return the line that explains a failure, or "". The first match counts; later ones are consequences or retries."""
+    """Return the line that explains a failure, or "".
+
+    An error of dpkg or a crash report comes before ERROR_PATTERNS. Of several matching lines, the first counts: later
+    ones are consequences or retries.
+    """
     lines = [line.rstrip() for line in lines if line.strip()]
     for number, line in enumerate(lines):
         if DPKG_ERROR.match(line):
             return _dpkg_error(lines, number)[:MAX_LENGTH]
         if CRASH.match(line):
-            return " ".join([line] + [one for one in lines[number + 1 : number + 2] if SIGNAL.match(one)])[:MAX_LENGTH]
+            return _crash_reason(lines, number)[:MAX_LENGTH]
     for pattern in ERROR_PATTERNS:
         for line in lines:
             if pattern.search(line):
@@ -68,22 +78,51 @@ def failure_text(result):
     # type: (Result) -> str
     """Return the error line of a failed program, or else the end of its output."""
     lines = [line for line in (result.out + result.err).splitlines() if line.strip()]
-    return error_line(lines) or (lines or ["no message"])[-1].strip()[:MAX_LENGTH]
+    if not lines:
+        return "no message"
+    return error_line(lines) or lines[-1].strip()[:MAX_LENGTH]
+
+
+def _crash_reason(lines, number):
+    # type: (List[str], int) -> str
+    """Return the first line of a Go crash report, with the next line if that names the signal."""
+    has_signal = number + 1 < len(lines) and SIGNAL.match(lines[number + 1])
+    if has_signal:
+        return lines[number] + " " + lines[number + 1]
+    return lines[number]
 
 
 def _dpkg_error(lines, number):
     # type: (List[str], int) -> str
-    """Return dpkg's error with its context: the unmet dependency, or the last output of the package script."""
-    first = DPKG_ERROR.sub("", lines[number]).strip()
-    below = [first] if first else []
-    for line in lines[number + 1 :]:
+    """Return the error of dpkg on this line, after its cause."""
+    sentences = [line.strip().rstrip(".") for line in _dpkg_cause(lines[:number])]
+    sentences.append(_dpkg_message(lines[number], lines[number + 1 :]))
+    return "; ".join(sentences).replace("however:;", "however:")
+
+
+def _dpkg_cause(preceding):
+    # type: (List[str]) -> List[str]
+    """Return the lines before an error that explain it: the unmet dependency, or the last output of a script."""
+    since_progress = []  # type: List[str]
+    for line in preceding:
+        if DPKG_PROGRESS.match(line):
+            since_progress = []
+        else:
+            since_progress.append(line)
+    if any(DPKG_HEADING.match(line) for line in since_progress):
+        return [line for line in since_progress if line.startswith(" ")]
+    return since_progress[-SCRIPT_LINES:]
+
+
+def _dpkg_message(first_line, following):
+    # type: (str, List[str]) -> str
+    """Return the text of an error: the rest of its first line, and the indented lines that follow."""
+    parts = []
+    rest = DPKG_ERROR.sub("", first_line).strip()
+    if rest:
+        parts.append(rest)
+    for line in following:
         if not line.startswith(" "):
             break
-        below.append(line.strip())
-    before = lines[:number]
-    start = max([index + 1 for index, line in enumerate(before) if DPKG_PROGRESS.match(line)] or [0])
-    found = before[start:]
-    headed = any(DPKG_HEADING.match(line) for line in found)
-    reported = [line for line in found if line.startswith(" ")] if headed else found[-2:]
-    sentences = [line.strip().rstrip(".") for line in reported] + [" ".join(below)]
-    return "; ".join(sentences).replace("however:;", "however:")
+        parts.append(line.strip())
+    return " ".join(parts)

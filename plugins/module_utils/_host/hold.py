@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Keeps others from starting or stopping a service, for no longer than this process lives."""
+"""Keeps others from starting or stopping a service, for no longer than this process lives.
+
+UnitHold does so with drop-ins for a systemd unit, and ScriptHold for an init script. Each has a companion process that
+ends the hold if this process is killed. Only a package manager that UnitHold was told to outlast prolongs it.
+
+Neither stops anyone from running or killing the server's binary, or from running the script through an interpreter.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -43,13 +49,15 @@ class UnitHold(object):
 
     def _path(self, suffix):
         # type: (str) -> str
+        """Return the path of one of this process's files: DIRECTORY/dbfleet-held-PID and the suffix."""
         return os.path.join(self._directory, "{0}-{1}{2}".format(PREFIX, os.getpid(), suffix))
 
     def block_starts(self):
         # type: () -> None
         """Make every start a successful no-op. Masking would fail the package scripts.
 
-        The condition is a link into /proc. So it ends with the companion, and allow_starts() adds no reload to the downtime.
+        The condition is a link into /proc. So it ends with the companion, and allow_starts() adds no reload to the
+        downtime.
         """
         self._add(".start.conf", "ConditionPathExists=!" + self._path(".alive").replace("%", "%%"))
         if not os.path.lexists(self._path(".alive")):
@@ -57,14 +65,18 @@ class UnitHold(object):
 
     def outlast(self, pid):
         # type: (Optional[int]) -> None
-        """Stay in force while this package manager runs, whose scripts survive a kill of this process."""
+        """Stay in force while the package manager with this pid runs, whose scripts survive a kill of this process.
+
+        A pid of None cancels that.
+        """
         files.remove_file(self._path(".installer"))
         if pid and self._companion:
             os.symlink("/proc/{0}".format(pid), self._path(".installer"))
 
     def allow_starts(self):
         # type: () -> None
-        self._remove(PREFIX + "-*.alive", PREFIX + ".conf")  # a killed swap of 0.2.0 leaves the second
+        """Undo block_starts() of any process."""
+        self._remove([PREFIX + "-*.alive", PREFIX + ".conf"])  # a killed swap of 0.2.0 leaves the second
 
     def block_stops(self):
         # type: () -> None
@@ -73,37 +85,41 @@ class UnitHold(object):
 
     def allow_stops(self):
         # type: () -> None
-        self._remove(PREFIX + "-*.stop.conf")
+        """Undo block_stops() of any process."""
+        self._remove([PREFIX + "-*.stop.conf"])
 
     def release(self):
         # type: () -> None
         """Remove the files of this process, and of holders that have ended."""
-        owners = {
-            name.split(".")[0] for name in map(os.path.basename, glob.glob(os.path.join(self._directory, PREFIX + "*")))
-        }
-        pids = {owner: owner.rpartition("-")[2] for owner in owners}
-        self._remove(
-            *[
-                owner + ".*"
-                for owner, pid in pids.items()
-                if pid == str(os.getpid()) or not os.path.exists("/proc/" + pid)
-            ]
-        )
-        _end(self._companion)
+        paths = glob.glob(os.path.join(self._directory, PREFIX + "*"))
+        holders = {os.path.basename(path).partition(".")[0] for path in paths}  # dbfleet-held-PID
+        patterns = []
+        for holder in holders:
+            pid = holder.rpartition("-")[2]
+            if pid == str(os.getpid()) or not os.path.exists("/proc/" + pid):
+                patterns.append(holder + ".*")
+        self._remove(patterns)
+        _kill(self._companion)
         self._companion = None
 
     def _add(self, suffix, setting):
         # type: (str, str) -> None
-        self._companion = self._companion or _spawn(["sh", "-c", CLEAN_UP, PREFIX, str(os.getpid()), self._path("")])
-        if not os.path.exists(self._path(suffix)):
-            links.make_dirs(self._directory, 0o755)
-            with links.create(self._path(suffix), 0o644) as drop_in:
-                drop_in.write("[Unit]\n{0}\n".format(setting).encode("ascii"))
-            self._reload()
+        """Start the companion, and add and load a drop-in with one setting of [Unit]. Neither happens twice."""
+        if not self._companion:
+            self._companion = _spawn(["sh", "-c", CLEAN_UP, PREFIX, str(os.getpid()), self._path("")])
+        if os.path.exists(self._path(suffix)):
+            return
+        links.make_dirs(self._directory, 0o755)
+        with links.create(self._path(suffix), 0o644) as drop_in:
+            drop_in.write("[Unit]\n{0}\n".format(setting).encode("ascii"))
+        self._reload()
 
-    def _remove(self, *patterns):
-        # type: (*str) -> None
-        paths = [path for pattern in patterns for path in glob.glob(os.path.join(self._directory, pattern))]
+    def _remove(self, patterns):
+        # type: (List[str]) -> None
+        """Remove the files that match the glob patterns, and reload the units if a drop-in was among them."""
+        paths = []  # type: List[str]
+        for pattern in patterns:
+            paths += glob.glob(os.path.join(self._directory, pattern))
         for path in paths:
             files.remove_file(path)
         if any(path.endswith(".conf") for path in paths):
@@ -123,14 +139,15 @@ class ScriptHold(object):
 
     def block(self):
         # type: () -> None
-        """Repeat this after the script was replaced."""
+        """Block the script, if it can be opened for writing. Repeat this after the script was replaced."""
         try:
             descriptor = os.open(self.path, os.O_WRONLY | os.O_APPEND | os.O_NONBLOCK)
         except OSError:  # there is none, or it is immutable
             return
         try:
             self.release()
-            self._companion = _spawn(["tail", "--pid", str(os.getpid()), "-s", "0.2", "-f", os.devnull], descriptor)
+            wait_for_this_process = ["tail", "--pid", str(os.getpid()), "-s", "0.2", "-f", os.devnull]
+            self._companion = _spawn(wait_for_this_process, stdin=descriptor)
         finally:
             os.close(descriptor)
 
@@ -139,12 +156,16 @@ class ScriptHold(object):
         """Return the command that runs the script in spite of the block, or [] if it is not blocked."""
         if not self._companion:
             return []
-        first = procfs.read_text(self.path).partition("\n")[0]
-        return (first[2:].strip().split(None, 1) if first.startswith("#!") else ["sh"]) + [self.path]
+        first_line = procfs.read_text(self.path).partition("\n")[0]
+        if not first_line.startswith("#!"):
+            return ["sh", self.path]
+        # Like the kernel, pass all that follows the interpreter as one argument.
+        interpreter = first_line[len("#!") :].strip().split(None, 1)
+        return interpreter + [self.path]
 
     def release(self):
         # type: () -> None
-        _end(self._companion)
+        _kill(self._companion)
         self._companion = None
 
 
@@ -164,8 +185,9 @@ def _spawn(argv, stdin=None):
         )
 
 
-def _end(process):
+def _kill(process):
     # type: (Any) -> None
+    """Kill a companion with its process group, unless it is None or has ended."""
     if process and process.poll() is None:
         os.killpg(process.pid, signal.SIGKILL)
         process.wait()

@@ -4,8 +4,9 @@
 
 """Work that outlives a module call: detaching it, its lock and log, and waiting for it.
 
-A job holds its lock until its process ends in whatever way, so a free lock and an unfinished record mean that the job was killed.
-Each kind of job has its own file names and record, which later versions of the collection must be able to read.
+A job holds its lock until its process ends in whatever way, so a free lock and an unfinished record mean that the job
+was killed. Each kind of job has its own file names and record, which later versions of the collection must be able to
+read.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -34,6 +35,11 @@ except ImportError:  # Python 2.7 on the node has no typing
 PAUSE = 0.05
 PROBE_SECONDS = 0.25
 """Longer than is_free() holds a lock."""
+# finish() pauses for the time that it has waited divided by POLL_DIVISOR, within these bounds in seconds.
+POLL_DIVISOR = 50
+SHORTEST_POLL = 0.002
+LONGEST_POLL = 0.1
+STDIN, STDOUT, STDERR = 0, 1, 2
 
 
 def monotonic():
@@ -45,10 +51,11 @@ def monotonic():
 def wait_until(condition, seconds, sleep=time.sleep, pause=PAUSE):
     # type: (Callable[[], Any], float, Callable[[float], Any], float) -> Any
     """Poll until condition() is true or the time is up, and return its last value."""
-    deadline, slept = monotonic() + seconds, 0.0
+    deadline = monotonic() + seconds
+    slept = 0.0  # counted too, because the clock of Python 2.7 can be set back
     while True:
         value = condition()
-        if value or slept >= seconds or monotonic() >= deadline:  # the clock of Python 2.7 can be set back
+        if value or slept >= seconds or monotonic() >= deadline:
             return value
         sleep(pause)
         slept += pause
@@ -70,43 +77,43 @@ def fork(action):
 
 def detach(action, log):
     # type: (Callable[[], None], str) -> None
-    """Run action in a daemon process, which inherits the caller's locks but not its terminal. Its output goes to log."""
+    """Run action in a daemon process, which inherits the caller's locks but not its terminal. It writes to log."""
 
     def start_session():
         # type: () -> None
         os.setsid()
-        if not os.fork():
-            _redirect_output(log)
+        is_grandchild = os.fork() == 0
+        if is_grandchild:
+            _become_daemon(log)
             action()
 
     os.waitpid(fork(start_session), 0)
 
 
-def _redirect_output(log):
+def _become_daemon(log):
     # type: (str) -> None
+    """Give up the caller's directory, umask and standard streams, and write a first line to log."""
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
     os.chdir("/")
     os.umask(0o022)
     nothing = os.open(os.devnull, os.O_RDONLY)
     output = os.open(log, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o600)
-    for target, source in ((0, nothing), (1, output), (2, output)):
-        os.dup2(source, target)
+    os.dup2(nothing, STDIN)
+    os.dup2(output, STDOUT)
+    os.dup2(output, STDERR)
     os.write(output, "{0} process {1}\n".format(time.strftime("%Y-%m-%d %H:%M:%S"), os.getpid()).encode("ascii"))
 
 
 def launch(argv, log, environ=None):
     # type: (List[str], str, Optional[Dict[str, str]]) -> subprocess.Popen[bytes]
-    """Start argv without waiting, with its output in the file log. environ adds to a clean environment.
-
-    A daemon would keep a pipe open and block its reader. close_fds is not used on Python 2.7, where it tries every possible descriptor;
-    ours are all close-on-exec.
-    """
+    """Start argv without waiting, with its output in the file log. environ adds to a clean environment."""
     env = {"PATH": PATH, "LC_ALL": "C", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
     env.update(environ or {})
+    # The output goes to a file, because a daemon would keep a pipe open and block its reader.
     with open(os.devnull, "rb") as nothing, open(log, "ab") as output:
         close_on_exec(nothing.fileno())
         close_on_exec(output.fileno())
-        python3 = sys.version_info[0] >= 3
+        is_python3 = sys.version_info[0] >= 3
         # ansible-test prefers AnsibleModule.run_command, but this code also runs without a module.
         return subprocess.Popen(  # pylint: disable=ansible-bad-function
             argv,
@@ -115,31 +122,33 @@ def launch(argv, log, environ=None):
             stderr=subprocess.STDOUT,
             cwd="/",
             env=env,
-            close_fds=python3,
-            preexec_fn=None if python3 else _default_sigpipe,
+            close_fds=is_python3,  # Python 2.7 would try every possible descriptor; ours are all close-on-exec
+            preexec_fn=None if is_python3 else _default_sigpipe,
         )
 
 
 def _default_sigpipe():
     # type: () -> None
+    """Stop ignoring SIGPIPE, as Python 3 does by itself in a child process."""
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
 
 
 def finish(process, limit, clock=monotonic, sleep=time.sleep):
     # type: (Any, float, Any, Any) -> Optional[int]
-    """Return the exit code, or None after limit seconds. Polling starts at 2 ms, because the wait may be downtime."""
+    """Wait for a process and return its exit code, or None after limit seconds."""
     begun = clock()
     while process.poll() is None:
         waited = clock() - begun
         if waited >= limit:
             return None
-        sleep(min(0.1, max(0.002, waited / 50)))
+        # The first pauses are short, because the wait may be downtime.
+        sleep(min(LONGEST_POLL, max(SHORTEST_POLL, waited / POLL_DIVISOR)))
     return process.returncode
 
 
 def try_flock(descriptor, mode=fcntl.LOCK_EX):
     # type: (int, int) -> bool
-    """Lock an open file, unless another process holds a conflicting lock."""
+    """Lock an open file without waiting. Return False if another process holds a conflicting lock."""
     try:
         fcntl.flock(descriptor, mode | fcntl.LOCK_NB)
     except EnvironmentError as error:
@@ -160,9 +169,9 @@ class Lock(object):
     def take(self, holder, seconds=PROBE_SECONDS, sleep=time.sleep):
         # type: (Dict[str, Any], float, Callable[[float], Any]) -> bool
         """Take the lock and record its holder, or return False after so many seconds."""
-        return wait_until(lambda: self._try(holder), seconds, sleep)
+        return wait_until(lambda: self._try_to_take(holder), seconds, sleep)
 
-    def _try(self, holder):
+    def _try_to_take(self, holder):
         # type: (Dict[str, Any]) -> bool
         descriptor = os.open(self.path, os.O_RDWR | os.O_CREAT, 0o600)
         close_on_exec(descriptor)
@@ -176,6 +185,7 @@ class Lock(object):
 
     def holder(self):
         # type: () -> Dict[str, Any]
+        """Return what the last holder recorded, also if it has ended, or {}."""
         return read_json(self.path)
 
     def is_free(self):
@@ -206,6 +216,7 @@ class Log(object):
 
     def position(self):
         # type: () -> int
+        """Return the present end of the log, for text() and tail()."""
         return os.path.getsize(self.path) if os.path.exists(self.path) else 0
 
     def text(self, position):
@@ -217,6 +228,8 @@ class Log(object):
 
     def tail(self, position, count=10):
         # type: (int, int) -> List[str]
+        """Return the last non-empty lines of the output since a position."""
         if not os.path.exists(self.path):
             return []
-        return [line for line in self.text(position).splitlines() if line.strip()][-count:]
+        lines = [line for line in self.text(position).splitlines() if line.strip()]
+        return lines[-count:]

@@ -33,11 +33,25 @@ INTERPRETER = re.compile(r"^(python|pypy|perl|ruby|bash|dash|sh)[\d.]*$")
 DELETED = " (deleted)"
 DENIED = (errno.EACCES, errno.EPERM)
 LISTEN = "0A"
+"""The state of a listening socket in the tables of /proc/net."""
+
+# The columns of those tables.
+_LOCAL_ADDRESS_COLUMN = 1
+_STATE_COLUMN = 3
+_INODE_COLUMN = 9
+# The fields of /proc/PID/stat, counted from the one after the name.
+_STATE_FIELD = 0
+_PARENT_FIELD = 1
+_START_TIME_FIELD = 19
+# The fields of /proc/PID/mounts.
+_MOUNT_POINT_FIELD = 1
+_FILE_SYSTEM_FIELD = 2
 
 Stat = collections.namedtuple("Stat", ["is_alive", "parent", "ticks"])
+"""is_alive: False for a zombie. ticks: the start time in clock ticks since boot."""
 Process = collections.namedtuple("Process", ["pid", "ticks", "started", "replaced"])
-"""ticks: start time in clock ticks since boot, which makes the pid unique; started: the same as Unix time; replaced: the binary on disk
-has changed since the start, as after an installation.
+"""ticks: the start time in clock ticks since boot, which makes the pid unique. started: the same as Unix time.
+replaced: the binary on disk has changed since the start, as after an installation.
 """
 
 
@@ -68,7 +82,7 @@ def as_owner(directory, read):
     except (IOError, OSError) as error:
         if error.errno not in DENIED or os.geteuid() != 0:
             raise
-    group = os.getegid()
+    own_gid = os.getegid()
     uid, gid = _owner(directory)
     try:
         os.setegid(gid)
@@ -76,7 +90,7 @@ def as_owner(directory, read):
         return read()
     finally:
         os.seteuid(0)
-        os.setegid(group)
+        os.setegid(own_gid)
 
 
 def inspect(pid, name, reader, proc="/proc"):
@@ -98,34 +112,49 @@ def try_inspect(pid, name, reader, proc="/proc"):
 def variables(path):
     # type: (str) -> Dict[str, str]
     """Read /proc/PID/environ, without masking."""
-    return dict(entry.partition("=")[::2] for entry in read(path).split("\0") if "=" in entry)
+    environ = {}
+    for entry in read(path).split("\0"):
+        name, equals, value = entry.partition("=")
+        if equals:
+            environ[name] = value
+    return environ
 
 
 def descriptors(directory, reader=os.readlink):
     # type: (str, Callable[[str], Any]) -> Dict[str, Any]
     """Read /proc/PID/fd: the target of each descriptor, by its number."""
-    found = {}
-    for name in os.listdir(directory):
+    targets = {}
+    for number in os.listdir(directory):
         try:
-            found[name] = reader(os.path.join(directory, name))
+            targets[number] = reader(os.path.join(directory, number))
         except EnvironmentError as error:
             if error.errno in DENIED:  # otherwise it was closed since the listing
                 raise
-    return found
+    return targets
 
 
 def numbers(text):
     # type: (str) -> Dict[str, int]
     """Parse the lines with a name and one number, as in /proc/meminfo. Sizes are in bytes."""
-    rows = re.findall(r"^(\S+?):?\s+(\d+)( kB)?$", text, re.MULTILINE)
-    return {name: int(number) * (1024 if unit else 1) for name, number, unit in rows}
+    values = {}
+    for name, number, kilobytes in re.findall(r"^(\S+?):?\s+(\d+)( kB)?$", text, re.MULTILINE):
+        values[name] = int(number) * 1024 if kilobytes else int(number)
+    return values
 
 
 def sockets(table, state=LISTEN):
     # type: (str, str) -> Dict[str, Tuple[str, int]]
-    """Parse a table of /proc/net: the hexadecimal address and the port of each socket in a state, by its name in /proc/PID/fd."""
-    rows = [(row[9], row[1].split(":")) for row in (line.split() for line in table.splitlines()[1:]) if row[3] == state]
-    return {"socket:[{0}]".format(inode): (address, int(port, 16)) for inode, (address, port) in rows}
+    """Parse a table of /proc/net: the hexadecimal address and the port of each socket that is in a state.
+
+    The keys are the sockets' names in /proc/PID/fd.
+    """
+    addresses = {}
+    for line in table.splitlines()[1:]:
+        row = line.split()
+        if row[_STATE_COLUMN] == state:
+            address, port = row[_LOCAL_ADDRESS_COLUMN].split(":")
+            addresses["socket:[{0}]".format(row[_INODE_COLUMN])] = (address, int(port, 16))
+    return addresses
 
 
 def pids(proc="/proc"):
@@ -154,7 +183,8 @@ def open_files(pid, proc="/proc"):
     # type: (int, str) -> List[str]
     """Return the paths that a process has open or mapped, including deleted files. Raises like inspect()."""
     mapped = [os_path(path) for path in re.findall(r" (/.*)", inspect(pid, "maps", read, proc))]
-    return [original_path(path) for path in set(mapped).union(inspect(pid, "fd", descriptors, proc).values())]
+    opened = inspect(pid, "fd", descriptors, proc).values()
+    return [original_path(path) for path in set(mapped).union(opened)]
 
 
 def original_path(target):
@@ -165,37 +195,51 @@ def original_path(target):
 
 def stat(pid, proc="/proc"):
     # type: (int, str) -> Optional[Stat]
-    """Parse /proc/PID/stat, in which the name may contain spaces and parentheses. A zombie is not alive."""
-    fields = read_text("{0}/{1}/stat".format(proc, pid)).rpartition(")")[2].split()
-    return Stat(fields[0] not in "ZX", int(fields[1]), int(fields[19])) if len(fields) > 19 else None
+    """Parse /proc/PID/stat, or return None if the process is gone."""
+    # The name is in parentheses, and may itself contain spaces and parentheses.
+    after_name = read_text("{0}/{1}/stat".format(proc, pid)).rpartition(")")[2]
+    fields = after_name.split()
+    if len(fields) <= _START_TIME_FIELD:
+        return None
+    return Stat(
+        is_alive=fields[_STATE_FIELD] not in "ZX",  # zombie or dead
+        parent=int(fields[_PARENT_FIELD]),
+        ticks=int(fields[_START_TIME_FIELD]),
+    )
 
 
 def process(pid):
     # type: (int) -> Optional[Process]
-    """Identify a process. Its start time is derived from the uptime, because the boot time is rounded to seconds."""
-    found = stat(pid)
-    if found is None:
+    """Identify a process, or return None if it is gone."""
+    status = stat(pid)
+    if status is None:
         return None
-    started = time.time() - float(read("/proc/uptime").split()[0]) + found.ticks / os.sysconf("SC_CLK_TCK")
+    # The boot time in /proc/stat is rounded to seconds, so it is derived from the uptime instead.
+    boot_time = time.time() - float(read("/proc/uptime").split()[0])
+    started = boot_time + status.ticks / os.sysconf("SC_CLK_TCK")
     try:
-        replaced = os.readlink("/proc/{0}/exe".format(pid)).endswith(DELETED)
+        is_replaced = os.readlink("/proc/{0}/exe".format(pid)).endswith(DELETED)
     except OSError:
-        replaced = False
-    return Process(pid, found.ticks, started, replaced)
+        is_replaced = False
+    return Process(pid, status.ticks, started, is_replaced)
 
 
 def alive(known):
     # type: (Process) -> bool
     """Return whether the process still exists and its pid was not reused."""
-    found = stat(known.pid)
-    return found is not None and found.is_alive and found.ticks == known.ticks
+    status = stat(known.pid)
+    return status is not None and status.is_alive and status.ticks == known.ticks
 
 
 def listeners(pid="self"):
     # type: (Any) -> Dict[str, int]
-    """Return the port of each listening TCP socket in a process's network."""
-    tables = [sockets(read_text("/proc/{0}/net/{1}".format(pid, name))) for name in ("tcp", "tcp6")]
-    return {name: table[name][1] for table in tables for name in table}
+    """Return the port of each listening TCP socket in a process's network, by the socket's name in /proc/PID/fd."""
+    ports = {}
+    for protocol in ("tcp", "tcp6"):
+        table = read_text("/proc/{0}/net/{1}".format(pid, protocol))
+        for name, (_address, port) in sockets(table).items():
+            ports[name] = port
+    return ports
 
 
 def serving(port):
@@ -214,26 +258,32 @@ def serving(port):
 def of_user(uid, proc="/proc"):
     # type: (int, str) -> List[int]
     """List a user's processes by real or effective id, without zombies."""
-    texts = [(pid, read_text("{0}/{1}/status".format(proc, pid))) for pid in pids(proc)]
-    return [pid for pid, text in texts if uid in _ids(text, "Uid") and not re.search(r"(?m)^State:\s+[ZX]", text)]
+    owned = []
+    for pid in pids(proc):
+        status = read_text("{0}/{1}/status".format(proc, pid))
+        if uid in _ids(status, "Uid") and not re.search(r"(?m)^State:\s+[ZX]", status):
+            owned.append(pid)
+    return owned
 
 
 def mask_args(args):
     # type: (List[str]) -> List[str]
     """Return a command line without the values of password-like flags and without the passwords in URLs."""
-    masked = []  # type: List[str]
-    hide = False
+    masked_args = []  # type: List[str]
+    follows_secret_flag = False
     for arg in args:
+        if follows_secret_flag:
+            masked_args.append(MASK)
+            follows_secret_flag = False
+            continue
         flag, equals, _value = arg.partition("=")
-        secret = flag.startswith("-") and bool(SECRET_FLAG.search(flag))
-        if hide:
-            masked.append(MASK)
-        elif secret and equals:
-            masked.append(flag + "=" + MASK)
+        is_secret_flag = flag.startswith("-") and bool(SECRET_FLAG.search(flag))
+        if is_secret_flag and equals:
+            masked_args.append(flag + "=" + MASK)
         else:
-            masked.append(mask_logins(arg))
-        hide = secret and not equals and not hide
-    return masked
+            masked_args.append(mask_logins(arg))
+            follows_secret_flag = is_secret_flag
+    return masked_args
 
 
 def mask_logins(text):
@@ -262,18 +312,21 @@ def group_name(gid):
 
 def environment(pid, prefix, proc="/proc"):
     # type: (int, str, str) -> Optional[Dict[str, str]]
-    """Return the variables of a running process that begin with prefix, secrets masked; None if they cannot be read."""
-    found = try_inspect(pid, "environ", variables, proc)
-    return found and masked(found, prefix)
+    """Return a process's variables that begin with prefix, with secrets masked; None if they cannot be read."""
+    environ = try_inspect(pid, "environ", variables, proc)
+    if environ is None:
+        return None
+    return masked(environ, prefix)
 
 
 def masked(found, prefix):
     # type: (Dict[str, str], str) -> Dict[str, str]
-    return {
-        name: MASK if SECRET_VARIABLE.search(name) else mask_logins(found[name])
-        for name in found
-        if name.startswith(prefix)
-    }
+    """Return those variables in found that begin with prefix, without secret values and the passwords in URLs."""
+    selected = {}
+    for name, value in found.items():
+        if name.startswith(prefix):
+            selected[name] = MASK if SECRET_VARIABLE.search(name) else mask_logins(value)
+    return selected
 
 
 def find(name, proc="/proc", contained=False):
@@ -282,23 +335,40 @@ def find(name, proc="/proc", contained=False):
 
     contained selects those in containers instead of the others.
     """
-    found = [_describe(pid, name, proc) for pid in pids(proc)]
-    own = [one for one in found if one and _is_contained(one["pid"], proc) == contained]
-    return sorted(own, key=lambda one: (one["started"] or 0, one["pid"]))  # None if it has just exited
+    descriptions = []
+    for pid in pids(proc):
+        description = _describe(pid, name, proc)
+        if description and _is_contained(pid, proc) == contained:
+            descriptions.append(description)
+    return sorted(descriptions, key=_start_order)
+
+
+def _start_order(description):
+    # type: (Dict[str, Any]) -> Tuple[float, int]
+    started = description["started"] or 0  # None if the process has just exited
+    return started, description["pid"]
 
 
 def mounts(path="/proc/self/mounts"):
     # type: (str) -> Dict[str, str]
     """Return the file system type of each mount point."""
-    rows = [line.split() for line in read_text(path).splitlines()]
-    return {re.sub(r"\\([0-7]{3})", lambda code: chr(int(code.group(1), 8)), row[1]): row[2] for row in rows}
+    types = {}
+    for line in read_text(path).splitlines():
+        fields = line.split()
+        # The kernel writes a blank in a path as \040.
+        mount_point = re.sub(r"\\([0-7]{3})", lambda code: chr(int(code.group(1), 8)), fields[_MOUNT_POINT_FIELD])
+        types[mount_point] = fields[_FILE_SYSTEM_FIELD]
+    return types
 
 
 def units(pid, proc="/proc"):
     # type: (int, str) -> List[str]
     """Return the parts of a process's control groups; the name of its systemd unit is one of them."""
-    lines = read_text("{0}/{1}/cgroup".format(proc, pid)).splitlines()
-    return [part for line in lines for part in line.split(":", 2)[-1].split("/") if part]
+    parts = []  # type: List[str]
+    for line in read_text("{0}/{1}/cgroup".format(proc, pid)).splitlines():
+        group_path = line.split(":", 2)[-1]  # the line is HIERARCHY:CONTROLLERS:PATH
+        parts += [part for part in group_path.split("/") if part]
+    return parts
 
 
 def service_unit(pid, proc="/proc"):
@@ -310,7 +380,7 @@ def service_unit(pid, proc="/proc"):
 
 def _is_contained(pid, proc):
     # type: (int, str) -> bool
-    """Return whether a process has its own PID namespace, as in a container. False if the kernel does not report it."""
+    """Return whether a process has another PID namespace than this one, as in a container. False if that is unknown."""
     try:
         return inspect(pid, "ns/pid", os.readlink, proc) != os.readlink(proc + "/self/ns/pid")
     except OSError:
@@ -319,9 +389,14 @@ def _is_contained(pid, proc):
 
 def _describe(pid, name, proc):
     # type: (int, str, str) -> Optional[Dict[str, Any]]
+    """Return a process's entry in the result of find(), or None unless it runs the program with this base name."""
     args = command_line(pid, proc)
-    exe = _executable(pid, args[0], proc) if args else ""
-    path = _path_named(name, original_path(exe), args) if exe else None
+    if not args:
+        return None
+    exe = _executable(pid, args[0], proc)
+    if not exe:
+        return None
+    path = _path_named(name, original_path(exe), args)
     if path is None:
         return None
     uid, gid = _owner("{0}/{1}".format(proc, pid))
@@ -336,51 +411,61 @@ def _describe(pid, name, proc):
     }
 
 
-def _executable(pid, called, proc):
+def _executable(pid, argv0, proc):
     # type: (int, str, str) -> str
-    """Return a process's binary, "" if it has exited, or argv[0] if access is denied."""
+    """Return a process's binary, "" if it has exited, or argv0 if access is denied."""
     try:
         return inspect(pid, "exe", os.readlink, proc)
     except OSError as error:
-        return called if error.errno in DENIED else ""
+        return argv0 if error.errno in DENIED else ""
 
 
-def _path_named(name, path, args):
+def _path_named(name, binary, args):
     # type: (str, str, List[str]) -> Optional[str]
-    """Return the path of a process's binary or script if it has this base name.
-
-    A script's executable is its interpreter. Scripts below /etc are init scripts and do not count.
-    """
-    is_link = (
-        os.path.basename(args[0]) == name and os.path.realpath(args[0]) == path
-    )  # such as influxd -> influxd-1.8.10
-    if os.path.basename(path) == name or is_link:
-        return path
-    script = args[1] if len(args) > 1 and INTERPRETER.match(os.path.basename(path)) else ""
-    return script if os.path.basename(script) == name and not script.startswith("/etc/") else None
+    """Return the path of a process's binary or script if it has this base name."""
+    if os.path.basename(binary) == name:
+        return binary
+    # It may have been started through a link, such as influxd -> influxd-1.8.10.
+    if os.path.basename(args[0]) == name and os.path.realpath(args[0]) == binary:
+        return binary
+    # A script's binary is its interpreter.
+    runs_script = len(args) > 1 and INTERPRETER.match(os.path.basename(binary))
+    script = args[1] if runs_script else ""
+    is_init_script = script.startswith("/etc/")
+    if os.path.basename(script) == name and not is_init_script:
+        return script
+    return None
 
 
 def _ids(status, key):
     # type: (str, str) -> Tuple[int, int]
     """Return the real and the effective Uid or Gid in the text of /proc/PID/status; -1 if the process has exited."""
     match = re.search(r"(?m)^" + key + r":\s+(\d+)\s+(\d+)", status)
-    return (int(match.group(1)), int(match.group(2))) if match else (-1, -1)
+    if not match:
+        return -1, -1
+    return int(match.group(1)), int(match.group(2))
 
 
 def _owner(directory):
     # type: (str) -> Tuple[int, int]
     """Return the effective uid and gid of a process."""
     status = read_text(directory + "/status")
-    return _ids(status, "Uid")[1], _ids(status, "Gid")[1]
+    _real_uid, uid = _ids(status, "Uid")
+    _real_gid, gid = _ids(status, "Gid")
+    return uid, gid
 
 
 def account_of(pid):
     # type: (int) -> List[int]
+    """Return the effective uid and gid of a process, or [-1, -1] if it has exited."""
     return list(_owner("/proc/{0}".format(pid)))
 
 
 def _started(pid, proc):
     # type: (int, str) -> Optional[float]
-    """Return when a process started, as a Unix time that is the same in every call."""
-    boot, found = numbers(read_text(proc + "/stat")).get("btime"), stat(pid, proc)
-    return round(boot + found.ticks / os.sysconf("SC_CLK_TCK"), 2) if boot and found else None
+    """Return when a process started, as a Unix time that is the same in every call. None if it is gone."""
+    boot_time = numbers(read_text(proc + "/stat")).get("btime")
+    status = stat(pid, proc)
+    if not boot_time or not status:
+        return None
+    return round(boot_time + status.ticks / os.sysconf("SC_CLK_TCK"), 2)

@@ -16,14 +16,22 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def speed(before, done, total, seconds):
     # type: (int, int, int, float) -> Dict[str, Optional[int]]
-    """Return bytes per second and seconds left. before is the number of bytes done at the start."""
+    """Return bytes per second and seconds left, which are None while nothing moves.
+
+    before and done are the bytes that were done at the start and are done now, so many seconds later.
+    """
     rate = max(0, done - before) / seconds if seconds > 0 else 0.0
-    left = total - done
-    return {"bytes_per_second": int(rate), "seconds_left": 0 if not left else int(left / rate) if rate else None}
+    bytes_left = total - done
+    seconds_left = None  # type: Optional[int]
+    if not bytes_left:
+        seconds_left = 0
+    elif rate:
+        seconds_left = int(bytes_left / rate)
+    return {"bytes_per_second": int(rate), "seconds_left": seconds_left}
 
 
 class Deadline(object):
-    """Expires after stall_timeout seconds without progress. With a limit, it expires after that many seconds in total instead."""
+    """Expires after stall_timeout seconds without progress, or, if there is a limit, after so many seconds in total."""
 
     def __init__(self, stall_timeout, clock, limit=None):
         # type: (float, Callable[[], float], Optional[float]) -> None
@@ -31,7 +39,7 @@ class Deadline(object):
         self.is_total = limit is not None
         self._clock = clock
         self._end = clock() + self.seconds
-        self._best = ()  # type: Tuple[float, ...]
+        self._maxima = ()  # type: Tuple[float, ...]
 
     def observe(self, *counters):
         # type: (*float) -> None
@@ -39,15 +47,18 @@ class Deadline(object):
 
         The first values and each new maximum are progress; fluctuation is not.
         """
-        best = tuple(map(max, counters, self._best or counters))
-        if best != self._best and not self.is_total:
+        earlier_maxima = self._maxima or counters
+        maxima = tuple(max(counter, earlier) for counter, earlier in zip(counters, earlier_maxima))
+        if maxima != self._maxima and not self.is_total:
             self._end = self._clock() + self.seconds
-        self._best = best
+        self._maxima = maxima
 
     def left(self):
         # type: () -> float
+        """Return the seconds until the deadline, or 0 once it has expired."""
         return max(0.0, self._end - self._clock())
 
     def describe(self, unit="seconds"):
         # type: (str) -> str
+        """Describe the timeout for a message, such as "600 seconds without progress"."""
         return "{0:.0f} {1}{2}".format(self.seconds, unit, "" if self.is_total else " without progress")

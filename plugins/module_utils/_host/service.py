@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Services of a node: systemd, and sysv or upstart through service(8)."""
+"""Controls the services of a node: with systemd, or with sysv or upstart through service(8).
+
+Systemd and Sysv offer a swap the same operations, and manager() picks the class that fits the node. stop() waits,
+and raises FleetError if it fails. start() only launches the start command and returns its process, the job: the caller
+watches state(), and failure() tells it when to give up.
+
+hold() keeps others from starting the service, and protect() from stopping it (see hold.py). Neither covers an upstart
+job, or someone who runs or kills the binary directly. Whether the server responds is not checked here.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -30,15 +38,20 @@ except ImportError:  # Python 2.7 on the node has no typing
 State = collections.namedtuple("State", ["running", "failed", "restarting", "pid", "starting"])
 """A service's state according to its manager.
 
-failed: the manager gave up; restarting: waiting to restart after a crash; pid: the main process, or 0 if unknown; starting: running, but
-a forking or notify unit has not reported readiness.
+failed: the manager gave up. restarting: waiting to restart after a crash. pid: the main process, or 0 if unknown.
+starting: running, but a forking or notify unit has not reported readiness.
 """
 
 # systemd ends a stop by itself (TimeoutStopSec, 90 s by default); influxd's init script kills after 30 s.
 STOP_LIMIT = 600.0
 TAIL = 10
+"""The number of log lines that are quoted."""
+CRASH_LOOP_RESTARTS = 2
 MTIME_SLACK = 0.05
+"""Seconds by which a file's modification time may precede a start, and still count as written by it."""
 LOG_BYTES = 4 << 20
+"""How much is read from the end of a log file."""
+EXECUTABLE_BY_GROUP_OR_OTHERS = 0o011
 LOG_FILE = re.compile(r"""^\s*(?:STDERR|LOG|LOG_?FILE)=["']?(/[^\s"'$]+)""", re.IGNORECASE | re.MULTILINE)
 """How init scripts and their defaults files name the daemon's log."""
 
@@ -47,31 +60,41 @@ DROP_INS = "{0}/systemd/system/{1}.d"
 TIMEOUT_DROP_IN = "dbfleet-start.conf"
 
 START_LIMIT = "[Service]\nTimeoutStartSec={0:.0f}\n"
+NO_TIMEOUT = 0
+"""Disables the start timeout. The other spelling, "infinity", needs systemd 229."""
+MIN_TIMEOUT_FACTOR = 2
+NEW_TIMEOUT_FACTOR = 10
+"""A start timeout below MIN_TIMEOUT_FACTOR times a start's duration is raised to NEW_TIMEOUT_FACTOR times that."""
 
 BLOCKING = ("forking", "notify", "notify-reload")
 """Unit types whose start lasts until the service reports readiness."""
 
-PART = re.compile(r"([\d.]+)(ms|min|s|h|d)\b")
+TIME_SPAN_PART = re.compile(r"([\d.]+)(ms|min|s|h|d)\b")
 SECONDS = {"ms": 0.001, "s": 1, "min": 60, "h": 3600, "d": 86400}
 
 
 def failure(states):
     # type: (List[State]) -> str
-    """Return why these states mean that the start has failed, or ""."""
+    """Return why the states that were seen since a start, oldest first, mean that it has failed, or ""."""
     last = states[-1]
     if last.failed:
         return "the service failed"
     if not last.running and not last.restarting:
         return "the service exited"
     pids = [state.pid for state in states if state.pid]
-    changes = sum(1 for before, after in zip(pids, pids[1:]) if before != after)
-    if changes + sum(1 for state in states if state.restarting) >= 2:
+    new_pids = [pid for previous, pid in zip(pids, pids[1:]) if pid != previous]
+    restarting = [state for state in states if state.restarting]
+    if len(new_pids) + len(restarting) >= CRASH_LOOP_RESTARTS:
         return "the service is in a crash loop"
     return ""
 
 
 class Systemd(object):
-    """launch(argv) starts a command, finish(process, limit) waits for it; both are parameters for tests."""
+    """A systemd unit.
+
+    launch(argv) starts a command. finish(process, limit) returns its exit code, or None after limit seconds. Both are
+    parameters for tests.
+    """
 
     was_killed = False
     """Whether a stop is known to have killed the server."""
@@ -82,11 +105,9 @@ class Systemd(object):
         self._launch = launch
         self._finish = finish
         self._run = run
-        directories = [
-            DROP_INS.format(root + top, name if "." in name else name + ".service") for top in ("/run", "/etc")
-        ]
-        self._drop_ins, self._persistent = directories
-        self._unit = UnitHold(self._drop_ins, lambda: run(["systemctl", "daemon-reload"]))
+        self._runtime_drop_ins = DROP_INS.format(root + "/run", _unit_name(name))
+        self._persistent_drop_ins = DROP_INS.format(root + "/etc", _unit_name(name))
+        self._unit = UnitHold(self._runtime_drop_ins, lambda: run(["systemctl", "daemon-reload"]))
         self._script = ScriptHold(root + "/etc/init.d/" + re.sub(r"\.service$", "", name))
         self._is_held = False
 
@@ -97,33 +118,56 @@ class Systemd(object):
 
     def state(self):
         # type: () -> State
-        shown = self._run(["systemctl", "show", "-p", "ActiveState", "-p", "SubState", "-p", "MainPID", self.name])
-        return systemd_state(dict(line.partition("=")[::2] for line in shown.out.splitlines()))
+        return systemd_state(self._properties("ActiveState", "SubState", "MainPID"))
+
+    def _properties(self, *names):
+        # type: (*str) -> Dict[str, str]
+        """Return properties of the unit by name."""
+        argv = ["systemctl", "show"]
+        for name in names:
+            argv += ["-p", name]
+        shown = {}
+        for line in self._run(argv + [self.name]).out.splitlines():
+            name, _equals, value = line.partition("=")
+            shown[name] = value
+        return shown
+
+    def _property(self, name):
+        # type: (str) -> str
+        """Return one property of the unit, or ""."""
+        output = self._run(["systemctl", "show", "-p", name, self.name]).out
+        _name, _equals, value = output.strip().partition("=")
+        return value
 
     def pids(self, since):
         # type: (float) -> List[int]
         """Return the processes in the unit's control group."""
-        unit = self._run(["systemctl", "show", "-p", "Id", self.name]).out.strip().partition("=")[2]
+        unit = self._property("Id")
         return [pid for pid in procfs.pids() if unit in procfs.units(pid)]
 
     def daemon_exited(self, since):
         # type: (float) -> bool
         """Return whether the unit's PID file, written since that time, names a process that is gone.
 
-        systemd does not watch the daemon of a forking unit until the start script returns, and InfluxDB's waits for the API forever.
+        systemd does not watch the daemon of a forking unit until the start script returns, and InfluxDB's waits for the
+        API forever.
         """
-        path = self._run(["systemctl", "show", "-p", "PIDFile", self.name]).out.strip().partition("=")[2]
+        pid_file = self._property("PIDFile")
         try:
-            written = os.stat(path).st_mtime
+            written = os.stat(pid_file).st_mtime
         except OSError:
             return False
-        pid = procfs.read_text(path).strip()
-        return written >= since - MTIME_SLACK and pid.isdigit() and not os.path.exists("/proc/" + pid)
+        pid = procfs.read_text(pid_file).strip()
+        is_from_this_start = written >= since - MTIME_SLACK
+        return is_from_this_start and pid.isdigit() and not os.path.exists("/proc/" + pid)
 
     def enabled(self):
         # type: () -> Optional[bool]
         """Return whether the unit is enabled, or None for other states such as static."""
-        return {"enabled": True, "disabled": False}.get(self._run(["systemctl", "is-enabled", self.name]).out.strip())
+        state = self._run(["systemctl", "is-enabled", self.name]).out.strip()
+        if state not in ("enabled", "disabled"):
+            return None
+        return state == "enabled"
 
     def unmask(self):
         # type: () -> None
@@ -139,59 +183,71 @@ class Systemd(object):
 
     def reload(self):
         # type: () -> None
-        """Reload unit files and reset failures: systemd refuses to start a unit that crashed five times in ten seconds."""
+        """Reload the unit files, and reset the unit's failures."""
         result = self._run(["systemctl", "daemon-reload"])
         if result.rc != 0:
             raise FleetError("systemctl daemon-reload failed: {0}".format(result.err.strip()))
+        # systemd refuses to start a unit that crashed five times in ten seconds.
         self._run(["systemctl", "reset-failed", self.name])
 
     def require_executables(self):
         # type: () -> None
-        """Raise FleetError if the unit starts an executable that does not exist, which would end with 203/EXEC."""
-        commands = [
-            command[0] for command in unit_start.start_commands(self.name, self._run) if os.path.isabs(command[0])
-        ]
-        for binary in [path for path in commands if not os.access(path, os.X_OK)] + self._forbidden_executable():
+        """Raise FleetError if the unit starts a binary that is missing or that its user cannot execute (203/EXEC)."""
+        binaries = [command[0] for command in unit_start.start_commands(self.name, self._run)]
+        unusable = [path for path in binaries if os.path.isabs(path) and not os.access(path, os.X_OK)]
+        forbidden = self._forbidden_executable()
+        if forbidden:
+            unusable.append(forbidden)
+        if unusable:
+            problem = "the unit {0} starts {1}, which is missing or which its user cannot execute with this package"
             raise FleetError(
-                "the unit {0} starts {1}, which is missing or which its user cannot execute with this package".format(
-                    self.name, binary
-                ),
+                problem.format(self.name, unusable[0]),
                 remedy="correct the unit or drop-in (systemctl cat {0})".format(self.name),
             )
 
     def _forbidden_executable(self):
-        # type: () -> List[str]
-        """Return the main executable if only its owner may run it, who is not the unit's user. InfluxDB 1.8.7 shipped such a script."""
+        # type: () -> Optional[str]
+        """Return the main executable if only its owner may run it, who is not the unit's user.
+
+        InfluxDB 1.8.7 shipped such a script.
+        """
         shown = self._run(["systemctl", "show", self.name, "--property", "User,ExecStart,ExecStartEx"]).out
-        user, binary = re.search(r"(?m)^User=(\S+)", shown), re.search(r"(?m)^ExecStart=. path=(/\S+)", shown)
-        if not (user and binary and os.path.exists(binary.group(1))) or re.search(
-            r"flags=[^;]*(privileged|no-setuid)", shown
-        ):
-            return []
-        info = os.stat(binary.group(1))
-        may_run = info.st_mode & 0o011 or user.group(1) in (
-            "root",
-            "0",
-            str(info.st_uid),
-            procfs.user_name(info.st_uid),
-        )
-        return [] if may_run else [binary.group(1)]
+        user_match = re.search(r"(?m)^User=(\S+)", shown)
+        binary_match = re.search(r"(?m)^ExecStart=. path=(/\S+)", shown)
+        if not user_match or not binary_match:
+            return None
+        binary = binary_match.group(1)
+        # These flags stand for the prefixes "+" and "!" of a command, with which systemd does not switch to User=.
+        runs_as_root = re.search(r"flags=[^;]*(privileged|no-setuid)", shown)
+        if runs_as_root or not os.path.exists(binary):
+            return None
+        info = os.stat(binary)
+        if info.st_mode & EXECUTABLE_BY_GROUP_OR_OTHERS:
+            return None
+        permitted_users = ("root", "0", str(info.st_uid), procfs.user_name(info.st_uid))
+        return None if user_match.group(1) in permitted_users else binary
 
     def extend_start_timeout(self):
         # type: () -> None
-        """Disable the start timeout (usually 90 s) from the next reload() on, so that systemd does not kill a start that makes progress."""
-        _write_drop_in(self._drop_ins, TIMEOUT_DROP_IN, START_LIMIT.format(0))  # "infinity" needs systemd 229
+        """Disable the start timeout from the next reload() on.
+
+        systemd would otherwise kill a start that makes progress, usually after 90 s.
+        """
+        _write_drop_in(self._runtime_drop_ins, TIMEOUT_DROP_IN, START_LIMIT.format(NO_TIMEOUT))
 
     def reset_start_timeout(self, took):
         # type: (float) -> str
-        """Undo extend_start_timeout(). If the start took nearly the unit's timeout, add a permanent drop-in and return its path."""
+        """Undo extend_start_timeout(). took: the seconds that the start has taken.
+
+        If that was more than half of the unit's timeout, add a permanent drop-in and return its path. Else return "".
+        """
         self._remove_drop_in(TIMEOUT_DROP_IN)
-        shown = self._run(["systemctl", "show", "-p", "Type", "-p", "TimeoutStartUSec", self.name]).out.splitlines()
-        unit = dict(line.partition("=")[::2] for line in shown)
-        allowed = sum(float(number) * SECONDS[part] for number, part in PART.findall(unit.get("TimeoutStartUSec", "")))
-        if unit.get("Type") not in BLOCKING or not 0 < allowed < 2 * took:
+        shown = self._properties("Type", "TimeoutStartUSec")
+        timeout = _seconds(shown.get("TimeoutStartUSec", ""))
+        is_too_short = timeout != NO_TIMEOUT and timeout < MIN_TIMEOUT_FACTOR * took
+        if shown.get("Type") not in BLOCKING or not is_too_short:
             return ""
-        path = _write_drop_in(self._persistent, TIMEOUT_DROP_IN, START_LIMIT.format(10 * took))
+        path = _write_drop_in(self._persistent_drop_ins, TIMEOUT_DROP_IN, START_LIMIT.format(NEW_TIMEOUT_FACTOR * took))
         self._run(["systemctl", "daemon-reload"])
         return path
 
@@ -206,14 +262,18 @@ class Systemd(object):
         # type: (Any) -> None
         """Keep others from stopping or restarting the service that job starts, until stop() or release()."""
         self._unit.block_stops()
-        if job.poll() is not None and not self._script.command():
-            self._script.block()
+        _block_script_after(job, self._script)
 
     def was_interrupted(self, job):
         # type: (Any) -> bool
         """Return whether a stop or restart command has overtaken a start."""
-        code, state = job.poll(), self.state()
-        return code is not None and not (state.failed or state.restarting) and (bool(code) or not state.running)
+        exit_code = job.poll()
+        state = self.state()
+        if exit_code is None:  # the start is still under way
+            return False
+        if state.failed or state.restarting:  # the service has crashed
+            return False
+        return exit_code != 0 or not state.running
 
     def release(self):
         # type: () -> None
@@ -223,7 +283,7 @@ class Systemd(object):
 
     def run_unblocked(self, argv, limit):
         # type: (List[str], float) -> Optional[int]
-        """Run a command that may call the init script, and return its exit code."""
+        """Run a command that may call the init script, and return its exit code, or None after limit seconds."""
         self._unit.allow_stops()
         self._script.release()
         job = self._launch(argv)
@@ -236,7 +296,7 @@ class Systemd(object):
 
     def _remove_drop_in(self, name):
         # type: (str) -> None
-        path = os.path.join(self._drop_ins, name)
+        path = os.path.join(self._runtime_drop_ins, name)
         if os.path.exists(path):
             os.unlink(path)
             self._run(["systemctl", "daemon-reload"])
@@ -244,21 +304,23 @@ class Systemd(object):
     def stop(self):
         # type: () -> None
         """Stop the unit. A killed unit stays "failed" until the next start; resetting that would add downtime."""
-        mode = (
-            ["--job-mode=replace-irreversibly"] if self._is_held else []
-        )  # another's start command would cancel the job
-        _stopped(self.name, self.run_unblocked(["systemctl", "stop", self.name] + mode, STOP_LIMIT))
+        argv = ["systemctl", "stop", self.name]
+        if self._is_held:
+            # Someone else's start command would otherwise cancel the stop.
+            argv.append("--job-mode=replace-irreversibly")
+        _require_stopped(self.name, self.run_unblocked(argv, STOP_LIMIT))
 
     def stop_by_script(self):
         # type: () -> None
         """Stop a daemon that the init script started outside systemd, as package scripts do."""
-        shown = self._run(["systemctl", "show", "-p", "SourcePath", self.name]).out.strip()
-        script = self._script.path if os.path.exists(self._script.path) else shown.partition("=")[2]
+        generated_from = self._property("SourcePath")
+        script = self._script.path if os.path.exists(self._script.path) else generated_from
         if script.startswith("/etc/init.d/"):
             self.run_unblocked([script, "stop"], STOP_LIMIT)
 
     def start(self):
         # type: () -> Any
+        """End the hold, launch the start command, and return its process."""
         self._is_held = False
         self._script.release()
         self._unit.allow_starts()
@@ -267,8 +329,8 @@ class Systemd(object):
     def last_lines(self, since):
         # type: (float) -> List[str]
         """Return the service's own log lines, without systemd's."""
-        unit = self.name if "." in self.name else self.name + ".service"
-        argv = ["journalctl", "--no-pager", "-o", "cat", "--since", "@{0}".format(int(since)), "_SYSTEMD_UNIT=" + unit]
+        argv = ["journalctl", "--no-pager", "-o", "cat", "--since", "@{0}".format(int(since))]
+        argv.append("_SYSTEMD_UNIT=" + _unit_name(self.name))
         lines = [line for line in self._run(argv).out.splitlines() if line.strip() and not line.startswith("-- ")]
         return excerpt(lines, TAIL)  # with --since, -n would be the first ones
 
@@ -278,17 +340,31 @@ class Systemd(object):
 
         Best effort: busctl came with systemd 221, and logind spares processes by default.
         """
-        unit = "dbfleet-swap-{0}.scope".format(pid)
-        self._run(
-            [
-                "busctl",
-                "call",
-                "org.freedesktop.systemd1",
-                "/org/freedesktop/systemd1",
-                "org.freedesktop.systemd1.Manager",
-            ]
-            + ["StartTransientUnit", "ssa(sv)a(sa(sv))", unit, "fail", "1", "PIDs", "au", "1", str(pid), "0"]
-        )
+        scope = "dbfleet-swap-{0}.scope".format(pid)
+        interface = ["org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"]
+        method = ["StartTransientUnit", "ssa(sv)a(sa(sv))"]
+        # The name, the job mode, one property (PIDs, an array of one number), and no auxiliary units.
+        arguments = [scope, "fail", "1", "PIDs", "au", "1", str(pid), "0"]
+        self._run(["busctl", "call"] + interface + method + arguments)
+
+
+def _unit_name(service):
+    # type: (str) -> str
+    return service if "." in service else service + ".service"
+
+
+def _seconds(time_span):
+    # type: (str) -> float
+    """Convert a time span of systemctl show, such as "1min 30s". "infinity" gives 0."""
+    return sum(float(number) * SECONDS[unit] for number, unit in TIME_SPAN_PART.findall(time_span))
+
+
+def _block_script_after(job, script):
+    # type: (Any, ScriptHold) -> None
+    """Block the init script, unless the start command is still running or the script is blocked already."""
+    has_job_ended = job.poll() is not None
+    if has_job_ended and not script.command():
+        script.block()
 
 
 def _write_drop_in(directory, name, text):
@@ -302,16 +378,21 @@ def _write_drop_in(directory, name, text):
 
 def systemd_state(shown):
     # type: (Dict[str, str]) -> State
-    active, sub = shown.get("ActiveState", ""), shown.get("SubState", "")
-    restarting = sub.startswith("auto-restart")
-    running = active in ("active", "activating", "reloading") and not restarting
+    """Return the state that a unit's ActiveState, SubState and MainPID describe."""
+    active_state = shown.get("ActiveState", "")
+    is_restarting = shown.get("SubState", "").startswith("auto-restart")
+    is_running = active_state in ("active", "activating", "reloading") and not is_restarting
     return State(
-        running, active == "failed", restarting, int(shown.get("MainPID") or 0), running and active == "activating"
+        running=is_running,
+        failed=active_state == "failed",
+        restarting=is_restarting,
+        pid=int(shown.get("MainPID") or 0),
+        starting=is_running and active_state == "activating",
     )
 
 
 class Sysv(object):
-    """The script of /etc/init.d, or an upstart job, through service(8)."""
+    """The script of /etc/init.d, or an upstart job, through service(8). The parameters are those of Systemd."""
 
     was_killed = False
 
@@ -321,13 +402,16 @@ class Sysv(object):
         self._launch = launch
         self._finish = finish
         self._run = run
-        self._logs = {}  # type: Dict[str, int]
-        self._script = ScriptHold("" if os.path.exists("/etc/init/{0}.conf".format(name)) else "/etc/init.d/" + name)
+        self._log_sizes_at_start = {}  # type: Dict[str, int]
+        is_upstart_job = os.path.exists("/etc/init/{0}.conf".format(name))
+        self._script = ScriptHold("" if is_upstart_job else "/etc/init.d/" + name)
         self._is_held = False
 
     def _command(self, action):
         # type: (str) -> List[str]
-        return (self._script.command() or ["service", self.name]) + [action]
+        """Return the command for an action such as "stop". It works also while the script is blocked."""
+        command = self._script.command() or ["service", self.name]
+        return command + [action]
 
     def files(self):
         # type: () -> List[str]
@@ -345,45 +429,47 @@ class Sysv(object):
 
     def enabled(self):
         # type: () -> Optional[bool]
-        """Not tracked: packages register a script only if it is missing, so there is nothing to undo."""
+        """Return None: packages register a script only if it is missing, so there is nothing to undo."""
         return None  # noqa: RET501 (mypy wants the value)
 
     def disable(self):
         # type: () -> None
-        """Never needed, see enabled."""
+        """Do nothing, see enabled()."""
 
     def reload(self):
         # type: () -> None
-        """Scripts are read again each time."""
+        """Do nothing: scripts are read again each time."""
 
     def require_executables(self):
         # type: () -> None
-        """What a script starts is not known."""
+        """Do nothing: what a script starts is not known."""
 
     def extend_start_timeout(self):
         # type: () -> None
-        """Init scripts have no start timeout."""
+        """Do nothing: init scripts have no start timeout."""
 
     def reset_start_timeout(self, took):
         # type: (float) -> str
-        """See extend_start_timeout."""
+        """Return "", because there is no timeout to raise."""
         return ""
 
     def hold(self):
         # type: () -> None
-        """Keep others from running the script until start(), release() or the end of this process. An upstart job is not held."""
+        """Keep others from running the script until start(), release() or the end of this process.
+
+        An upstart job is not held.
+        """
         self._is_held = True
         self._script.block()
 
     def protect(self, job):
         # type: (Any) -> None
-        """The same for a service that job has started."""
-        if job.poll() is not None and not self._script.command():
-            self._script.block()
+        """Keep others from running the script once job, the start command, has ended."""
+        _block_script_after(job, self._script)
 
     def was_interrupted(self, job):
         # type: (Any) -> bool
-        """A script does not tell a stop from a crash."""
+        """Return False: a script does not tell a stop from a crash."""
         return False
 
     def release(self):
@@ -393,7 +479,7 @@ class Sysv(object):
 
     def run_unblocked(self, argv, limit):
         # type: (List[str], float) -> Optional[int]
-        """Run a command that may call the init script, and return its exit code."""
+        """Run a command that may call the init script, and return its exit code, or None after limit seconds."""
         self._script.release()
         code = self._finish(self._launch(argv), limit)
         if self._is_held:
@@ -402,19 +488,27 @@ class Sysv(object):
 
     def stop(self):
         # type: () -> None
+        """Stop the service. If the script then reports it as stopped, the exit code of the stop does not count."""
         code = self._finish(self._launch(self._command("stop")), STOP_LIMIT)
-        if code is not None and self._script.command() and self.state().running:  # the script may call itself
+        if code is not None and self._script.command() and self.state().running:
+            # The script may call itself, which fails while it is blocked.
             code = self.run_unblocked(["service", self.name, "stop"], STOP_LIMIT)
-        _stopped(self.name, 0 if code is not None and not self.state().running else code)
+        if code is not None and not self.state().running:
+            return
+        _require_stopped(self.name, code)
 
     def stop_by_script(self):
         # type: () -> None
-        """stop() already runs the script."""
+        """Do nothing: stop() already runs the script."""
 
     def start(self):
         # type: () -> Any
-        named = [log for path in self.files() for log in LOG_FILE.findall(procfs.read_text(path))]
-        self._logs = {log: os.path.getsize(log) if os.path.isfile(log) else 0 for log in named}
+        """Note the sizes of the log files, end the hold, launch the start command, and return its process."""
+        sizes = {}
+        for path in self.files():
+            for log in LOG_FILE.findall(procfs.read_text(path)):
+                sizes[log] = os.path.getsize(log) if os.path.isfile(log) else 0
+        self._log_sizes_at_start = sizes
         self.release()
         return self._launch(["service", self.name, "start"])
 
@@ -422,25 +516,30 @@ class Sysv(object):
         # type: (float) -> List[str]
         """Return what was logged since start() to the files that the script names."""
         lines = []  # type: List[str]
-        for path in filter(os.path.isfile, sorted(self._logs)):
+        for path, size_at_start in sorted(self._log_sizes_at_start.items()):
+            if not os.path.isfile(path):
+                continue
             with open(path, "rb") as log:
-                log.seek(max(self._logs[path], os.path.getsize(path) - LOG_BYTES))
+                log.seek(max(size_at_start, os.path.getsize(path) - LOG_BYTES))
                 lines += to_native(log.read(LOG_BYTES).decode("utf-8", "replace")).splitlines()
         return excerpt(lines, TAIL)
 
     def adopt(self, pid):
         # type: (int) -> None
-        """Without systemd, a process of its own session outlives the login."""
+        """Do nothing: without systemd, a process of its own session outlives the login."""
 
 
 def sysv_state(status):
     # type: (Result) -> State
-    """Exit code 0 is running, except for upstart, which also returns 0 for "stop/waiting" (influxd's own script: 1 or 3)."""
-    return State(status.rc == 0 and "stop/waiting" not in status.out, False, False, 0, False)
+    """Return the state that the result of a status command describes. Only whether the service runs is known."""
+    # For a stopped service, influxd's own script exits with 1 or 3, but upstart with 0.
+    is_running = status.rc == 0 and "stop/waiting" not in status.out
+    return State(running=is_running, failed=False, restarting=False, pid=0, starting=False)
 
 
-def _stopped(name, code):
+def _require_stopped(name, code):
     # type: (str, Optional[int]) -> None
+    """Raise FleetError unless a stop command has succeeded. code is None if it has not ended."""
     if code is None:
         raise FleetError("the service {0} did not stop within {1:.0f} seconds".format(name, STOP_LIMIT))
     if code != 0:

@@ -18,11 +18,12 @@ from .._errors import FleetError
 from . import procfs
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 MOST = 8
+"""The largest number of workers that idle_cores() suggests."""
 SAMPLE = 0.1
 """Seconds for which idle time is measured."""
 MEGABYTE = 10**6
@@ -38,16 +39,23 @@ def idle_cores():
     before = _idle_seconds()
     time.sleep(SAMPLE)
     allowed = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else MOST
-    return max(1, min(MOST, allowed, int((_idle_seconds() - before) / SAMPLE + 0.5)))
+    idle = (_idle_seconds() - before) / SAMPLE
+    rounded = int(idle + 0.5)
+    return max(1, min(MOST, allowed, rounded))
 
 
 def _idle_seconds():
     # type: () -> float
-    return int(procfs.read("/proc/stat").split(None, 5)[4]) / os.sysconf("SC_CLK_TCK")
+    """Return the idle time of all cores together since the boot."""
+    _cpu, _user, _nice, _system, idle_ticks = procfs.read("/proc/stat").split(None, 5)[:5]
+    return int(idle_ticks) / os.sysconf("SC_CLK_TCK")
 
 
 class Throttle(object):
-    """Sleeps as needed to stay below a rate in MB per second; 0 is no limit. Time spent on other work saves up at most a second."""
+    """Sleeps as needed to stay below a rate in MB per second; 0 is no limit.
+
+    shares: the number of processes that divide the rate among them. Time spent on other work saves up at most a second.
+    """
 
     def __init__(self, rate, shares=1):
         # type: (float, int) -> None
@@ -58,6 +66,7 @@ class Throttle(object):
 
     def add(self, size):
         # type: (int) -> None
+        """Count so many bytes, and sleep until the rate allows them."""
         if self._rate:
             self._due = max(self._due, time.time() - 1) + size / self._rate
             time.sleep(max(0, self._due - time.time()))
@@ -65,44 +74,68 @@ class Throttle(object):
 
 def results(work, items, count):
     # type: (Callable[[Any], Any], Iterator[Any], int) -> Iterator[Any]
-    """Yield work(item) for each item, in any order, from up to count processes. An item is taken only when a process is free."""
-    busy, started = [], []  # type: List[Any], List[Tuple[Any, Any]]
+    """Yield work(item) for each item, in any order, from up to count processes.
+
+    An item is taken only when a process is free. With a count of 1, this process does the work. Otherwise a worker's
+    exception, or its death, is raised as FleetError.
+    """
+    workers = []  # type: List[_Worker]
+    busy = []  # type: List[Any]  # the connections on which a result is due
     try:
         for item in items:
             if count == 1:
                 yield work(item)
                 continue
-            busy.append(_free_worker(work, started, busy))
-            busy[-1].send(item)
+            if len(workers) == len(busy):
+                _start_worker(work, workers)
+            connection = _free_connection(workers, busy)
+            busy.append(connection)
+            connection.send(item)
             if len(busy) == count:
                 yield _receive(busy)
         while busy:
             yield _receive(busy)
     finally:
-        for process, connection in started:
-            connection.close()
-            process.terminate()
-            process.join()
+        for worker in workers:
+            worker.connection.close()
+            worker.process.terminate()
+            worker.process.join()
 
 
-def _free_worker(work, started, busy):
-    # type: (Callable[[Any], Any], List[Tuple[Any, Any]], List[Any]) -> Any
-    if len(started) == len(busy):
-        context = (
-            multiprocessing.get_context("fork") if hasattr(multiprocessing, "get_context") else multiprocessing
-        )  # type: Any
-        own, other = context.Pipe()
-        started.append((context.Process(target=_serve, args=(work, other, busy + [own])), own))
-        started[-1][0].start()
-        other.close()
-    return next(connection for _process, connection in started if connection not in busy)
+class _Worker(object):
+    """A child process, and the parent's end of the pipe to it."""
+
+    def __init__(self, process, connection):
+        # type: (Any, Any) -> None
+        self.process = process
+        self.connection = connection
 
 
-def _serve(work, connection, inherited):
+def _start_worker(work, workers):
+    # type: (Callable[[Any], Any], List[_Worker]) -> None
+    """Fork one more worker, and add it to workers."""
+    context = multiprocessing  # type: Any
+    if hasattr(multiprocessing, "get_context"):  # Python 2.7 always forks
+        context = multiprocessing.get_context("fork")
+    parent_end, worker_end = context.Pipe()
+    parent_ends = [worker.connection for worker in workers] + [parent_end]
+    process = context.Process(target=_serve, args=(work, worker_end, parent_ends))
+    workers.append(_Worker(process, parent_end))
+    process.start()
+    worker_end.close()
+
+
+def _free_connection(workers, busy):
+    # type: (List[_Worker], List[Any]) -> Any
+    return next(worker.connection for worker in workers if worker.connection not in busy)
+
+
+def _serve(work, connection, parent_ends):
     # type: (Callable[[Any], Any], Any, List[Any]) -> None
-    """A worker ends with its parent, because it holds no other end of a pipe."""
-    for other in inherited:
-        other.close()
+    """In a worker: answer each item with its outcome, until the parent closes the pipe."""
+    # Without these inherited ends, the pipe closes when the parent dies, and the worker ends with it.
+    for parent_end in parent_ends:
+        parent_end.close()
     try:
         while True:
             connection.send(_outcome(work, connection.recv()))
@@ -111,8 +144,9 @@ def _serve(work, connection, inherited):
 
 
 def _outcome(work, item):
-    # type: (Callable[[Any], Any], Any) -> Tuple[Any, Any]
-    """Exceptions with their own constructors do not survive pickling."""
+    # type: (Callable[[Any], Any], Any) -> Tuple[Any, Optional[Tuple[str, Dict[str, Any]]]]
+    """Return the result of work(item) and None, or None and the message and facts of its error."""
+    # The exception itself is not sent, because one with its own constructor does not survive pickling.
     try:
         return work(item), None
     except FleetError as error:
@@ -123,7 +157,9 @@ def _outcome(work, item):
 
 def _receive(busy):
     # type: (List[Any]) -> Any
-    connection = select.select(busy, [], [])[0][0]
+    """Wait for the next result of any busy connection, and remove that connection from busy."""
+    readable, _writable, _failed = select.select(busy, [], [])
+    connection = readable[0]
     busy.remove(connection)
     try:
         result, error = connection.recv()
@@ -132,5 +168,6 @@ def _receive(busy):
             "A worker process was killed", remedy="check the node's memory, and run again with fewer workers"
         )
     if error:
-        raise FleetError(error[0], **error[1])
+        message, facts = error
+        raise FleetError(message, **facts)
     return result
