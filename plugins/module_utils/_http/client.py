@@ -2,9 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""HTTP client that needs only the standard library, for code that runs on nodes. It ignores proxies, .netrc and redirects.
+"""HTTP client that needs only the standard library, for code that runs on nodes.
 
-Ansible's open_url is not used because it loads the host's CA bundle for every request, even without TLS, which costs 60 ms of CPU.
+It ignores proxies, .netrc and redirects. Ansible's open_url is not used because it loads the host's CA bundle for every
+request, even without TLS, which costs 60 ms of CPU.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -35,7 +36,9 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Reply = collections.namedtuple("Reply", ["code", "text", "headers"])
+"""The result of HttpClient.send(). headers is the response of http.client, which has getheader()."""
 Response = collections.namedtuple("Response", ["status_code", "content", "headers"])
+"""The result of StdlibSession.request(), with the names that requests uses."""
 
 TLS_ERRORS = (ssl.SSLError, getattr(ssl, "CertificateError", ssl.SSLError))
 """A host name mismatch is not an SSLError before Python 3.7, and Python 2.7.8 has no exception for it."""
@@ -46,9 +49,8 @@ def basic_auth(username, password):
     """Return the Authorization header, or no header without a user name."""
     if not username:
         return {}
-    return {
-        "Authorization": "Basic " + to_native(base64.b64encode(to_bytes(username) + b":" + to_bytes(password or "")))
-    }
+    login = to_bytes(username) + b":" + to_bytes(password or "")
+    return {"Authorization": "Basic " + to_native(base64.b64encode(login))}
 
 
 class HttpClient(object):
@@ -106,18 +108,20 @@ class StdlibSession(object):
         parts = urlsplit(to_native(url))
         params = dict(self._params, host=parts.hostname, port=parts.port, ssl=parts.scheme == "https")
         params["username"], params["password"] = self.auth
-        path = (parts.path or "/") + ("?" + parts.query if parts.query else "")
+        path = parts.path or "/"
+        if parts.query:
+            path += "?" + parts.query
         client = HttpClient(params, self._server)
-        with contextlib.closing(client), client.stream(
-            method, path, data, dict(self.headers, **(headers or {}))
-        ) as response:
+        all_headers = dict(self.headers, **(headers or {}))
+        with contextlib.closing(client), client.stream(method, path, data, all_headers) as response:
             return Response(response.status, response.read(), response.msg)
 
 
 def _connection(params):
     # type: (Dict[str, Any]) -> Any
     """Return a connection that the first request opens."""
-    host, port = to_native(params["host"]).strip("[]"), int(params["port"])
+    host = to_native(params["host"]).strip("[]")
+    port = int(params["port"])
     if not params["ssl"]:
         return HTTPConnection(host, port, timeout=params["timeout"])
     try:
@@ -126,4 +130,6 @@ def _connection(params):
         raise FleetError(
             "Cannot load the CA certificates: {0}".format(error), remedy="set ca_path to a PEM file", reason="tls"
         )
-    return HTTPSConnection(host, port, timeout=params["timeout"], **({"context": context} if context else {}))
+    if not context:  # before Python 2.7.9
+        return HTTPSConnection(host, port, timeout=params["timeout"])
+    return HTTPSConnection(host, port, timeout=params["timeout"], context=context)

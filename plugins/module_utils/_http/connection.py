@@ -8,6 +8,7 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import contextlib
 import json
 import re
@@ -25,23 +26,31 @@ except ImportError:  # Python 2.7 on the node has no typing
 USER_AGENT = "dbfleet"
 """Tells the collection's requests from those of clients, in a server's log and counters."""
 
-# TLS errors with a known cause. Python 2.7 and 3.6 do not distinguish expired from untrusted certificates.
+MAX_QUOTED_BODY = 200
+
+TlsFailure = collections.namedtuple("TlsFailure", ["pattern", "problem", "remedy"])
+
+# The first match counts. Python 2.7 and 3.6 do not distinguish expired from untrusted certificates.
 TLS_FAILURES = (
-    (
-        r"doesn't match|mismatch",
-        "its certificate is for another host name",
-        "set host to a name that is in the certificate",
+    TlsFailure(
+        pattern=r"doesn't match|mismatch",
+        problem="its certificate is for another host name",
+        remedy="set host to a name that is in the certificate",
     ),
-    (r"has expired", "its certificate has expired", "renew the certificate of the server"),
-    (
-        r"WRONG_VERSION_NUMBER|wrong version number|unknown protocol|record layer|EOF|unexpected eof",
-        "it does not use HTTPS",
-        "set ssl to false, or use the port of HTTPS",
+    TlsFailure(
+        pattern=r"has expired",
+        problem="its certificate has expired",
+        remedy="renew the certificate of the server",
     ),
-    (
-        r"",
-        "its certificate is not trusted, or has expired",
-        "set ca_path to the certificate of its CA, or renew it",
+    TlsFailure(
+        pattern=r"WRONG_VERSION_NUMBER|wrong version number|unknown protocol|record layer|EOF|unexpected eof",
+        problem="it does not use HTTPS",
+        remedy="set ssl to false, or use the port of HTTPS",
+    ),
+    TlsFailure(
+        pattern=r"",  # any other error
+        problem="its certificate is not trusted, or has expired",
+        remedy="set ca_path to the certificate of its CA, or renew it",
     ),
 )
 
@@ -87,12 +96,14 @@ def targets(params, option):
 def target(params, server):
     # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
     """Return the module's parameters for one server, with the common port as default."""
-    return dict(params, **dict(server, port=server["port"] or params["port"]))
+    merged = dict(params, **server)
+    merged["port"] = server["port"] or params["port"]
+    return merged
 
 
 def query_server(params, response):
     # type: (Dict[str, Any], Callable[[], Dict[str, Any]]) -> Dict[str, Any]
-    """Return one server's response, or the error that prevented it."""
+    """Return one server's address with the result of response(), or with the FleetError that prevented it."""
     server = {"host": params["host"], "port": params["port"], "reached": False, "error": None, "reason": None}
     try:
         return dict(server, reached=True, **response())
@@ -114,11 +125,12 @@ def address(host):
 
 def tls_context(validate_certs=True, ca_path=None):
     # type: (bool, Optional[str]) -> Any
-    """Return a cached TLS context, because loading the CA bundle takes 60 ms. None before Python 2.7.9, without verification."""
+    """Return a TLS context. Python before 2.7.9 has none: return None there, or raise SSLError if it must verify."""
     if not hasattr(ssl, "create_default_context"):
         if validate_certs:
             raise ssl.SSLError("this Python (older than 2.7.9) cannot verify a server's name")
         return None
+    # Contexts are cached, because loading the CA bundle takes 60 ms.
     if (validate_certs, ca_path) not in _contexts:
         context = ssl.create_default_context(cafile=ca_path)
         context.check_hostname = validate_certs
@@ -129,8 +141,10 @@ def tls_context(validate_certs=True, ca_path=None):
 
 def untrusted(url, text):
     # type: (str, str) -> FleetError
-    found, remedy = next(failure[1:] for failure in TLS_FAILURES if re.search(failure[0], text))
-    return FleetError("{0} cannot be trusted: {1}".format(url, found), "a valid certificate", remedy, reason="tls")
+    """Return the error for a failed TLS connection. text: the message of the exception."""
+    failure = next(known for known in TLS_FAILURES if re.search(known.pattern, text))
+    message = "{0} cannot be trusted: {1}".format(url, failure.problem)
+    return FleetError(message, "a valid certificate", failure.remedy, reason="tls")
 
 
 def unreachable(url, words, server):
@@ -148,8 +162,10 @@ def root_cause(error):
     # type: (Exception) -> str
     """Return the root cause in an exception of requests, such as "[Errno 111] Connection refused"."""
     text = str(error)
-    found = re.search(r"(\[Errno [^'\"]*|[Rr]ead timed out[^'\"]*|timed out|[Nn]ame[^'\"]* not known)", text)
-    return found.group(1).rstrip(")( ,.") if found else type(error).__name__
+    match = re.search(r"(\[Errno [^'\"]*|[Rr]ead timed out[^'\"]*|timed out|[Nn]ame[^'\"]* not known)", text)
+    if not match:
+        return type(error).__name__
+    return match.group(1).rstrip(")( ,.")
 
 
 def error_text(content):
@@ -159,7 +175,7 @@ def error_text(content):
     try:
         return to_native(json.loads(text)["error"])
     except (ValueError, KeyError, TypeError):
-        return text.strip()[:200]
+        return text.strip()[:MAX_QUOTED_BODY]
 
 
 @contextlib.contextmanager
@@ -169,5 +185,5 @@ def parsing(url, request, expected, remedy):
     try:
         yield
     except (ValueError, KeyError, AttributeError, TypeError) as error:
-        found = "The response of {0} to {1} cannot be understood: {2!r}".format(url, request, error)
-        raise FleetError(found, expected, remedy, reason="server")
+        problem = "The response of {0} to {1} cannot be understood: {2!r}".format(url, request, error)
+        raise FleetError(problem, expected, remedy, reason="server")

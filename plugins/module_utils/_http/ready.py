@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Readiness probes: whether a server responds over HTTP, and with which version. Proxies are not used."""
+"""Readiness probes: whether a server responds over HTTP, and with which version.
+
+A server is ready if it answers a GET with a status of 2xx, or with 401 and a version, and if that is the expected
+version. With HTTPS, its certificate must be the pinned one, or else be valid for its name. Proxies are not used, and no
+credentials are sent. So a probe does not show that the server can serve its data.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -41,6 +46,10 @@ POLL_PAUSE = 0.01
 BODY_LIMIT = 1 << 20
 """Maximum bytes read from a body that holds the version."""
 ATTEMPT_LIMIT = 5.0
+DEFAULT_PORTS = {"http": 80, "https": 443}
+UNAUTHORIZED = 401
+HTTP_1_0 = 10
+"""As http.client numbers the versions of the protocol."""
 OTHER_CERTIFICATE = "the server's certificate is not the one in"
 PEM = re.compile("-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
 
@@ -49,14 +58,18 @@ def extract_version(text):
     # type: (Optional[str]) -> str
     """Extract 1.4.3 from "v1.4.3", "CouchDB/1.4.3 (Erlang OTP/25)" or "InfluxDB v1.4.3 (git: 0a1b2c3) (leveldb: 1.15)".
 
-    For InfluxDB Enterprise, which reports two versions, return the Enterprise version. InfluxDB 2.1 sends its header twice.
+    For InfluxDB Enterprise, which reports two versions, return the Enterprise version.
     """
-    found = re.search(r"(?:^|[\s/])v?(\d+(?:\.\d+)+[^\s(),]*)", text or "")
-    return number(found.group(1) if found else text or "").strip()
+    text = text or ""
+    # A comma ends the version, because InfluxDB 2.1 sends its header twice.
+    match = re.search(r"(?:^|[\s/])v?(\d+(?:\.\d+)+[^\s(),]*)", text)
+    version = match.group(1) if match else text
+    return number(version).strip()
 
 
 def describe(response):
     # type: (ProbeResult) -> str
+    """Describe a probe's result for a message."""
     if response.error:
         return "no response ({0})".format(response.error)
     return "status {0}, version {1}".format(response.status, response.version or "not given")
@@ -66,12 +79,12 @@ def json_field(body, field):
     # type: (bytes, str) -> str
     """Return the string at a path of keys in a JSON object, or ""."""
     try:
-        found = json.loads(body.decode("utf-8"))
+        value = json.loads(body.decode("utf-8"))
         for name in field.split("."):
-            found = found[name]
+            value = value[name]
     except (ValueError, KeyError, TypeError):
         return ""
-    return to_native(found) if isinstance(found, type(u"")) else ""
+    return to_native(value) if isinstance(value, type(u"")) else ""
 
 
 class Probe(object):
@@ -90,21 +103,26 @@ class Probe(object):
         self.url = url
         self.version = extract_version(version)
         self.timeout = timeout
-        self.port = parts.port or (443 if parts.scheme == "https" else 80)
+        self.host = parts.hostname
+        self.port = parts.port or DEFAULT_PORTS[parts.scheme]
         self._header = header
         self._field = field
         self._certificate = certificate
         self._ca_path = ca_path
         self._tls = parts.scheme == "https"
-        self.host = parts.hostname
-        self._target = (parts.path or "/") + ("?" + parts.query if parts.query else "")
+        self._target = parts.path or "/"
+        if parts.query:
+            self._target += "?" + parts.query
         self._addresses = []  # type: List[Tuple[Any, ...]]
 
     def passes(self, response):
         # type: (ProbeResult) -> bool
-        """Status 401 with a version (InfluxDB's ping-auth-enabled) also counts as ready."""
-        ready = 200 <= response.status < 300 or (response.status == 401 and response.version != "")
-        return ready and self.version in ("", response.version)
+        """Return whether a response shows that the expected version is ready."""
+        if self.version and response.version != self.version:
+            return False
+        if response.status == UNAUTHORIZED:  # InfluxDB with ping-auth-enabled still reports its version
+            return response.version != ""
+        return 200 <= response.status < 300
 
     def request(self, limit=ATTEMPT_LIMIT):
         # type: (float) -> ProbeResult
@@ -129,11 +147,13 @@ class Probe(object):
         # type: (HTTPConnection) -> ProbeResult
         connection.request("GET", self._target, headers={"Connection": "close", "User-Agent": USER_AGENT})
         response = connection.getresponse()
-        if response.version < 10:  # Python 2.7 accepts any text as an HTTP 0.9 response
+        if response.version < HTTP_1_0:  # Python 2.7 accepts any text as an HTTP 0.9 response
             raise HTTPException("not an HTTP response")
-        in_body_of = self._field if response.status != 401 else None
-        output = json_field(response.read(BODY_LIMIT), in_body_of) if in_body_of else response.getheader(self._header)
-        return ProbeResult(response.status, extract_version(output), "")
+        if self._field and response.status != UNAUTHORIZED:
+            reported = json_field(response.read(BODY_LIMIT), self._field)
+        else:
+            reported = response.getheader(self._header) or ""
+        return ProbeResult(response.status, extract_version(reported), "")
 
     def _connect(self, limit):
         # type: (float) -> Any
@@ -158,11 +178,15 @@ class Probe(object):
 
     def _secured(self, connected):
         # type: (Any) -> Any
+        """Return the socket after a TLS handshake in which the server's certificate was verified."""
         if not self._certificate:
             return tls_context(True, self._ca_path).wrap_socket(connected, server_hostname=self.host)
         # The certificate is pinned, so no CA is involved.
         context = tls_context(False)
-        secured = context.wrap_socket(connected, server_hostname=self.host) if context else ssl.wrap_socket(connected)
+        if context:
+            secured = context.wrap_socket(connected, server_hostname=self.host)
+        else:  # before Python 2.7.9
+            secured = ssl.wrap_socket(connected)
         if secured.getpeercert(True) != own_certificate(self._certificate):
             secured.close()
             raise IOError("{0} {1}".format(OTHER_CERTIFICATE, self._certificate))
@@ -173,17 +197,18 @@ def own_certificate(path):
     # type: (str) -> bytes
     """Return the first certificate of a PEM file, which may also contain the key and intermediates."""
     with open(path) as source:
-        found = PEM.search(source.read())
-    if not found:
+        match = PEM.search(source.read())
+    if not match:
         raise IOError("there is no certificate in {0}".format(path))
-    return ssl.PEM_cert_to_DER_cert(found.group(0))
+    return ssl.PEM_cert_to_DER_cert(match.group(0))
 
 
 def wait_ready(probe, clock, sleep, failing, advanced):
     # type: (Probe, Callable[[], float], Callable[[float], Any], Callable[[], str], Callable[[], bool]) -> None
-    """Poll until the probe passes. failing() returns a reason to give up early, or "". The timeout restarts if advanced() is true.
+    """Poll until the probe passes, or raise FleetError.
 
-    The probe runs once more before giving up, so a slow or restarted service that responds is ready.
+    failing() returns a reason to give up early, or "". The timeout restarts if advanced() is true. The probe runs once
+    more before giving up, so a slow or restarted service that responds is ready.
     """
     deadline = clock() + probe.timeout
     reason = ""

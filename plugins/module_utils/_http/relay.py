@@ -25,58 +25,95 @@ except ImportError:  # Python 2.7 on the node has no typing
 MARKER = b"dbfleet-relay "
 """Precedes the status line: 0, or an errno and its text. Login scripts may print before it."""
 CHUNK = 65536
+STDIN, STDOUT = 0, 1
+LOOPBACK = "127.0.0.1"
+
+# The tables of /proc/net.
+LOCAL_ADDRESS_COLUMN = 1
+STATE_COLUMN = 3
 LISTEN = "0A"
+WORD_DIGITS = 8
 
 
 def serve(host, port, is_own, timeout):
     # type: (str, int, bool, float) -> None
     """Connect, report the status, and copy until either side closes. is_own: host is a name of this node."""
     try:
-        server = socket.create_connection((own_address(host, port) if is_own else host, port), timeout)
+        address = own_address(host, port) if is_own else host
+        server = socket.create_connection((address, port), timeout)
     except EnvironmentError as error:
         status = "{0} {1}\n".format(error.errno or errno.ETIMEDOUT, error.strerror or error)
-        os.write(1, MARKER + status.encode("ascii", "replace"))
+        os.write(STDOUT, MARKER + status.encode("ascii", "replace"))
         return
     server.settimeout(None)
     server.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    os.write(1, MARKER + b"0\n")
-    threading.Thread(target=_copy_and_exit, args=(0, server.fileno())).start()
-    _copy_and_exit(server.fileno(), 1)
+    os.write(STDOUT, MARKER + b"0\n")
+    threading.Thread(target=_copy_and_exit, args=(STDIN, server.fileno())).start()
+    _copy_and_exit(server.fileno(), STDOUT)
 
 
 def own_address(host, port):
     # type: (str, int) -> str
-    """Return the address at which this node serves a port. host may be an SSH alias or a NAT address, which mean nothing here."""
+    """Return the address at which this node serves a port. Of several, prefer one of host's, and then loopback.
+
+    host may be an SSH alias or a NAT address, which mean nothing here.
+    """
     listening = listeners(port)
-    if len(listening) > 1:
-        try:
-            named = [found[4][0] for found in socket.getaddrinfo(host, port)]
-        except EnvironmentError:
-            named = []
-        listening.sort(key=lambda address: (address not in named, address != "127.0.0.1"))
-    return listening[0] if listening else "127.0.0.1"
+    if not listening:
+        return LOOPBACK
+    if len(listening) == 1:
+        return listening[0]
+    host_addresses = _addresses_of(host, port)
+    candidates = [address for address in listening if address in host_addresses] or listening
+    return LOOPBACK if LOOPBACK in candidates else candidates[0]
+
+
+def _addresses_of(host, port):
+    # type: (str, int) -> List[object]
+    """Return the addresses that a name resolves to; none if it is unknown."""
+    try:
+        results = socket.getaddrinfo(host, port)
+    except EnvironmentError:
+        return []
+    return [socket_address[0] for _family, _kind, _protocol, _name, socket_address in results]
 
 
 def listeners(port):
     # type: (int) -> List[str]
-    """Return the local addresses that listen on a port, with loopback for a wildcard."""
-    found = set()
+    """Return the sorted local addresses that listen on a port, with loopback for a wildcard."""
+    addresses = set()
     for path, family in (("/proc/net/tcp", socket.AF_INET), ("/proc/net/tcp6", socket.AF_INET6)):
         if not os.access(path, os.R_OK):
             continue
         with open(path) as table:
-            for row in (line.split() for line in table):
-                if row[3] == LISTEN and row[1].endswith(":{0:04X}".format(port)):
-                    words = [int(row[1][start:][:8], 16) for start in range(0, row[1].index(":"), 8)]
-                    address = socket.inet_ntop(family, struct.pack("={0}I".format(len(words)), *words))
-                    found.add(address if any(words) else "127.0.0.1")
-    return sorted(found)
+            for line in table:
+                row = line.split()
+                if row[STATE_COLUMN] != LISTEN:
+                    continue
+                hex_address, hex_port = row[LOCAL_ADDRESS_COLUMN].split(":")
+                if int(hex_port, 16) == port:
+                    addresses.add(_decode_address(hex_address, family))
+    return sorted(addresses)
+
+
+def _decode_address(digits, family):
+    # type: (str, int) -> str
+    """Decode an address of /proc/net, which is made of 32-bit words in the host's byte order."""
+    words = [int(digits[start : start + WORD_DIGITS], 16) for start in range(0, len(digits), WORD_DIGITS)]
+    is_wildcard = not any(words)
+    if is_wildcard:
+        return LOOPBACK
+    return socket.inet_ntop(family, struct.pack("={0}I".format(len(words)), *words))
 
 
 def _copy_and_exit(source, target):
     # type: (int, int) -> None
+    """Copy between two descriptors until the source ends or either fails, and then end the process."""
     try:
-        for data in iter(lambda: os.read(source, CHUNK), b""):
+        while True:
+            data = os.read(source, CHUNK)
+            if not data:
+                break
             while data:
                 written = os.write(target, data)
                 data = data[written:]

@@ -4,7 +4,11 @@
 
 """Opens the controller's connections to an API: directly where that works, otherwise through a relay in an SSH session.
 
-The relay lies below TLS and HTTP, so host names, CA files and client libraries are the same on both routes.
+The relay lies below TLS and HTTP, so host names, CA files and client libraries are the same on both routes. The first
+route that works for a host and port is kept for the run. A filtered port thus costs one timeout, and an API that stops
+accepting direct connections after an upgrade fails its health check instead of passing it over SSH.
+
+A route works as soon as a TCP connection is accepted, whoever accepts it.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -37,8 +41,11 @@ LOGIN_TIMEOUT = 20
 """Seconds that ssh gets in addition to the request's timeout."""
 BOOTSTRAP = "import sys; exec(sys.stdin.read(int(sys.stdin.readline())))"
 """The Python command that a relay's argv has to run."""
+CONNECTED = "0"
+"""The relay's status line after a success. Any other has an errno and its text."""
 
 _active = []  # type: List[Any]
+"""The stack of routes that using() has applied."""
 
 
 class SavedRoutes(object):
@@ -52,10 +59,12 @@ class SavedRoutes(object):
 
     def requires_relay(self, host):
         # type: (str) -> bool
+        """Return whether no direct connection may be tried."""
         return host in self._saved["required"]
 
     def relay(self, host):
         # type: (str) -> Any
+        """Return the parameters of the relay to a host, or None if there is none."""
         return self._saved["relays"].get(host)
 
 
@@ -80,35 +89,37 @@ def current():
 
 def connect(host, port, timeout):
     # type: (str, int, float) -> Any
-    """Return a connected socket.
-
-    The first route that works is kept for the run. A filtered port thus costs one timeout, and an API that stops accepting
-    direct connections after an upgrade fails its health check instead of passing it over SSH.
-    """
-    routes, host = current(), host.strip("[]").lower()
-    memo = os.path.join(routes.directory, hashlib.sha256(to_bytes(u"{0} {1}".format(host, port))).hexdigest())
+    """Return a connected socket. Raises EnvironmentError like socket.create_connection()."""
+    routes = current()
+    host = host.strip("[]").lower()
+    # An empty file records the route that has worked, for all processes of the run.
+    marker = os.path.join(routes.directory, hashlib.sha256(to_bytes(u"{0} {1}".format(host, port))).hexdigest())
+    direct_marker = marker + ".direct"
+    ssh_marker = marker + ".ssh"
     if routes.requires_relay(host):
         return _relayed(routes.relay(host), host, port, timeout)
-    if os.path.exists(memo + ".direct"):
+    if os.path.exists(direct_marker):
         return _direct(host, port, timeout)
-    if not os.path.exists(memo + ".ssh"):
+    if not os.path.exists(ssh_marker):
         try:
-            return _remember(memo + ".direct", _direct(host, port, min(timeout, DIRECT_TIMEOUT)), timeout)
+            connected = _direct(host, port, min(timeout, DIRECT_TIMEOUT))
+            return _remember(direct_marker, connected, timeout)
         except EnvironmentError as error:
-            was_interrupted = isinstance(error, socket.timeout) and timeout > DIRECT_TIMEOUT
-            if not routes.relay(host) and not was_interrupted:
+            was_cut_short = isinstance(error, socket.timeout) and timeout > DIRECT_TIMEOUT
+            if not routes.relay(host) and not was_cut_short:
                 raise
     relay = routes.relay(host)
-    return (
-        _remember(memo + ".ssh", _relayed(relay, host, port, timeout), timeout)
-        if relay
-        else _direct(host, port, timeout)
-    )
+    if not relay:
+        # There is no other route, so the direct one gets its whole timeout.
+        return _direct(host, port, timeout)
+    connected = _relayed(relay, host, port, timeout)
+    return _remember(ssh_marker, connected, timeout)
 
 
-def _remember(path, connected, timeout):
+def _remember(marker, connected, timeout):
     # type: (str, Any, float) -> Any
-    open(path, "a").close()
+    """Create the marker of the route that a socket has taken, and return the socket with the request's timeout."""
+    open(marker, "a").close()
     connected.settimeout(timeout)
     return connected
 
@@ -123,42 +134,62 @@ def _direct(host, port, timeout):
 def _relayed(relay, host, port, timeout):
     # type: (Dict[str, Any], str, int, float) -> Any
     """Return a socket to the standard input and output of ssh, which exits when the socket is closed."""
-    host = relay.get("address") or host
-    program = to_bytes(
-        "{0}\nserve({1}, {2:d}, {3}, {4:f})\n".format(relay["source"], json.dumps(host), port, relay["is_own"], timeout)
-    )
-    ours, theirs = socket.socketpair()
-    ours.settimeout(timeout + LOGIN_TIMEOUT)
+    program = _relay_program(relay, host, port, timeout)
+    our_end, ssh_end = socket.socketpair()
+    our_end.settimeout(timeout + LOGIN_TIMEOUT)
     with tempfile.TemporaryFile() as errors:
-        with contextlib.closing(theirs):
+        with contextlib.closing(ssh_end):
             process = subprocess.Popen(  # pylint: disable=ansible-bad-function
-                relay["argv"], stdin=theirs.fileno(), stdout=theirs.fileno(), stderr=errors, close_fds=True
+                relay["argv"], stdin=ssh_end.fileno(), stdout=ssh_end.fileno(), stderr=errors, close_fds=True
             )
-        status = _start(ours, program)
-        if status == "0":
-            ours.settimeout(timeout)
-            return ours
-        ours.close()
+        status = _start_relay(our_end, program)
+        if status == CONNECTED:
+            our_end.settimeout(timeout)
+            return our_end
+        our_end.close()
         process.terminate()
         process.wait()
         errors.seek(0)
-        lines = [
-            line for line in to_native(errors.read()).splitlines() if line.strip() and not line.startswith("debug")
-        ]
-    code, text = status.split(" ", 1) if status else (str(errno.EHOSTUNREACH), lines[-1] if lines else "no response")
-    raise socket.error(int(code), "{0}, through SSH to {1}".format(text.rstrip("."), relay["node"]))
+        ssh_output = to_native(errors.read())
+    raise _relay_error(relay["node"], status, ssh_output)
 
 
-def _start(channel, program):
+def _relay_program(relay, host, port, timeout):
+    # type: (Dict[str, Any], str, int, float) -> bytes
+    """Return the source of relay.py, followed by the call of its serve()."""
+    address = relay.get("address") or host
+    template = "{0}\nserve({1}, {2:d}, {3}, {4:f})\n"
+    return to_bytes(template.format(relay["source"], json.dumps(address), port, relay["is_own"], timeout))
+
+
+def _relay_error(node, status, ssh_output):
+    # type: (str, Optional[str], str) -> EnvironmentError
+    """Return the error in a relay's status line. Without one, return the last message of ssh as EHOSTUNREACH."""
+    if status:
+        number, text = status.split(" ", 1)
+        code = int(number)
+    else:
+        lines = [line for line in ssh_output.splitlines() if line.strip() and not line.startswith("debug")]
+        text = lines[-1] if lines else "no response"
+        code = errno.EHOSTUNREACH
+    return socket.error(code, "{0}, through SSH to {1}".format(text.rstrip("."), node))
+
+
+def _start_relay(channel, program):
     # type: (Any, bytes) -> Optional[str]
     """Send the relay's source and return its status line, or None if the session fails first."""
     line = b""
     try:
         channel.sendall(to_bytes("{0}\n".format(len(program))) + program)
-        for byte in iter(lambda: channel.recv(1), b""):
-            if byte == b"\n" and MARKER in line:
+        while True:
+            byte = channel.recv(1)  # whatever follows the status line belongs to the caller
+            if not byte:
+                return None
+            if byte != b"\n":
+                line += byte
+            elif MARKER in line:
                 return to_native(line.partition(MARKER)[2])
-            line = b"" if byte == b"\n" else line + byte
+            else:  # the output of a login script
+                line = b""
     except EnvironmentError:
         return None
-    return None

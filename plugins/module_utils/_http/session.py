@@ -39,11 +39,12 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def new_session():
     # type: () -> Any
-    """A session that ignores the environment: its proxies would see the data, and .netrc would add credentials."""
+    """Return a session that follows the task's routes. Raises FleetError if requests is not installed."""
     if IMPORT_ERROR:
         raise FleetError(missing_required_lib("requests"), exception=IMPORT_ERROR, reason="library")
     session = requests.Session()
     session.headers["User-Agent"] = USER_AGENT
+    # The environment is ignored: its proxies would see the data, and .netrc would add credentials.
     session.trust_env = False
     if routing.current():
         _route(session)
@@ -62,19 +63,21 @@ def _route(session):
         adapters[prefix] = adapter
 
     session.mount = mount
-    for mounted in list(adapters.items()):
-        mount(*mounted)
+    for prefix, adapter in list(adapters.items()):
+        mount(prefix, adapter)
 
 
 def _routed_pool(pool):
     # type: (Any) -> Any
-    """Return a subclass of a connection pool. urllib3's own SOCKS support overrides the same method."""
-    routed = type(pool.ConnectionCls.__name__, (pool.ConnectionCls,), {"_new_conn": _new_socket})
-    return type(pool.__name__, (pool,), {"ConnectionCls": routed})
+    """Return a subclass of a connection pool whose connections get their sockets from _new_socket()."""
+    # _new_conn is private, but urllib3's own SOCKS support overrides it too.
+    routed_connection = type(pool.ConnectionCls.__name__, (pool.ConnectionCls,), {"_new_conn": _new_socket})
+    return type(pool.__name__, (pool,), {"ConnectionCls": routed_connection})
 
 
 def _new_socket(http):
     # type: (Any) -> Any
+    """Return the socket for a connection of urllib3, or raise that library's exceptions."""
     try:
         return routing.connect(http._dns_host, http.port, http.timeout)
     except socket.timeout as error:
@@ -109,6 +112,6 @@ def request_errors(url, server):
 def is_retryable(error):
     # type: (Exception) -> bool
     """Return whether the connection was refused or reset. Timeouts and TLS failures are not worth a retry."""
-    return isinstance(error, requests.exceptions.ConnectionError) and not isinstance(
-        error, (TLS_ERRORS, requests.exceptions.Timeout)
-    )
+    if isinstance(error, (TLS_ERRORS, requests.exceptions.Timeout)):
+        return False
+    return isinstance(error, requests.exceptions.ConnectionError)
