@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Implements node_handback. The baseline stays on the node, so that a resumed run also reports what the interrupted one changed."""
+"""Implements node_handback: reports what a change did to the package and the settings, and holds the package.
+
+The state "recorded" saves a baseline before the change. The other state compares the node with it, and then removes it.
+The baseline stays on the node, so that a resumed run also reports what the interrupted one changed. It has digests of
+the settings, never their values. A hold that fails is reported as hold_error, and does not fail the module.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -34,63 +39,103 @@ def execute(params, check_mode, run=run_command, root=""):
     # type: (Dict[str, Any], bool, Callable[..., Any], str) -> Dict[str, Any]
     """Return the module's result. root prefixes the node's paths in tests."""
     path = os.path.join(params["state_dir"], BASELINE)
-    before = store.read_json(path)
-    names = params["packages"] + [name for name in before.get("packages", ()) if name not in params["packages"]]
-    known = [installed.package(name, run, root) for name in names]
-    package = next((one for one in known if one["installed"]), known[0])
+    baseline = store.read_json(path)
+    earlier_names = [name for name in baseline.get("packages", ()) if name not in params["packages"]]
+    names = params["packages"] + earlier_names
+    package = _first_installed(names, run, root)
+
     if params["state"] == "recorded":
-        now = _observe(params, package, run, root)
-        continues = before.get("id") == params["id"] and (params["keep"] or before["version"] != now["version"])
-        changed = not continues and now != before
+        observation = _observe(params, package, run, root)
+        changed = not _is_still_valid(baseline, observation, params["keep"]) and observation != baseline
         if changed and not check_mode:
-            store.write_json(path, now)
+            store.write_json(path, observation)
         return {"changed": changed}
+
     result = _hold(package, names, params["hold"], check_mode, run, root)
-    result["handback"] = dict(
-        _differences(before, _observe(before or params, package, run, root)),
-        held=result.pop("held"),
-        pins=_pins(package, run, root),
-    )
-    if before and not params["keep"]:
+    observation = _observe(baseline or params, package, run, root)
+    # Without a baseline, nothing counts as changed.
+    handback = _differences(baseline or observation, observation)
+    handback["held"] = result.pop("held")
+    handback["pins"] = _pins(package, run, root)
+    result["handback"] = handback
+    if baseline and not params["keep"]:
         result["changed"] = True
         if not check_mode:
             remove_file(path)
     return result
 
 
+def _first_installed(names, run, root):
+    # type: (List[str], Callable[..., Any], str) -> Dict[str, Any]
+    """Describe the first of the packages that is installed, or else the first of all."""
+    packages = [installed.package(name, run, root) for name in names]
+    for package in packages:
+        if package["installed"]:
+            return package
+    return packages[0]
+
+
+def _is_still_valid(baseline, observation, is_unfinished):
+    # type: (Dict[str, Any], Dict[str, Any], bool) -> bool
+    """Return whether the baseline is that of the same change, which is unfinished or has changed the version."""
+    if baseline.get("id") != observation["id"]:
+        return False
+    return is_unfinished or baseline["version"] != observation["version"]
+
+
 def _observe(scope, package, run, root):
     # type: (Dict[str, Any], Dict[str, Any], Callable[..., Any], str) -> Dict[str, Any]
+    """Return the node's package and settings in the format of the baseline.
+
+    scope is the module's parameters or an earlier baseline. unedited lists the files that have their package's content.
+    """
     files = settings.files([scope["service"]] + scope["packages"], scope["files"], root)
-    records = read_only_manager(package["manager"] == "rpm", run)
-    packaged = [path for path in files if package["installed"] and records.brought(package["name"], root + path)]
-    return dict(
-        {key: scope[key] for key in ("id", "service", "packages", "files")},
-        package=package["name"] if package["installed"] else None,
-        version=package["version"],
-        settings={path: settings.digests(root + path) for path in files},
-        unedited=packaged + [one["path"] for one in package["conffiles"] if one["modified"] is False],
-    )
+    manager = read_only_manager(package["manager"] == "rpm", run)
+    unedited = []  # type: List[str]
+    if package["installed"]:
+        unedited += [path for path in files if manager.brought(package["name"], root + path)]
+    unedited += [conffile["path"] for conffile in package["conffiles"] if conffile["modified"] is False]
+    return {
+        "id": scope["id"],
+        "service": scope["service"],
+        "packages": scope["packages"],
+        "files": scope["files"],
+        "package": package["name"] if package["installed"] else None,
+        "version": package["version"],
+        "settings": {path: settings.digests(root + path) for path in files},
+        "unedited": unedited,
+    }
 
 
 def _differences(before, now):
     # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
-    """A file that only ever had its package's content is nobody else's."""
-    before = before or now
-    files = [
-        one
-        for one in settings.changes(before["settings"], now["settings"])
-        if any(one["path"] in side["settings"] and one["path"] not in side["unedited"] for side in (before, now))
-    ]
+    """Return the present package and version, the package that it replaces, and the changes of files."""
+    files = []
+    for change in settings.changes(before["settings"], now["settings"]):
+        # No other tool manages a file that only ever had its package's content.
+        if _is_edited(change["path"], before) or _is_edited(change["path"], now):
+            files.append(change)
     replaces = before["package"] if before["package"] != now["package"] else None
     return {"package": now["package"], "version": now["version"], "replaces": replaces, "files": files}
 
 
-def _hold(package, names, wanted, check_mode, run, root):
+def _is_edited(path, observation):
+    # type: (str, Dict[str, Any]) -> bool
+    """Return whether a file existed, with other content than its package's."""
+    return path in observation["settings"] and path not in observation["unedited"]
+
+
+def _hold(package, names, is_requested, check_mode, run, root):
     # type: (Dict[str, Any], List[str], bool, bool, Callable[..., Any], str) -> Dict[str, Any]
-    """An earlier run's versionlock entry follows the version unasked, as the holds of apt and zypper do."""
+    """Hold the package if that is due. Return changed and held, and after a failure hold_error."""
     hold = Hold(package, root)
-    if hold.is_set() or not (wanted or (package["installed"] and hold.own_entries(names))):
-        return {"changed": False, "held": hold.is_set()}
+    if hold.is_set():
+        return {"changed": False, "held": True}
+    if not is_requested:
+        # An earlier run's versionlock entry follows the version unasked, as the holds of apt and zypper do.
+        has_own_entry = package["installed"] and hold.own_entries(names)
+        if not has_own_entry:
+            return {"changed": False, "held": False}
     try:
         if not package["installed"]:
             raise FleetError("{0} is not installed".format(" or ".join(names)))
@@ -103,6 +148,7 @@ def _hold(package, names, wanted, check_mode, run, root):
 
 def _pins(package, run, root):
     # type: (Dict[str, Any], Callable[..., Any], str) -> List[str]
+    """Return how apt's preferences or the versionlock plugin oppose the installed version."""
     if not package["installed"]:
         return []
     if package["manager"] == "rpm":

@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds a service's configuration files, and tells which of their settings changed. Values never leave the node."""
+"""Finds a service's configuration files, and tells which of their settings changed. Values never leave the node.
+
+One simple parser reads every format line by line: "[section]", and "key = value" or "key: value". It knows no nesting.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -38,41 +41,62 @@ ASSIGNMENT = re.compile(r"""(?:export\s+|Environment=)?"?([A-Za-z_][\w.-]*)"?\s*
 def files(names, more, root=""):
     # type: (List[str], List[str], str) -> List[str]
     """Return the configuration files of the services and packages with these names, and those of more that exist."""
-    listed = [path for name in names for pattern in DIRECTORIES for path in paths(pattern.format(name), root)]
-    found = [
-        path for path in listed if path.endswith(ENDINGS) and not path.endswith("/default.ini")
-    ]  # CouchDB's is not for editing
-    found += [pattern.format(name) for name in names for pattern in FILES] + more
-    return sorted({path for path in found if path.startswith("/") and os.path.isfile(root + path)})
+    candidates = list(more)
+    for name in names:
+        for pattern in DIRECTORIES:
+            candidates += [path for path in paths(pattern.format(name), root) if _is_configuration(path)]
+        candidates += [pattern.format(name) for pattern in FILES]
+    return sorted({path for path in candidates if path.startswith("/") and os.path.isfile(root + path)})
+
+
+def _is_configuration(path):
+    # type: (str) -> bool
+    # CouchDB's default.ini is not for editing.
+    return path.endswith(ENDINGS) and not path.endswith("/default.ini")
 
 
 def digests(path):
     # type: (str) -> Dict[str, str]
     """Return a digest for each SECTION.KEY of a file. Lines that assign nothing count under the empty name."""
-    found, section = {}, ""  # type: Dict[str, str], str
+    by_name = {}  # type: Dict[str, str]
+    section_prefix = ""
     for line in lines(path):
-        header, assignment = SECTION.match(line), ASSIGNMENT.match(line)
+        header = SECTION.match(line)
         if header:
-            section = header.group(1).strip() + "."
+            section_prefix = header.group(1).strip() + "."
+            continue
+        assignment = ASSIGNMENT.match(line)
+        if assignment:
+            name = section_prefix + assignment.group(1)
+            value = assignment.group(2)
         else:
-            name, value = (section + assignment.group(1), assignment.group(2)) if assignment else ("", line)
-            found[name] = hashlib.sha256(to_bytes(found.get(name, "") + value)).hexdigest()
-    return found
+            name = ""
+            value = line
+        # The digest of a repeated name covers all its values, in their order.
+        by_name[name] = hashlib.sha256(to_bytes(by_name.get(name, "") + value)).hexdigest()
+    return by_name
 
 
 def changes(before, after):
     # type: (Dict[str, Dict[str, str]], Dict[str, Dict[str, str]]) -> List[Dict[str, Any]]
-    """Compare the digests of files, given by path."""
-    found = []
+    """Compare the digests of files, given by path. Return how each file changed, and the names set and unset in it.
+
+    A missing file equals one without settings. A removed file has no names under unset.
+    """
+    changed_files = []
     for path in sorted(set(before) | set(after)):
-        old, new = before.get(path, {}), after.get(path, {})
-        if old != new:
-            found.append(
-                {
-                    "path": path,
-                    "change": "created" if path not in before else "edited" if path in after else "removed",
-                    "set": sorted(name for name in new if name and new[name] != old.get(name)),
-                    "unset": sorted(name for name in old if name and name not in new and path in after),
-                }
-            )
-    return found
+        old = before.get(path, {})
+        new = after.get(path, {})
+        if old == new:
+            continue
+        set_names = sorted(name for name in new if name and new[name] != old.get(name))
+        unset_names = []  # type: List[str]
+        if path not in before:
+            change = "created"
+        elif path not in after:
+            change = "removed"
+        else:
+            change = "edited"
+            unset_names = sorted(name for name in old if name and name not in new)
+        changed_files.append({"path": path, "change": change, "set": set_names, "unset": unset_names})
+    return changed_files

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds the automatic updates that are enabled, and the version that each would install. Reads only cached package lists."""
+"""Finds the automatic updates that are enabled, and the version that each would install.
+
+With apt, these are unattended-upgrades, cron-apt and the operator's own jobs. With rpm, they are dnf-automatic,
+yum-cron and the operator's own jobs. One that only downloads or simulates is left out, and so is unattended-upgrades if
+its lists exclude the package.
+
+Nothing is changed or downloaded. The versions come from the cached package lists, so one that was published since their
+last refresh is missed. zypper's updates are not found.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -17,76 +25,102 @@ from .._packages.order import is_newer, sort_key
 from .jobs import lines, paths, read
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
+
+    from .jobs import Jobs  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Updater = collections.namedtuple("Updater", ["name", "source", "version"])
-"""version: what it would install, or None."""
-Offer = collections.namedtuple("Offer", ["version", "priority", "sources"])
+"""source: the unit or file that enables it. version: what it would install, or None."""
+AptVersion = collections.namedtuple("AptVersion", ["version", "priority", "sources"])
+"""A row of apt's version table. sources: the package lists that have this version."""
+AptJob = collections.namedtuple("AptJob", ["name", "source", "command"])
+RpmJob = collections.namedtuple("RpmJob", ["name", "source", "program", "options"])
+"""program: dnf or yum. options: those that select the updates."""
+
 POLICY = ["apt-cache", "-o", "Dir::Cache::pkgcache=", "policy"]
-ONLY_PREPARES = (
+NOT_ONLY_PREPARING = (
     r"(?!.*\s(?:-[qyu]*[ds][qyu]*|--download-?only|--simulate|--dry-run|--just-print|--print-uris|--assume-?no)\s)"
 )
-APT_UPGRADE = r"(?:apt|apt-get|aptitude)(?= )" + ONLY_PREPARES + r".* (?:dist-|full-|safe-)?upgrade "
-RPM_UPGRADE = r"(?:dnf|yum)(?= )" + ONLY_PREPARES + r".* (?:update|upgrade) (?:-\S+ |\d )*$"
+APT_UPGRADE = r"(?:apt|apt-get|aptitude)(?= )" + NOT_ONLY_PREPARING + r".* (?:dist-|full-|safe-)?upgrade "
+RPM_UPGRADE = r"(?:dnf|yum)(?= )" + NOT_ONLY_PREPARING + r".* (?:update|upgrade) (?:-\S+ |\d )*$"
+UNATTENDED_UPGRADE = r"unattended-upgrades? (?!.*--(?:dry-run|download-only))"
 DOWNGRADES = re.compile("--allow-downgrades|--force-yes")
 RELEASE_FIELDS = {"origin": "o", "label": "l", "suite": "a", "archive": "a", "component": "c", "codename": "n"}
+"""The letter under which apt-cache policy shows each field that an origin pattern may name."""
 TRUE = ("1", "true", "yes", "on")
+# The lowest priorities at which apt installs a newer and an older version: apt_preferences(5).
+UPGRADE_PRIORITY = 1
+DOWNGRADE_PRIORITY = 1000
 
 
 def updaters(package, jobs, run):
-    # type: (Dict[str, Any], Any, Callable[[List[str]], Any]) -> List[Updater]
-    """Return the updaters that may change an installed package. jobs is a Jobs."""
+    # type: (Dict[str, Any], Jobs, Callable[[List[str]], Any]) -> List[Updater]
+    """Return the updaters that may change an installed package."""
     if package["manager"] == "dpkg":
-        return _unattended(package, jobs, run) + _apt_jobs(package, jobs, run)
-    if package["manager"] != "rpm":
-        return []
-    return [
-        Updater(name, source, _rpm_update(package["name"], command, run)) for name, source, command in _rpm_jobs(jobs)
-    ]
+        return _unattended_upgrades(package, jobs, run) + _scheduled_apt_upgrades(package, jobs, run)
+    if package["manager"] == "rpm":
+        return [Updater(job.name, job.source, _rpm_update(package["name"], job, run)) for job in _rpm_jobs(jobs)]
+    return []
 
 
-def _unattended(package, jobs, run):
-    # type: (Dict[str, Any], Any, Callable[[List[str]], Any]) -> List[Updater]
+def _unattended_upgrades(package, jobs, run):
+    # type: (Dict[str, Any], Jobs, Callable[[List[str]], Any]) -> List[Updater]
+    """Return a list with unattended-upgrades if it is scheduled and may change the package, or else []."""
     if not os.path.exists(jobs.root + "/usr/bin/unattended-upgrade"):
         return []
+    config = _apt_config(run)
+    source = _unattended_schedule(config, jobs)
+    if not source or _is_excluded(package["name"], config):
+        return []
+    installed = package["version"]
+    available = _apt_versions(package["name"], run)
+    if any(row.version != installed for row in available):
+        allowed = _allowed_sources(config, run, jobs.root)
+        available = [row for row in available if row.version == installed or allowed.intersection(row.sources)]
+    version = _candidate(available, installed, _is_on(config, "allow-downgrade"))
+    return [Updater("unattended-upgrades", source, version)]
+
+
+def _apt_config(run):
+    # type: (Callable[[List[str]], Any]) -> Dict[str, List[str]]
+    """Return the values of apt's settings by name, in lower case and without the prefix Unattended-Upgrade::."""
     config = {}  # type: Dict[str, List[str]]
     for key, value in re.findall(r'(?m)^(\S+?)(?:::)? "(.+)";$', run(["apt-config", "dump"]).out):
-        config.setdefault(key.lower().replace("unattended-upgrade::", ""), []).append(value)
-    source = _unattended_schedule(config, jobs)
-    if not source:
-        return []
-    name = package["name"]
-    is_unlisted = _is_on(config, "package-whitelist-strict") and not _matches(
-        config.get("package-whitelist", [""]), name
-    )
-    if is_unlisted or _matches(config.get("package-blacklist", []), name):
-        return []
-    offers = _offers(name, run)
-    if any(one.version != package["version"] for one in offers):
-        allowed = _allowed_sources(config, run, jobs.root)
-        offers = [one for one in offers if one.version == package["version"] or set(one.sources) & set(allowed)]
-    return [
-        Updater(
-            "unattended-upgrades", source, _candidate(offers, package["version"], _is_on(config, "allow-downgrade"))
-        )
-    ]
+        name = key.lower().replace("unattended-upgrade::", "")
+        config.setdefault(name, []).append(value)
+    return config
 
 
 def _unattended_schedule(config, jobs):
-    # type: (Dict[str, List[str]], Any) -> Optional[str]
-    sources = [
-        job.source
-        for job in jobs.scheduled
-        if re.match(r"unattended-upgrades? (?!.*--(?:dry-run|download-only))", job.text)
-    ]
+    # type: (Dict[str, List[str]], Jobs) -> Optional[str]
+    """Return the unit or file that runs unattended-upgrades, or None."""
+    for job in jobs.scheduled:
+        if re.match(UNATTENDED_UPGRADE, job.text):
+            return job.source
+    # Otherwise only apt's daily job runs it, if APT::Periodic says so.
     interval = config.get("apt::periodic::unattended-upgrade", ["0"])[0]
-    if config.get("apt::periodic::enable") != ["0"] and not re.match(r"0+[smhd]?$", interval):
-        sources += [name for name in jobs.units if name == "apt-daily-upgrade.timer"]
-        daily = ["/etc/cron.daily/apt"] + ([] if jobs.has_systemd else ["/etc/cron.daily/apt-compat"])
-        sources += [job.source for job in jobs.scheduled if job.source in daily]
-    return sources[0] if sources else None
+    if config.get("apt::periodic::enable") == ["0"] or re.match(r"0+[smhd]?$", interval):
+        return None
+    if "apt-daily-upgrade.timer" in jobs.units:
+        return "apt-daily-upgrade.timer"
+    daily_scripts = ["/etc/cron.daily/apt"]
+    if not jobs.has_systemd:
+        daily_scripts.append("/etc/cron.daily/apt-compat")
+    for job in jobs.scheduled:
+        if job.source in daily_scripts:
+            return job.source
+    return None
+
+
+def _is_excluded(name, config):
+    # type: (str, Dict[str, List[str]]) -> bool
+    """Return whether a package is missing from a strict whitelist, or is on the blacklist."""
+    whitelist = config.get("package-whitelist", [""])  # without one, every name matches
+    if _is_on(config, "package-whitelist-strict") and not _matches_any(whitelist, name):
+        return True
+    return _matches_any(config.get("package-blacklist", []), name)
 
 
 def _is_on(config, key):
@@ -94,128 +128,196 @@ def _is_on(config, key):
     return config.get(key, [""])[0].lower() in TRUE
 
 
-def _matches(expressions, name):
+def _matches_any(expressions, name):
     # type: (List[str], str) -> bool
+    """Return whether a name begins with one of the regular expressions. An invalid one ends the search."""
     try:
-        return any(re.match(one, name) for one in expressions)
+        return any(re.match(expression, name) for expression in expressions)
     except re.error:
         return False
 
 
-def _offers(name, run):
-    # type: (str, Callable[[List[str]], Any]) -> List[Offer]
-    """Parse apt's version table. Before apt 1.1, a version without a pin shows the priority 0 and has that of its sources."""
-    found = []
-    for version, priority, rest in re.findall(
-        r"(?m)^ [ *]{3} (\S+) (-?\d+).*\n((?: {6,}.*\n)*)", run(POLICY + [name]).out
-    ):
-        sources = re.findall(r"(?m)^ +(-?\d+) (.*)", rest)
-        found.append(
-            Offer(version, int(priority) or max([int(one[0]) for one in sources] or [0]), [one[1] for one in sources])
-        )
-    return found
+def _apt_versions(name, run):
+    # type: (str, Callable[[List[str]], Any]) -> List[AptVersion]
+    """Return apt's version table for a package."""
+    output = run(POLICY + [name]).out
+    rows = []
+    # A line with a version and its priority, and below it one with the priority and the name of each source.
+    for version, shown_priority, below in re.findall(r"(?m)^ [ *]{3} (\S+) (-?\d+).*\n((?: {6,}.*\n)*)", output):
+        sources = []
+        source_priorities = []
+        for source_priority, source in re.findall(r"(?m)^ +(-?\d+) (.*)", below):
+            sources.append(source)
+            source_priorities.append(int(source_priority))
+        priority = int(shown_priority)
+        if priority == 0 and sources:
+            # Before apt 1.1, a version without a pin shows the priority 0, and has that of its sources.
+            priority = max(source_priorities)
+        rows.append(AptVersion(version, priority, sources))
+    return rows
 
 
-def _candidate(offers, installed, downgrades):
-    # type: (List[Offer], str, bool) -> Optional[str]
-    """Apply the rules of apt_preferences(5)."""
-    usable = [one for one in offers if one.priority >= (1000 if is_newer(installed, one.version, "dpkg") else 1)]
-    best = max(usable, key=lambda one: (one.priority, sort_key(one.version, "dpkg"))).version if usable else installed
-    return best if best != installed and (downgrades or is_newer(best, installed, "dpkg")) else None
+def _candidate(available, installed, allows_downgrades):
+    # type: (List[AptVersion], str, bool) -> Optional[str]
+    """Return the version that apt would install by the rules of apt_preferences(5), or None if there is no change."""
+    eligible = []
+    for row in available:
+        is_downgrade = is_newer(installed, row.version, "dpkg")
+        lowest_priority = DOWNGRADE_PRIORITY if is_downgrade else UPGRADE_PRIORITY
+        if row.priority >= lowest_priority:
+            eligible.append(row)
+    if not eligible:
+        return None
+    best = max(eligible, key=lambda row: (row.priority, sort_key(row.version, "dpkg"))).version
+    if best == installed:
+        return None
+    if allows_downgrades or is_newer(best, installed, "dpkg"):
+        return best
+    return None
 
 
 def _allowed_sources(config, run, root):
-    # type: (Dict[str, List[str]], Callable[[List[str]], Any], str) -> List[str]
-    """Return the package lists that match Origins-Pattern or Allowed-Origins."""
-    system = _assignments(root + "/etc/os-release")
-    pairs = [
-        re.split(r"(?<!\\):" if ":" in one else " ", one.replace(",", "\\,"))
-        for one in config.get("allowed-origins", [])
-    ]
-    patterns = config.get("origins-pattern", []) + ["o={0},a={1}".format(pair[0], pair[-1]) for pair in pairs]
-    for variable, value in (
-        ("distro_id", system.get("ID", "").capitalize()),
-        ("distro_codename", system.get("VERSION_CODENAME", "*")),
-    ):
-        patterns = [re.sub(r"\$\{?" + variable + r"\}?", value, one) for one in patterns]
-    found = []
-    for source, release, site in re.findall(r"(?m)^ *-?\d+ (.*)\n +release ?(.*)\n(?: +origin (.*))?", run(POLICY).out):
-        fields = dict(re.findall(r"(\w)=(.*?)(?=,\w=|$)", release), site=site)
-        if any(_is_origin(one, fields) for one in patterns):
-            found.append(source)
-    return found
+    # type: (Dict[str, List[str]], Callable[[List[str]], Any], str) -> Set[str]
+    """Return the package lists from which unattended-upgrades may install."""
+    patterns = _origin_patterns(config, root)
+    output = run(POLICY).out
+    allowed = set()
+    for source, release, site in re.findall(r"(?m)^ *-?\d+ (.*)\n +release ?(.*)\n(?: +origin (.*))?", output):
+        fields = dict(re.findall(r"(\w)=(.*?)(?=,\w=|$)", release))  # such as o=Debian,a=stable
+        fields["site"] = site
+        if any(_matches_origin(pattern, fields) for pattern in patterns):
+            allowed.add(source)
+    return allowed
 
 
-def _is_origin(pattern, fields):
+def _origin_patterns(config, root):
+    # type: (Dict[str, List[str]], str) -> List[str]
+    """Return Origins-Pattern, and Allowed-Origins in the same form, with their variables replaced."""
+    patterns = list(config.get("origins-pattern", []))
+    for entry in config.get("allowed-origins", []):
+        # An entry is "ORIGIN:ARCHIVE" or "ORIGIN ARCHIVE".
+        separator = r"(?<!\\):" if ":" in entry else " "
+        parts = re.split(separator, entry.replace(",", "\\,"))
+        patterns.append("o={0},a={1}".format(parts[0], parts[-1]))
+
+    os_release = _assignments(root + "/etc/os-release")
+    distribution = os_release.get("ID", "").capitalize()
+    codename = os_release.get("VERSION_CODENAME", "*")
+    patterns = [re.sub(r"\$\{?distro_id\}?", distribution, pattern) for pattern in patterns]
+    return [re.sub(r"\$\{?distro_codename\}?", codename, pattern) for pattern in patterns]
+
+
+def _matches_origin(pattern, fields):
     # type: (str, Dict[str, str]) -> bool
-    terms = [term.replace("\\", "").partition("=") for term in re.split(r"(?<!\\),", pattern)]
-    return all(
-        fnmatch.fnmatch(fields.get(RELEASE_FIELDS.get(key.strip(), key.strip()), ""), value.strip())
-        for key, _sign, value in terms
-    )
+    """Return whether the fields of a package list match every term of a pattern such as "origin=Debian,a=stable*"."""
+    for term in re.split(r"(?<!\\),", pattern):
+        key, _equals, wanted = term.replace("\\", "").partition("=")
+        key = key.strip()
+        actual = fields.get(RELEASE_FIELDS.get(key, key), "")
+        if not fnmatch.fnmatch(actual, wanted.strip()):
+            return False
+    return True
 
 
-def _apt_jobs(package, jobs, run):
-    # type: (Dict[str, Any], Any, Callable[[List[str]], Any]) -> List[Updater]
-    """Find cron-apt, which only downloads by default, and the operator's own jobs."""
-    commands = [("scheduled apt upgrade", job.source, job.text) for job in jobs.scheduled]
-    for path in paths("/etc/cron-apt/action.d/*", jobs.root) if jobs.find("cron-apt ") else ():
+def _scheduled_apt_upgrades(package, jobs, run):
+    # type: (Dict[str, Any], Jobs, Callable[[List[str]], Any]) -> List[Updater]
+    """Return the operator's own jobs and the actions of cron-apt that upgrade packages."""
+    apt_jobs = [AptJob("scheduled apt upgrade", job.source, job.text) for job in jobs.scheduled]
+    apt_jobs += _cron_apt_actions(jobs)
+    upgrades = []
+    for job in apt_jobs:
+        if re.match(APT_UPGRADE, job.command):
+            allows_downgrades = bool(DOWNGRADES.search(job.command))
+            version = _candidate(_apt_versions(package["name"], run), package["version"], allows_downgrades)
+            upgrades.append(Updater(job.name, job.source, version))
+    return upgrades
+
+
+def _cron_apt_actions(jobs):
+    # type: (Jobs) -> List[AptJob]
+    """Return the commands of cron-apt, if it runs. By default they only download."""
+    if not jobs.find("cron-apt "):
+        return []
+    actions = []  # type: List[AptJob]
+    for path in paths("/etc/cron-apt/action.d/*", jobs.root):
         if "." not in os.path.basename(path):
-            commands += [("cron-apt", path, "apt-get {0} ".format(line)) for line in lines(jobs.root + path)]
-    return [
-        Updater(
-            name, source, _candidate(_offers(package["name"], run), package["version"], bool(DOWNGRADES.search(text)))
-        )
-        for name, source, text in commands
-        if re.match(APT_UPGRADE, text)
-    ]
+            actions += [AptJob("cron-apt", path, "apt-get {0} ".format(line)) for line in lines(jobs.root + path)]
+    return actions
 
 
 def _rpm_jobs(jobs):
-    # type: (Any) -> Iterator[Tuple[str, str, List[str]]]
-    """Yield each updater's name and source, and its package manager with the options that select updates."""
-    automatic = _assignments(jobs.root + "/etc/dnf/automatic.conf")
+    # type: (Jobs) -> List[RpmJob]
+    """Return the jobs that install updates with dnf or yum."""
+    return list(_dnf_automatic(jobs)) + list(_yum_cron(jobs.root)) + list(_scheduled_rpm_updates(jobs))
+
+
+def _dnf_automatic(jobs):
+    # type: (Jobs) -> Iterator[RpmJob]
+    config = _assignments(jobs.root + "/etc/dnf/automatic.conf")
     for unit in jobs.units:
-        if unit == "dnf-automatic-install.timer" or (re.match(r"dnf5?-automatic\.timer", unit) and _applies(automatic)):
-            yield "dnf-automatic", unit, ["dnf"] + _selection(automatic)
-    if os.path.exists(jobs.root + "/var/lock/subsys/yum-cron"):  # its service only creates this file
-        for path in paths("/etc/yum/yum-cron*.conf", jobs.root):
-            if _applies(_assignments(jobs.root + path)):
-                yield "yum-cron", path, ["yum"] + _selection(_assignments(jobs.root + path))
-        old = _assignments(jobs.root + "/etc/sysconfig/yum-cron")
-        if old and "yes" not in (old.get("CHECK_ONLY"), old.get("DOWNLOAD_ONLY")):
-            yield "yum-cron", "/etc/sysconfig/yum-cron", ["yum"] + _selecting(old.get("YUM_PARAMETER", ""))
+        always_installs = unit == "dnf-automatic-install.timer"
+        follows_config = re.match(r"dnf5?-automatic\.timer", unit)
+        if always_installs or (follows_config and _applies_updates(config)):
+            yield RpmJob("dnf-automatic", unit, "dnf", _options_of_config(config))
+
+
+def _yum_cron(root):
+    # type: (str) -> Iterator[RpmJob]
+    if not os.path.exists(root + "/var/lock/subsys/yum-cron"):  # its service only creates this file
+        return
+    for path in paths("/etc/yum/yum-cron*.conf", root):
+        config = _assignments(root + path)
+        if _applies_updates(config):
+            yield RpmJob("yum-cron", path, "yum", _options_of_config(config))
+    old_config = _assignments(root + "/etc/sysconfig/yum-cron")
+    only_prepares = old_config.get("CHECK_ONLY") == "yes" or old_config.get("DOWNLOAD_ONLY") == "yes"
+    if old_config and not only_prepares:
+        options = _options_of_command(old_config.get("YUM_PARAMETER", ""))
+        yield RpmJob("yum-cron", "/etc/sysconfig/yum-cron", "yum", options)
+
+
+def _scheduled_rpm_updates(jobs):
+    # type: (Jobs) -> Iterator[RpmJob]
+    """Yield the operator's own jobs. The script of yum-cron is not one of them."""
     for job in jobs.scheduled:
         if re.match(RPM_UPGRADE, job.text) and not job.source.endswith("yum.cron"):
             program = job.text.split()[0]
-            yield "scheduled {0} update".format(program), job.source, [program] + _selecting(job.text)
+            yield RpmJob("scheduled {0} update".format(program), job.source, program, _options_of_command(job.text))
 
 
-def _selecting(options):
-    # type: (str) -> List[str]
-    return " ".join(re.findall(r"--security|(?:--exclude|--disablerepo|--enablerepo|-x)[= ]\S+", options)).split()
-
-
-def _applies(config):
+def _applies_updates(config):
     # type: (Dict[str, str]) -> bool
     return config.get("apply_updates", "").lower() in TRUE
 
 
-def _selection(config):
+def _options_of_command(command):
+    # type: (str) -> List[str]
+    """Return the words of those options in a command of dnf or yum that select the updates."""
+    options = re.findall(r"--security|(?:--exclude|--disablerepo|--enablerepo|-x)[= ]\S+", command)
+    return " ".join(options).split()
+
+
+def _options_of_config(config):
     # type: (Dict[str, str]) -> List[str]
-    excluded = config.get("excludepkgs", config.get("exclude", "")).replace(",", " ").split()
-    is_security = "security" in config.get("upgrade_type", config.get("update_cmd", ""))
-    return ["--exclude=" + one for one in excluded] + (["--security"] if is_security else [])
+    """Return the options that select the same updates as the configuration of dnf-automatic or yum-cron."""
+    excluded = config.get("excludepkgs", config.get("exclude", ""))
+    options = ["--exclude=" + pattern for pattern in excluded.replace(",", " ").split()]
+    update_type = config.get("upgrade_type", config.get("update_cmd", ""))
+    if "security" in update_type:
+        options.append("--security")
+    return options
 
 
-def _rpm_update(name, command, run):
-    # type: (str, List[str], Callable[[List[str]], Any]) -> Optional[str]
-    """yum would wait for its lock without a limit."""
-    listed = run(["timeout", "30", command[0], "-C", "-q", "check-update"] + command[1:] + [name]).out
-    found = re.search(r"(?m)^{0}\.\w+\s+(\d\S*)".format(re.escape(name)), listed)
-    return found.group(1) if found else None
+def _rpm_update(name, job, run):
+    # type: (str, RpmJob, Callable[[List[str]], Any]) -> Optional[str]
+    """Return the version of a package that a job would install, or None."""
+    # yum would wait for its lock without a limit.
+    output = run(["timeout", "30", job.program, "-C", "-q", "check-update"] + job.options + [name]).out
+    match = re.search(r"(?m)^{0}\.\w+\s+(\d\S*)".format(re.escape(name)), output)
+    return match.group(1) if match else None
 
 
 def _assignments(path):
     # type: (str) -> Dict[str, str]
+    """Return the KEY=VALUE lines of a file, in whatever section, without the quotes around the values."""
     return {key: value.strip("\"' ") for key, value in re.findall(r"(?m)^(\w+)[ \t]*=(.*)", read(path))}
