@@ -10,6 +10,7 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.api import database_api, transport
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.migrate import inventory
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.api.scripted import Scripted, failing
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.module_utils._couchdb.couch import Couch
 
 
@@ -82,3 +83,40 @@ def test_a_recreated_2_x_database_has_another_mark():
     first.add("db").put("a", "1-a")
     second.add("db").put("b", "1-a")
     assert read(first.client())["details"]["db"]["mark"] != read(second.client())["details"]["db"]["mark"]
+
+
+@pytest.mark.parametrize(
+    ("database", "ids", "is_empty"),
+    [
+        ("db", [], True),
+        ("db", ["_design/_auth"], False),
+        ("_users", ["_design/_auth"], True),
+        ("_users", ["ann"], False),
+        ("_users", ["_design/_auth", "ann"], False),
+    ],
+)
+def test_a_target_is_empty_with_only_the_servers_own_document(database, ids, is_empty):
+    server = Scripted("new")
+    server.add(database)
+    for name in ids:
+        server.databases[database].put(name, "1-a")
+    result = inventory.read({"details": [database], "since": {}}, lambda _params: server.client())
+    assert result["details"][database]["empty"] is is_empty
+
+
+@pytest.mark.parametrize(
+    ("since", "changes", "is_written"),
+    [
+        (None, None, False),
+        ("0-g1AAAA", None, False),
+        ("0-other", {"results": [], "pending": 0}, False),
+        ("0-other", {"results": [], "pending": 1}, True),
+        ("0-other", failing(400, "bad_request"), True),
+        (7, None, True),
+    ],
+)
+def test_a_database_was_written_unless_its_feed_shows_otherwise(since, changes, is_written):
+    server = Scripted("old")
+    server.on("GET /db/_changes", changes)
+    result = inventory.read({"details": ["db"], "since": {"db": since}}, lambda _params: server.client())
+    assert result["details"]["db"]["written"] is is_written

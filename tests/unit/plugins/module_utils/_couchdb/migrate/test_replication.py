@@ -417,3 +417,13 @@ def test_a_job_that_the_replicator_overlooks_is_recreated_once(clusters):
     with pytest.raises(FleetError, match="It is initializing"):
         clusters.ask(state="completed")
     assert [method for method, _path in clusters.changes()] == ["PUT", "DELETE", "PUT"]
+
+
+def test_a_first_job_with_rejections_is_repeated_from_the_start(clusters):
+    """Its count may come from the checkpoint of an earlier job."""
+    clusters.new.add("new")
+    clusters.events = [lambda: clusters.told(completed(failures=2))]
+    clusters.replaced_by(completed(failures=2))
+    result = clusters.ask(state="completed")
+    assert (result["doc_write_failures"], clusters.jobs.bodies[NAME]["since_seq"]) == (0, 0)
+    assert [method for method, _path in clusters.changes()] == ["PUT", "DELETE", "PUT"]
