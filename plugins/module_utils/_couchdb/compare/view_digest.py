@@ -10,7 +10,6 @@ A digest is JSON: ``error`` if the index cannot be queried, and otherwise
     content  the sum of the row hashes (id, key and value)
     order    a checksum of the keys in order, which exposes a change of collation
     reduce   a checksum of the grouped reduce results, or None
-    sample   [hash of the id, sum of its row hashes] for all documents whose hash is below ``bound``
 """
 
 from __future__ import absolute_import, division, print_function
@@ -170,30 +169,15 @@ def _normalized(value, reduced=False):
     return value
 
 
-def summarize(rows, sample=0):
-    # type: (Iterable[Tuple[int, int, int]], int) -> Dict[str, Any]
-    """Return the digest of hashed rows. Between sample and twice as many documents are also listed one by one."""
+def summarize(rows):
+    # type: (Iterable[Tuple[int, int, int]]) -> Dict[str, Any]
+    """Return the digest of hashed rows."""
     count = content = order = 0
-    bound = HASH_RANGE if sample else 0
-    sampled = {}  # type: Dict[int, int]
-    for document, key, row in rows:
+    for _document, key, row in rows:
         count += 1
         content = (content + row) % HASH_RANGE
         order = crc32(struct.pack(">Q", key), order)
-        if document < bound:
-            sampled[document] = (sampled.get(document, 0) + row) % HASH_RANGE
-            if len(sampled) > 2 * sample:
-                bound = sorted(sampled)[sample]
-                sampled = {name: value for name, value in sampled.items() if name < bound}
-    listed = [list(item) for item in sorted(sampled.items())]
-    return {
-        "rows": count,
-        "content": content,
-        "order": order & 0xFFFFFFFF,
-        "reduce": None,
-        "sample": listed,
-        "bound": bound,
-    }
+    return {"rows": count, "content": content, "order": order & 0xFFFFFFFF, "reduce": None}
 
 
 def is_timeout(error):
@@ -215,22 +199,13 @@ def failure(error):
     return {"error": problem_of(error).split(": ", 1)[-1][:200]}
 
 
-def difference(before, after, changed=()):
-    # type: (Dict[str, Any], Dict[str, Any], Iterable[str]) -> str
-    """Describe how an index's second digest differs from its first, or return "". An index that already failed cannot differ.
-
-    changed are the ids of documents written in between. If there are any, only the other sampled documents are compared.
-    """
+def difference(before, after):
+    # type: (Dict[str, Any], Dict[str, Any]) -> str
+    """Describe how an index's second digest differs from its first, or return "". An index that already failed cannot differ."""
     if "error" in before:
         return ""
     if "error" in after:
         return "fails with {0}".format(after["error"])
-    skipped = {hashed(name) for name in changed}
-    if skipped:
-        bound = min(before["bound"], after["bound"])
-        pairs = set(map(tuple, before["sample"])) ^ set(map(tuple, after["sample"]))
-        count = len({name for name, _rows in pairs if name < bound} - skipped)
-        return "returns different rows for {0}".format(plural(count, "unchanged document")) if count else ""
     checks = (
         ("rows", "returns {0} instead of {1}".format(plural(after["rows"], "row"), before["rows"])),
         ("content", "returns different keys or values"),

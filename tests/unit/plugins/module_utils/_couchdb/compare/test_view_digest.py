@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""View responses that a healthy server does not send, and the sampled comparison."""
+"""View responses that a healthy server does not send, and the order of rows."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -30,7 +30,7 @@ def rows(body):
 
 
 def digest(values):
-    return summarize([(hashed(name), hashed(name), hashed([name, value])) for name, value in values], 5)
+    return summarize([(hashed(name), hashed(name), hashed([name, value])) for name, value in values])
 
 
 @pytest.mark.parametrize("chunk", [1, 7, 1000])
@@ -42,9 +42,6 @@ def test_rows_are_complete_or_an_error(monkeypatch, chunk):
             rows(body)
 
 
-def test_order_and_written_documents():
+def test_another_order_is_a_difference():
     before = [(str(number), 0) for number in range(100)]
-    written = [name for name, _value in before[::2]]
     assert "order" in difference(digest(before), digest(before[::-1]))
-    assert difference(digest(before), digest(before[1::2]), written) == ""
-    assert "unchanged document" in difference(digest(before), digest([(name, 1) for name, _value in before]), written)
