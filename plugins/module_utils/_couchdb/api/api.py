@@ -16,7 +16,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..._errors import FleetError
 from ..._http import connection, session
-from .transport import RETRY_PAUSE, SERVER, http_error
+from .transport import LONGEST_ERROR, RETRY_PAUSE, SERVER, http_error
 
 try:
     from urllib.parse import quote
@@ -25,6 +25,8 @@ except ImportError:  # Python 2.7
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+
+    from .transport import Response, Transport  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -32,13 +34,16 @@ TRANSIENT = (409, 500, 502, 503, 504)
 """Statuses that occur briefly while a shard opens (409) or a peer joins or leaves."""
 READ_BACK_RETRIES = 4
 CHUNK = 1 << 16
+"""Bytes of a streamed response that are read at once."""
 
 
 def api_version(welcome):
     # type: (Dict[str, Any]) -> Tuple[int, ...]
-    """Return the CouchDB API version of a welcome response, such as (3, 4, 3)."""
-    found = re.match(r"\d+(?:\.\d+)*", to_native(welcome.get("version") or ""))
-    return tuple(int(number) for number in found.group(0).split(".")) if found else ()
+    """Return the CouchDB API version of a welcome response, such as (3, 4, 3), or () if it states none."""
+    numbers = re.match(r"\d+(?:\.\d+)*", to_native(welcome.get("version") or ""))
+    if not numbers:
+        return ()
+    return tuple(int(number) for number in numbers.group(0).split("."))
 
 
 def url_path(*segments):
@@ -47,17 +52,23 @@ def url_path(*segments):
     return "/" + "/".join(quote(to_bytes(segment), safe="@") for segment in segments)
 
 
+def url_value(text):
+    # type: (str) -> str
+    """Escape text as the value of a query parameter."""
+    return url_path(text)[len("/") :]
+
+
 class Api(object):
     """Requests to one server. Every failure is a FleetError with the fact ``reason``."""
 
     def __init__(self, transport, url, node_local_url, retries=2, pause=time.sleep):
-        # type: (Any, str, str, int, Callable[[float], Any]) -> None
+        # type: (Transport, str, str, int, Callable[[float], Any]) -> None
         self.url = url
         self._transport = transport
         self._node_local_url = node_local_url
         self._retries = retries
         self._pause = pause
-        self._failing = False
+        self._is_failing = False
         self._api = None  # type: Optional[Tuple[int, ...]]
 
     @property
@@ -69,12 +80,12 @@ class Api(object):
     def welcome(self):
         # type: () -> Dict[str, Any]
         """Return the response to GET /."""
-        found = self._read(self._get_anonymously(""), "GET /")
+        welcome = self._parse(self._get_anonymously(""), "GET /")
         with self._parsing("GET /"):
-            if "couchdb" not in found:
+            if "couchdb" not in welcome:
                 raise ValueError("no welcome of CouchDB")
-            self._api = api_version(found)
-        return found
+            self._api = api_version(welcome)
+        return welcome
 
     def api(self):
         # type: () -> Tuple[int, ...]
@@ -86,7 +97,8 @@ class Api(object):
     def request(self, method, path, body=None):
         # type: (str, str, Any) -> Any
         """Return the JSON of a successful response."""
-        return self._read(self._send(method, self.url + path, body), "{0} {1}".format(method, path))
+        response = self._send(method, self.url + path, body)
+        return self._parse(response, "{0} {1}".format(method, path))
 
     def find(self, path):
         # type: (str) -> Any
@@ -100,8 +112,9 @@ class Api(object):
 
     def read_back(self, find_differences):
         # type: (Callable[[], List[str]]) -> List[str]
-        """Return what still differs after a write. A read can reach a replica before the write does, so it is repeated."""
+        """Return what still differs after a write, according to find_differences."""
         differences = find_differences()
+        # A read can reach a replica before the write does.
         for _attempt in range(READ_BACK_RETRIES):
             if not differences:
                 break
@@ -119,7 +132,8 @@ class Api(object):
         """Return the uncompressed body as a file object."""
         response = self._send("GET", self.url + path, headers={"Accept-Encoding": "identity"}, stream=True)
         if response.code != 200:
-            raise http_error(self.url, "GET {0}".format(path.partition("?")[0]), response)
+            path_without_query = path.partition("?")[0]
+            raise http_error(self.url, "GET {0}".format(path_without_query), response)
         return response.text
 
     def chunks(self, path):
@@ -134,62 +148,67 @@ class Api(object):
 
     def rows(self, path, header=None):
         # type: (str, Optional[Dict[str, Any]]) -> Iterator[Dict[str, Any]]
-        """Yield the rows of a view or _all_docs response in constant memory. Its other members end up in header.
-
-        CouchDB puts each row on its own line. What remains must be valid JSON, which exposes a truncated response.
-        """
+        """Yield the rows of a view or _all_docs response in constant memory. Its other members end up in header."""
+        # CouchDB puts each row on its own line. The frame is all other lines, among them the first.
         frame = []  # type: List[bytes]
-        partial = []  # type: List[bytes]
+        incomplete_line = []  # type: List[bytes]
         with self._parsing("GET {0}".format(path)):
             for chunk in self.chunks(path):
-                partial.append(chunk)
+                incomplete_line.append(chunk)
                 if b"\n" not in chunk:
                     continue
-                lines = b"".join(partial).split(b"\n")
-                partial = [lines.pop()]
+                lines = b"".join(incomplete_line).split(b"\n")
+                incomplete_line = [lines.pop()]
                 for line in lines:
                     if frame and line.startswith(b"{"):
                         yield self._checked(path, json.loads(line.rstrip(b",\r")))
                     else:
                         frame.append(line)
-            rest = self._checked(path, json.loads(b"".join(frame + partial)))
-            for row in rest.pop("rows"):
+            # The frame must be valid JSON, which exposes a truncated response.
+            members = self._checked(path, json.loads(b"".join(frame + incomplete_line)))
+            # A response without line breaks still has its rows.
+            for row in members.pop("rows"):
                 yield self._checked(path, row)
         if header is not None:
-            header.update(rest)
+            header.update(members)
 
     def _checked(self, path, row):
         # type: (str, Dict[str, Any]) -> Dict[str, Any]
-        """Raise an error that the server reports in the body, after it has sent status 200."""
+        """Return a row, or raise the error that the server reports in it after it has sent status 200."""
         if "error" in row:
-            message = "{0} failed during GET {1}: {2}".format(
-                self.url, path, json.dumps([row["error"], row.get("reason")])[:200]
-            )
+            detail = json.dumps([row["error"], row.get("reason")])[:LONGEST_ERROR]
+            message = "{0} failed during GET {1}: {2}".format(self.url, path, detail)
             raise FleetError(message, reason="server", http_status=500)
         return row
 
     def _get(self, *segments):
         # type: (str) -> Any
+        """Return the JSON at the path that these unescaped names form."""
         return self._fetch(self.url, url_path(*segments))
 
-    def _fetch(self, url, path):
+    def _fetch(self, base_url, path):
         # type: (str, str) -> Any
-        return self._read(self._send("GET", url + path), "GET {0}".format(path), url)
+        """Return the JSON at a path of the clustered or the node-local port."""
+        response = self._send("GET", base_url + path)
+        return self._parse(response, "GET {0}".format(path), base_url)
 
-    def _send(self, method, url, body=None, **more):
-        # type: (str, str, Any, Any) -> Any
-        """Retry a GET after a transient status, unless the retries of the previous request did not help."""
-        left = self._retries if method == "GET" and not self._failing else 0
-        response = self._transport.request(method, url, body, **more)
-        while response.code in TRANSIENT and left:
-            left -= 1
+    def _send(self, method, url, body=None, **options):
+        # type: (str, str, Any, Any) -> Response
+        """Return the response of any status. A GET is retried after a transient one."""
+        retries_left = 0
+        # After a request that ended with a transient status, retries are not expected to help.
+        if method == "GET" and not self._is_failing:
+            retries_left = self._retries
+        response = self._transport.request(method, url, body, **options)
+        while response.code in TRANSIENT and retries_left:
+            retries_left -= 1
             self._pause(RETRY_PAUSE)
-            response = self._transport.request(method, url, body, **more)
-        self._failing = response.code in TRANSIENT
+            response = self._transport.request(method, url, body, **options)
+        self._is_failing = response.code in TRANSIENT
         return response
 
     def _get_anonymously(self, name):
-        # type: (str) -> Any
+        # type: (str) -> Response
         """GET without credentials, and with them only if the server requires them (require_valid_user)."""
         url = self.url + url_path(name)
         response = self._send("GET", url, anonymous=True)
@@ -197,14 +216,16 @@ class Api(object):
             return self._send("GET", url)
         return response
 
-    def _read(self, response, request, url=None):
-        # type: (Any, str, Optional[str]) -> Any
+    def _parse(self, response, request, base_url=None):
+        # type: (Response, str, Optional[str]) -> Any
+        """Return the JSON of a successful response, or raise its error. request and base_url are for the message."""
         if not 200 <= response.code < 300:
-            raise http_error(url or self.url, request, response)
+            raise http_error(base_url or self.url, request, response)
         with self._parsing(request):
             return json.loads(response.text)
 
     def _parsing(self, request):
         # type: (str) -> Any
+        """Return a context that turns the errors from a malformed response into FleetError."""
         remedy = "check that host and port are those of a node of CouchDB or Cloudant Local"
         return connection.parsing(self.url, request, "JSON of CouchDB", remedy)

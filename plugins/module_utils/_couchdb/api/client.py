@@ -43,15 +43,23 @@ CLUSTER_ARGUMENTS = dict(
 NODE_LOCAL_ARGUMENTS = {"node_local_port": {"type": "int", "default": 5986}}
 
 IN_MEMORY = {"X-Couch-Persist": "false"}
+"""The header that keeps a change of the configuration out of the ini file."""
 CHECKPOINTS = "_local/shard-sync"
 """Prefix of the documents in which shard replicas record their internal replication."""
 
-# The versions that introduced an endpoint. Cloudant Local 1.1.0 has the API of 2.0.0.
+# Versions of the API. Cloudant Local 1.1.0 has that of 2.0.0.
 LOCAL_ALIAS = (2, 2)
+"""From this version on, /_node/_local/ stands for the node that gets the request."""
 SYNC_SHARDS = (2, 3, 1)
-NODE_VERSIONS = (3, 2)
+"""The version that introduced /{db}/_sync_shards."""
 NODE_PROXY = (3, 0)
-"""/_node/{name}/ replaces the node-local port, and /_node/_local reports the node's name."""
+"""From this version on, /_node/{name}/ replaces the node-local port, and /_node/_local reports the node's name."""
+CHOICE_OF_ENGINE = (3, 0)
+"""The first version that can be built with another JavaScript engine than SpiderMonkey 1.8.5."""
+NODE_VERSIONS = (3, 2)
+"""The version that introduced /_node/{name}/_versions, which reports the JavaScript engine."""
+VERSIONS_QUERY_CLOUSEAU = (3, 4)
+"""From this version on, _versions also queries Clouseau, which crashes the I/O queue of a node without a name."""
 
 
 def connect(params):
@@ -59,35 +67,33 @@ def connect(params):
     """Return a client for a module's parameters. No request is sent yet."""
     # The node-local port speaks plain HTTP, whatever the clustered one does.
     port = params.get("node_local_port", NODE_LOCAL_ARGUMENTS["node_local_port"]["default"])
-    node_local = connection.base_url(dict(params, ssl=False, port=port))
-    return Client(Transport(params), connection.base_url(params), node_local, params["retries"])
+    node_local_url = connection.base_url(dict(params, ssl=False, port=port))
+    return Client(Transport(params), connection.base_url(params), node_local_url, params["retries"])
 
 
 def connect_locally(params):
     # type: (Dict[str, Any]) -> Client
     """Return a client for a module that runs on the node: standard library only, basic authentication only."""
-    node_local = ""
+    node_local_url = ""
     if "node_local_port" in params:
-        node_local = connection.base_url(
-            dict(params, ssl=False, host=params["node_local_host"], port=params["node_local_port"])
-        )
-    return Client(
-        Transport(dict(params, auth="basic", retries=0), stdlib=True), connection.base_url(params), node_local
-    )
+        node_local_params = dict(params, ssl=False, host=params["node_local_host"], port=params["node_local_port"])
+        node_local_url = connection.base_url(node_local_params)
+    transport = Transport(dict(params, auth="basic", retries=0), stdlib=True)
+    return Client(transport, connection.base_url(params), node_local_url)
 
 
 def release(welcome):
     # type: (Dict[str, Any]) -> Dict[str, Optional[str]]
-    """Return product and version from a welcome response. Cloudant's version is under vendor: 1.1.0 reports the API 2.0.0."""
+    """Return the product, its version, its vendor and the version of its API from a welcome response."""
     vendor = welcome.get("vendor") or {}
-    is_cloudant = u"cloudant" in to_text(vendor.get("name") or u"").lower()
-    version = welcome.get("version")
-    return {
-        "product": "cloudant" if is_cloudant else "couchdb",
-        "version": vendor.get("version") or version if is_cloudant else version,
-        "vendor": vendor.get("name"),
-        "api": version,
-    }
+    api = welcome.get("version")
+    product = "couchdb"
+    version = api
+    if u"cloudant" in to_text(vendor.get("name") or u"").lower():
+        product = "cloudant"
+        # Cloudant's own version is under vendor: 1.1.0 reports the API 2.0.0.
+        version = vendor.get("version") or api
+    return {"product": product, "version": version, "vendor": vendor.get("name"), "api": api}
 
 
 class Client(DatabaseApi):
@@ -97,8 +103,9 @@ class Client(DatabaseApi):
         # type: () -> Dict[str, Any]
         """Return the health check: status ok (code 200), or maintenance_mode, nolb or seeding (code 404)."""
         response = self._get_anonymously("_up")
-        if response.code != 404 or not re.search(r'"status"', response.text):
-            self._read(response, "GET /_up")
+        is_out_of_service = response.code == 404 and re.search(r'"status"', response.text)
+        if not is_out_of_service:
+            self._parse(response, "GET /_up")  # raises for any other error
         with self._parsing("GET /_up"):
             return {"status": json.loads(response.text)["status"], "code": response.code}
 
@@ -106,8 +113,8 @@ class Client(DatabaseApi):
         # type: () -> Dict[str, List[str]]
         """Return all_nodes (connected, including this one) and cluster_nodes (configured members)."""
         with self._parsing("GET /_membership"):
-            found = self._get("_membership")
-            return {key: sorted(found[key]) for key in ("all_nodes", "cluster_nodes")}
+            membership = self._get("_membership")
+            return {key: sorted(membership[key]) for key in ("all_nodes", "cluster_nodes")}
 
     def node_name(self):
         # type: () -> Optional[str]
@@ -118,9 +125,9 @@ class Client(DatabaseApi):
             if self.api() >= NODE_PROXY:
                 return self._get("_node", "_local")["name"]
             # all_nodes are the node itself and those to which it has connections.
-            others = self.system("_local")["distribution"]
-            own = [name for name in self.membership()["all_nodes"] if name not in others]
-            return own[0] if len(own) == 1 else None
+            peers = self.system("_local")["distribution"]
+            candidates = [name for name in self.membership()["all_nodes"] if name not in peers]
+            return candidates[0] if len(candidates) == 1 else None
 
     def config(self, node, section, key):
         # type: (str, str, str) -> Optional[str]
@@ -130,18 +137,20 @@ class Client(DatabaseApi):
     def set_config(self, node, section, key, value, persist=True):
         # type: (str, str, str, Optional[str], bool) -> None
         """Set a value, or remove it with None. persist also writes it to the node's last ini file."""
-        more = {}
-        if not persist:
-            more["headers"] = IN_MEMORY
-        self._config("DELETE" if value is None else "PUT", node, section, key, value, **more)
+        method = "DELETE" if value is None else "PUT"
+        if persist:
+            self._config(method, node, section, key, value)
+        else:
+            self._config(method, node, section, key, value, headers=IN_MEMORY)
 
-    def _config(self, method, node, section, key, body=None, **more):
+    def _config(self, method, node, section, key, body=None, **options):
         # type: (str, str, str, str, Optional[str], Any) -> Optional[str]
+        """Send a request for one configuration value. Return the response, or None if the value is unset."""
         path = url_path("_node", node, "_config", section, key)
-        response = self._send(method, self.url + path, body, **more)
+        response = self._send(method, self.url + path, body, **options)
         if response.code == 404 and u"unknown_config_value" in response.text:
             return None
-        return self._read(response, "{0} {1}".format(method, path))
+        return self._parse(response, "{0} {1}".format(method, path))
 
     def system(self, node):
         # type: (str) -> Dict[str, Any]
@@ -152,7 +161,8 @@ class Client(DatabaseApi):
         # type: (str) -> Dict[str, List[str]]
         """Return the nodes assigned to each shard range of a database."""
         with self._parsing("the request for shards"):
-            return {shard: sorted(nodes) for shard, nodes in self._get(database, "_shards")["shards"].items()}
+            nodes_by_range = self._get(database, "_shards")["shards"]
+            return {shard_range: sorted(nodes) for shard_range, nodes in nodes_by_range.items()}
 
     def shard_maps(self):
         # type: () -> Dict[str, Dict[str, Tuple[str, List[str]]]]
@@ -161,11 +171,16 @@ class Client(DatabaseApi):
         Cloudant Local prefixes database names with default/.
         """
         with self._parsing("the request for shard maps"):
-            documents = [row["doc"] for row in self._map_rows()["rows"]]
-            return {found["_id"]: _shards(found) for found in documents if not found["_id"].startswith("_design/")}
+            maps = {}
+            for row in self._list_shard_maps()["rows"]:
+                document = row["doc"]
+                if not document["_id"].startswith("_design/"):
+                    maps[document["_id"]] = _shards_by_range(document)
+            return maps
 
-    def _map_rows(self):
-        # type: () -> Any
+    def _list_shard_maps(self):
+        # type: () -> Dict[str, Any]
+        """Return the response of _all_docs for the node's own database of shard maps."""
         query = "/_all_docs?include_docs=true"
         if self.api() >= NODE_PROXY:
             return self._fetch(self.url, url_path("_node", "_local", "_dbs") + query)
@@ -179,7 +194,8 @@ class Client(DatabaseApi):
     def shard_info(self, node, shard):
         # type: (str, str) -> Dict[str, Any]
         """Return the info of a node's shard replica. Its update_seq is a number."""
-        return self._fetch(*self._replica(node, shard))
+        url, path = self._replica(node, shard)
+        return self._fetch(url, path)
 
     def shard_checkpoints(self, node, shard):
         # type: (str, str) -> List[Dict[str, Any]]
@@ -187,7 +203,8 @@ class Client(DatabaseApi):
         url, path = self._replica(node, shard)
         path += "/_local_docs?include_docs=true&startkey=%22{0}-%22&endkey=%22{0}.%22".format(CHECKPOINTS)
         with self._parsing("the request for checkpoints"):
-            return [row["doc"] for row in self._fetch(url, path)["rows"] if row["id"].startswith(CHECKPOINTS)]
+            rows = self._fetch(url, path)["rows"]
+            return [row["doc"] for row in rows if row["id"].startswith(CHECKPOINTS)]
 
     def shard_last_seq(self, node, shard):
         # type: (str, str) -> Any
@@ -210,32 +227,35 @@ class Client(DatabaseApi):
 
     def node_versions(self):
         # type: () -> Dict[str, Any]
-        """The request also asks Clouseau, which crashes the I/O queue of a node without a name."""
-        if self.api() >= (3, 4) and "nonode@nohost" in self.membership()["all_nodes"]:
+        """Return the versions of the node's components, or {} if it lacks the endpoint or the request would harm it."""
+        if self.api() >= VERSIONS_QUERY_CLOUSEAU and "nonode@nohost" in self.membership()["all_nodes"]:
             return {}
         return dict(self.find(url_path("_node", "_local", "_versions")) or {})
 
     def javascript_engine(self):
         # type: () -> Optional[str]
-        """Return the engine, such as "spidermonkey 91" or "quickjs". 3.0 and 3.1 do not report it."""
+        """Return the engine, such as "spidermonkey 91" or "quickjs", or None if it is unknown, as in 3.0 and 3.1."""
+        if self.api() < CHOICE_OF_ENGINE:
+            return "spidermonkey 1.8.5"
         if self.api() < NODE_VERSIONS:
-            return "spidermonkey 1.8.5" if self.api() < (3, 0) else None
+            return None
         engine = self.node_versions().get("javascript_engine", {})
-        return "{name} {version}".format(**engine) if engine.get("name") == "spidermonkey" else engine.get("name")
+        if engine.get("name") == "spidermonkey":
+            return "{name} {version}".format(**engine)
+        return engine.get("name")
 
     def node_local(self, method, node, segments, query="", body=None):
         # type: (str, str, Sequence[str], str, Any) -> Any
-        """Send a request to a node's unclustered API, which also works in maintenance mode."""
+        """Return the JSON of a request to a node's unclustered API, which also works in maintenance mode."""
         url, path = self._replica(node, segments[0])
-        path += url_path(*segments[1:]) if segments[1:] else ""
-        return self._read(self._send(method, url + path + query, body), "{0} {1}".format(method, path), url)
+        if len(segments) > 1:
+            path += url_path(*segments[1:])
+        response = self._send(method, url + path + query, body)
+        return self._parse(response, "{0} {1}".format(method, path), url)
 
     def unless_deleted(self, database, read):
         # type: (str, Callable[[str], Any]) -> Any
-        """Return read(database), or None if the database has left the shard map.
-
-        While it is being deleted, requests can fail with any error. A 404 alone may also mean that a replica is lost.
-        """
+        """Return read(database), or None if that fails and the database has left the shard map."""
         attempts_left = NOT_FOUND_ATTEMPTS
         while True:
             attempts_left -= 1
@@ -243,8 +263,10 @@ class Client(DatabaseApi):
                 return read(database)
             except FleetError as error:
                 reason = error.facts.get("reason")
+                # While a database is being deleted, the server can respond with any error.
                 if reason not in ("not-found", "server"):
                     raise
+                # A 404 alone may also mean that a replica is lost.
                 if not self._is_mapped(database):
                     return None
                 if reason == "server" or not attempts_left:
@@ -253,19 +275,23 @@ class Client(DatabaseApi):
 
     def _is_mapped(self, database):
         # type: (str) -> bool
+        """Return whether a database is in the shard map."""
         if self.api() < NODE_PROXY:
             return database in self.all_dbs()
         # Unlike /_all_dbs, this works in maintenance mode.
-        return self.find(_map_path(database)) is not None
+        return self.find(_shard_map_path(database)) is not None
 
     def was_deleted(self, database, name):
         # type: (str, str) -> bool
-        """Return whether a tombstone shows that a client deleted a document or its database. What is merely absent may be lost."""
+        """Return whether a tombstone shows that a client deleted a document or its database.
+
+        What is merely absent may be lost. Only before 3.0 does a database count as deleted because it is not listed.
+        """
         if self._is_tombstone(document_path(database, name)):
             return True
         if self.api() < NODE_PROXY:  # the clustered port does not expose the shard map
             return database not in self.all_dbs()
-        return self._is_tombstone(_map_path(database))
+        return self._is_tombstone(_shard_map_path(database))
 
     def _is_tombstone(self, path):
         # type: (str) -> bool
@@ -280,16 +306,17 @@ class Client(DatabaseApi):
         return self._node_local_url, url_path(shard)
 
 
-def _map_path(database):
+def _shard_map_path(database):
     # type: (str) -> str
     return url_path("_node", "_local", "_dbs", database)
 
 
-def _shards(document):
+def _shards_by_range(shard_map):
     # type: (Dict[str, Any]) -> Dict[str, Tuple[str, List[str]]]
-    """Return the shards in a shard map document. shard_suffix is a list of character codes."""
-    name = document["_id"] + u"".join(chr(code) for code in document["shard_suffix"])
-    return {
-        bounds: (u"shards/{0}/{1}".format(bounds, name), sorted(nodes))
-        for bounds, nodes in document["by_range"].items()
-    }
+    """Return the shard name and the assigned nodes for each range in a shard map document."""
+    # shard_suffix is a list of character codes.
+    name = shard_map["_id"] + u"".join(chr(code) for code in shard_map["shard_suffix"])
+    shards = {}
+    for shard_range, nodes in shard_map["by_range"].items():
+        shards[shard_range] = (u"shards/{0}/{1}".format(shard_range, name), sorted(nodes))
+    return shards

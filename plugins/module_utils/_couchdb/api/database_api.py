@@ -11,7 +11,7 @@ __metaclass__ = type
 import json
 
 from ..._errors import FleetError
-from .api import Api, url_path
+from .api import Api, url_path, url_value
 from .transport import RETRY_PAUSE
 
 try:
@@ -26,20 +26,25 @@ DBS_INFO_BATCH = 100
 """The default of max_db_number_for_dbs_info_req."""
 REVS_DIFF_BATCH = 1000
 NOT_FOUND_ATTEMPTS = 5
-"""Reads of a database that is listed and not found, as it is while the members create or delete it one after the other."""
+"""Reads of a database that is listed and not found, as it is while the members create or delete it in turn."""
 ALL_REPLICAS = 99
 """A read quorum, which the server caps at the number of replicas."""
 
-# The versions that introduced an endpoint. Cloudant Local 1.1.0 has the API of 2.0.0.
+# Versions of the API. Cloudant Local 1.1.0 has that of 2.0.0.
 SCHEDULER = (2, 1)
+"""The version that introduced /_scheduler. Before it, only a replication's document shows the state of its job."""
 DBS_INFO = (2, 2)
+"""The version that introduced /_dbs_info, which returns the info of many databases at once."""
 
 
 def document_path(database, name, *segments):
     # type: (str, str, str) -> str
-    """Return the path of a document. CouchDB redirects if the slash after _design is escaped."""
-    parts = name.split("/", 1) if name.startswith(("_design/", "_local/")) else [name]
-    return url_path(database, *(parts + list(segments)))
+    """Return the path of a document, or of something below it, such as an attachment."""
+    # CouchDB redirects if the slash after _design is escaped.
+    if name.startswith(("_design/", "_local/")):
+        prefix, rest = name.split("/", 1)
+        return url_path(database, prefix, rest, *segments)
+    return url_path(database, name, *segments)
 
 
 class DatabaseApi(Api):
@@ -60,15 +65,17 @@ class DatabaseApi(Api):
 
     def databases(self, names):
         # type: (List[str]) -> Dict[str, Dict[str, Any]]
-        """Return the info of several databases by name, without those that no longer exist.
-
-        _dbs_info also reports not_found for a database that is briefly unreadable, so those are requested again one by one.
-        """
-        known = {}  # type: Dict[str, Dict[str, Any]]
+        """Return the info of several databases by name, without those that no longer exist."""
+        bulk_infos = {}  # type: Dict[str, Dict[str, Any]]
         if self.api() >= DBS_INFO:
-            known = self._bulk_info(names)
-        found = {name: known.get(name) or self.info_unless_deleted(name) for name in names}
-        return {name: info for name, info in found.items() if info is not None}
+            bulk_infos = self._bulk_info(names)
+        infos = {}
+        for name in names:
+            # _dbs_info also reports not_found for a database that is briefly unreadable, so that is requested again.
+            info = bulk_infos.get(name) or self.info_unless_deleted(name)
+            if info is not None:
+                infos[name] = info
+        return infos
 
     def info_unless_deleted(self, database):
         # type: (str) -> Optional[Dict[str, Any]]
@@ -82,17 +89,18 @@ class DatabaseApi(Api):
 
     def _bulk_info(self, names):
         # type: (List[str]) -> Dict[str, Dict[str, Any]]
-        """Query _dbs_info, halving the batch until the server accepts it."""
+        """Return by name the infos that _dbs_info has. The batch is halved until the server accepts it."""
         rows = []  # type: List[Dict[str, Any]]
-        start, size = 0, DBS_INFO_BATCH
-        while size and start < len(names):
+        start = 0
+        batch_size = DBS_INFO_BATCH
+        while batch_size and start < len(names):
             try:
-                rows += self.request("POST", "/_dbs_info", {"keys": names[start : start + size]})
-                start += size
+                rows += self.request("POST", "/_dbs_info", {"keys": names[start : start + batch_size]})
+                start += batch_size
             except FleetError as error:
                 if "too_many_keys" not in str(error):
                     raise
-                size //= 2
+                batch_size //= 2
         with self._parsing("POST /_dbs_info"):
             return {row["key"]: row["info"] for row in rows if "info" in row}
 
@@ -118,20 +126,22 @@ class DatabaseApi(Api):
     def changes(self, database, since):
         # type: (str, Any) -> Any
         """Return the changes feed after a sequence as a stream: each document once, with all leaf revisions."""
-        query = "?style=all_docs&seq_interval={0}&since={1}".format(SEQ_INTERVAL, _since(since))
+        query = "?style=all_docs&seq_interval={0}&since={1}".format(SEQ_INTERVAL, _encoded_sequence(since))
         return self.stream(url_path(database, "_changes") + query)
 
     def documents(self, database, names, option=None):
         # type: (str, List[str], Optional[str]) -> Dict[str, Dict[str, Any]]
         """Return the live documents among names, by id. option is a flag to set, such as conflicts or attachments."""
-        query = "?include_docs=true" + ("&{0}=true".format(option) if option else "")
+        query = "?include_docs=true"
+        if option:
+            query += "&{0}=true".format(option)
         with self._parsing("the request for documents"):
             rows = self.request("POST", url_path(database, "_all_docs") + query, {"keys": names})["rows"]
             return {row["id"]: row["doc"] for row in rows if row.get("doc")}
 
     def write(self, database, documents, new_edits=True):
         # type: (str, List[Dict[str, Any]], bool) -> None
-        """Write documents in one request, and fail if any is rejected."""
+        """Write documents in one request, and fail if any is rejected. Without new_edits, they keep their revisions."""
         results = self.request("POST", url_path(database, "_bulk_docs"), {"docs": documents, "new_edits": new_edits})
         for result in results:
             if "error" in result:
@@ -143,25 +153,23 @@ class DatabaseApi(Api):
         """Return the ids for which the database lacks a given revision, both as a leaf and as an ancestor."""
         path = url_path(database, "_revs_diff")
         names = sorted(revisions)
-        found = []  # type: List[str]
+        lacking = []  # type: List[str]
         for start in range(0, len(names), REVS_DIFF_BATCH):
             batch = {name: revisions[name] for name in names[start : start + REVS_DIFF_BATCH]}
-            found += self._read(self._send("POST", self.url + path, batch), "POST {0}".format(path))
-        return found
+            lacking += self.request("POST", path, batch)  # the keys of the response
+        return lacking
 
     def names(self, database):
         # type: (str) -> List[str]
-        """Return all ids of a small database, or none if it does not exist.
-
-        The listing comes from one replica, which can lag behind a deletion. A lookup by keys reads a quorum.
-        """
+        """Return all ids of a small database, or none if it does not exist."""
         with self._parsing("the request for document ids"):
-            found = self.find(url_path(database, "_all_docs"))
-            if not found:
+            listing = self.find(url_path(database, "_all_docs"))
+            if not listing:
                 return []
-            listed = [row["id"] for row in found["rows"]]
+            listed = [row["id"] for row in listing["rows"]]
         if not listed:
             return []
+        # The listing comes from one replica, which can lag behind a deletion. A lookup by keys reads a quorum.
         return sorted(self.documents(database, listed))
 
     def designs(self, database):
@@ -169,25 +177,30 @@ class DatabaseApi(Api):
         """Return the design documents by id."""
         query = "?include_docs=true&startkey=%22_design/%22&endkey=%22_design0%22"
         with self._parsing("the request for design documents"):
-            return {
-                row["id"]: row["doc"] for row in self._fetch(self.url, url_path(database, "_all_docs") + query)["rows"]
-            }
+            rows = self.request("GET", url_path(database, "_all_docs") + query)["rows"]
+            return {row["id"]: row["doc"] for row in rows}
 
     def unindexed(self, database, design):
         # type: (str, str) -> Optional[int]
         """Return how many changes a design document's index lags behind; None if the server does not report it."""
         with self._parsing("the request for views"):
-            found = self._get(database, "_design", design[len("_design/") :], "_info")["view_index"]
-            return (found.get("updates_pending") or {}).get("total")
+            index_info = self._get(database, "_design", design[len("_design/") :], "_info")["view_index"]
+            updates_pending = index_info.get("updates_pending") or {}
+            return updates_pending.get("total")
 
     def pending(self, database, since):
         # type: (str, Any) -> Optional[int]
         """Return how many documents changed after a sequence; None if some did and CouchDB 1 cannot count them."""
         with self._parsing("the request for pending changes"):
-            found = self._fetch(self.url, url_path(database, "_changes") + "?limit=0&since={0}".format(_since(since)))
+            query = "?limit=0&since={0}".format(_encoded_sequence(since))
+            feed = self.request("GET", url_path(database, "_changes") + query)
             # Some versions treat limit=0 as 1.
-            rows = len(found["results"])
-            return rows + found["pending"] if "pending" in found else None if rows else 0
+            returned = len(feed["results"])
+            if "pending" in feed:
+                return returned + feed["pending"]
+            if returned:
+                return None
+            return 0
 
     def document(self, database, name):
         # type: (str, str) -> Optional[Dict[str, Any]]
@@ -206,23 +219,24 @@ class DatabaseApi(Api):
         # type: () -> List[Dict[str, Any]]
         """Return the scheduler's status of all replication documents."""
         with self._parsing("the request for replications"):
-            return self._fetch(self.url, "/_scheduler/docs?limit={0}".format(NO_LIMIT))["docs"]
+            return self.request("GET", "/_scheduler/docs?limit={0}".format(NO_LIMIT))["docs"]
 
     def replication(self, name):
         # type: (str) -> Optional[Dict[str, Any]]
-        """Return the scheduler's status of one replication document, or None while it has none.
-
-        Between two states the response is 500, function_clause (apache/couchdb#1000, up to 3.5.1).
-        """
+        """Return the scheduler's status of one replication document, or None while it has none."""
         try:
             return self.find(url_path("_scheduler", "docs", "_replicator", name))
         except FleetError as error:
-            if error.facts.get("http_status") != 500 or "function_clause" not in str(error):
-                raise
-            return None
+            # This is the response between two states (apache/couchdb#1000, up to 3.5.1).
+            if error.facts.get("http_status") == 500 and "function_clause" in str(error):
+                return None
+            raise
 
 
-def _since(sequence):
+def _encoded_sequence(sequence):
     # type: (Any) -> str
-    """Encode a sequence for a URL. CouchDB 1 uses numbers and old Cloudant uses lists, both sent as JSON."""
-    return url_path(sequence if isinstance(sequence, (str, type(u""))) else json.dumps(sequence))[1:]
+    """Encode a sequence for a URL."""
+    if isinstance(sequence, (str, type(u""))):
+        return url_value(sequence)
+    # CouchDB 1 uses numbers, and old Cloudant uses lists.
+    return url_value(json.dumps(sequence))

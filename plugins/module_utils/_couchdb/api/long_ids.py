@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Copies documents whose ids do not fit into a URL. The replicator stalls on them unless the target already has them."""
+"""Copies documents whose ids do not fit into a URL. The replicator stalls on them unless the target has them."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -12,34 +12,50 @@ from .api import url_path
 from .changes import follow
 
 try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+
+    from .database_api import DatabaseApi  # noqa: F401
+    from .pair import DatabaseNames  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 LONGEST = 1000
 """Escaped bytes that every version accepts. The limit is the server's receive buffer, usually 8 KiB."""
 BULK_GET = (1, 7)
+"""The version that introduced _bulk_get, which takes the ids in the request's body."""
 RETRIES = 2
+"""How often an interrupted changes feed is resumed."""
 
 
 def is_long(name):
     # type: (str) -> bool
+    """Return whether a name may be too long for a URL."""
     return len(url_path(name)) > LONGEST
 
 
 def copy(source, target, databases):
-    # type: (Any, Any, Tuple[str, str]) -> int
-    """Copy the missing ones with history and attachments, and return how many there were."""
+    # type: (DatabaseApi, DatabaseApi, DatabaseNames) -> int
+    """Copy the documents with long ids of which the target lacks a leaf revision, and return their number."""
     if source.api() < BULK_GET:
         return 0
     leaves = {}  # type: Dict[str, List[str]]
-    for rows, _sequence in follow(source, databases[0], 0, RETRIES):
-        leaves.update({row["id"]: [change["rev"] for change in row["changes"]] for row in rows if is_long(row["id"])})
-    missing = target.unknown(databases[1], leaves)
+    for rows, _sequence in follow(source, databases.source, since=0, retries=RETRIES):
+        for row in rows:
+            if is_long(row["id"]):
+                leaves[row["id"]] = [change["rev"] for change in row["changes"]]
+    missing = target.unknown(databases.target, leaves)
     for name in missing:
-        wanted = {"docs": [{"id": name, "rev": revision} for revision in leaves[name]]}
-        results = source.request("POST", url_path(databases[0], "_bulk_get") + "?revs=true&attachments=true", wanted)[
-            "results"
-        ]
-        target.write(databases[1], [one["ok"] for result in results for one in result["docs"] if "ok" in one], False)
+        documents = _read_revisions(source, databases.source, name, leaves[name])
+        target.write(databases.target, documents, new_edits=False)
     return len(missing)
+
+
+def _read_revisions(client, database, name, revisions):
+    # type: (DatabaseApi, str, str, List[str]) -> List[Dict[str, Any]]
+    """Return revisions of a document with their history and attachments, without those that the server cannot find."""
+    path = url_path(database, "_bulk_get") + "?revs=true&attachments=true"
+    response = client.request("POST", path, {"docs": [{"id": name, "rev": revision} for revision in revisions]})
+    documents = []
+    for result in response["results"]:
+        documents += [entry["ok"] for entry in result["docs"] if "ok" in entry]
+    return documents

@@ -18,7 +18,8 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-USERS, REPLICATOR = "_users", "_replicator"
+USERS = "_users"
+REPLICATOR = "_replicator"
 AUTH_DESIGN = "_design/_auth"
 BUILT_IN = {USERS: AUTH_DESIGN, REPLICATOR: "_design/_replicator"}
 """Design documents that every server writes itself, with content that depends on its version."""
@@ -34,7 +35,8 @@ def is_replicator(name):
 
 def is_cluster_local(name):
     # type: (str) -> bool
-    """Return whether a database must stay in its cluster. A copy of a replicator database would run every job twice."""
+    """Return whether a database must stay in its cluster."""
+    # A copy of a replicator database would run every job twice.
     return is_replicator(name) or name in ("_global_changes", "_dbs", "_nodes") or name.startswith(SCRATCH)
 
 
@@ -46,7 +48,12 @@ def document_name(url, source, target):
 
 def matching(names, patterns):
     # type: (Iterable[str], Iterable[str]) -> List[str]
-    """Return the names that match a shell pattern. Plain names are looked up, because a batch can list thousands."""
-    plain = set(patterns)
-    globs = [re.compile(fnmatch.translate(pattern)) for pattern in plain if re.search(r"[*?[]", pattern)]
-    return [name for name in names if name in plain or any(glob.match(name) for glob in globs)]
+    """Return the names that equal or match one of the shell patterns, in their order."""
+    # Only patterns with wildcards are tried one by one, because a batch can list thousands of plain names.
+    literal = set(patterns)
+    globs = [re.compile(fnmatch.translate(pattern)) for pattern in literal if re.search(r"[*?[]", pattern)]
+    selected = []
+    for name in names:
+        if name in literal or any(glob.match(name) for glob in globs):
+            selected.append(name)
+    return selected

@@ -8,24 +8,33 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 from multiprocessing.pool import ThreadPool
 
 from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError
 from ..._text import plural
-from .client import ARGUMENTS as SERVER
+from .client import ARGUMENTS
 
 try:
-    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
 
-    Found = Dict[str, Any]
-    Report = Callable[[Found], Any]
+    from .client import Client
+
+    Connect = Callable[[Dict[str, Any]], Client]
+    """Returns a client for the options of a server."""
+    Clock = Callable[[], float]
+    Sleep = Callable[[float], Any]
+    Report = Callable[[Dict[str, Any]], Any]
     """Receives the progress every few seconds."""
+    Process = Callable[[Dict[str, Any], Report], Dict[str, Any]]
+    """Returns the result for one database, given the module's parameters with its name as "database"."""
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-OPTIONS = dict(SERVER, host={"type": "str", "required": True, "aliases": SERVER["host"]["aliases"]})
+OPTIONS = dict(ARGUMENTS, host={"type": "str", "required": True, "aliases": ARGUMENTS["host"]["aliases"]})
+"""The options of the source, and of the target."""
 
 PROGRESS_INTERVAL = 5.0
 """Seconds between progress reports."""
@@ -34,9 +43,11 @@ SHOWN = 3
 MAX_FAILURES = 10
 """No database is started after this many failures, each of which can take minutes."""
 
+DatabaseNames = collections.namedtuple("DatabaseNames", ["source", "target"])
 
-def spec(parallel, **more):
-    # type: (int, Any) -> Found
+
+def spec(parallel, **module_options):
+    # type: (int, Any) -> Dict[str, Any]
     """Return AnsibleModule's arguments. parallel is the default number of concurrent databases."""
     arguments = {
         "source": {"type": "dict", "required": True, "options": OPTIONS},
@@ -47,36 +58,41 @@ def spec(parallel, **more):
         "parallel": {"type": "int", "default": parallel},
     }
     return {
-        "argument_spec": dict(arguments, **more),
+        "argument_spec": dict(arguments, **module_options),
         "required_one_of": [("database", "databases")],
         "mutually_exclusive": [("database", "databases"), ("target_database", "databases")],
     }
 
 
 def databases(params):
-    # type: (Found) -> Tuple[str, str]
+    # type: (Dict[str, Any]) -> DatabaseNames
     """Return the database's names in source and target."""
-    return params["database"], params["target_database"] or params["database"]
+    return DatabaseNames(params["database"], params["target_database"] or params["database"])
 
 
 def silent(_progress):
-    # type: (Found) -> None
+    # type: (Dict[str, Any]) -> None
     """Discard the progress."""
 
 
 def for_each(params, process, report=silent):
-    # type: (Found, Callable[[Found, Report], Found], Report) -> Found
-    """Return the result of process for one database, or for each of several. A few failures do not stop the others."""
+    # type: (Dict[str, Any], Process, Report) -> Dict[str, Any]
+    """Return the result of process for params["database"], or its results by name for params["databases"].
+
+    A few failures do not stop the other databases. They are raised together at the end.
+    """
     if params["databases"] is None:
         return process(params, report)
     names = sorted(set(params["databases"]))
-    results, failed, running = {}, [], {}  # type: Found, List[str], Found
+    results = {}  # type: Dict[str, Dict[str, Any]]
+    failed = []  # type: List[str]
+    running = {}  # type: Dict[str, Dict[str, Any]]
 
-    def run_one(name):
+    def process_database(name):
         # type: (str) -> None
         if len(failed) >= MAX_FAILURES:
             return
-        running[name] = {}
+        running[name] = {}  # its latest progress
         try:
             results[name] = process(dict(params, database=name), lambda progress: running.update({name: progress}))
         except FleetError as error:
@@ -84,21 +100,20 @@ def for_each(params, process, report=silent):
             failed.append(name)
         del running[name]
 
-    _run_parallel(names, params["parallel"], run_one, lambda: report(_progress(names, results, running)))
+    _run_parallel(names, params["parallel"], process_database, lambda: report(_progress(names, results, running)))
     if failed:
         raise _failure(sorted(failed), results, names)
     # Ansible displays only top-level warnings.
-    warnings = [warning for name in names for warning in results[name].pop("warnings", [])]
-    return {
-        "changed": any(found.get("changed") for found in results.values()),
-        "databases": results,
-        "warnings": warnings,
-    }
+    warnings = []  # type: List[str]
+    for name in names:
+        warnings += results[name].pop("warnings", [])
+    changed = any(result.get("changed") for result in results.values())
+    return {"changed": changed, "databases": results, "warnings": warnings}
 
 
 def _run_parallel(names, parallel, work, report):
     # type: (List[str], int, Callable[[str], None], Callable[[], Any]) -> None
-    """Run work for each name. An exception from report aborts it."""
+    """Run work for each name in threads, and call report until all have finished. An exception from report aborts."""
     pool = ThreadPool(max(1, min(parallel, len(names))))
     try:
         working = pool.map_async(work, names, chunksize=1)
@@ -112,17 +127,25 @@ def _run_parallel(names, parallel, work, report):
 
 
 def _progress(names, results, running):
-    # type: (List[str], Found, Found) -> Found
-    """Return the number of completed databases and the progress of a running one."""
-    reporting = sorted((name, progress) for name, progress in running.copy().items() if progress)
-    name, progress = reporting[0] if reporting else ("", {})
-    return {"databases_done": len(results), "databases_total": len(names), "database": name, "progress": progress}
+    # type: (List[str], Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    """Return the number of completed databases, and the progress of the first running one that has reported any."""
+    overall = {"databases_done": len(results), "databases_total": len(names), "database": "", "progress": {}}
+    # Other threads change the dictionary meanwhile.
+    reported = {name: progress for name, progress in running.copy().items() if progress}
+    if reported:
+        name = min(reported)
+        overall.update(database=name, progress=reported[name])
+    return overall
 
 
 def _failure(failed, results, names):
-    # type: (List[str], Found, List[str]) -> FleetError
-    left = len(names) - len(results)
-    skipped = ", and {0} {1} not started".format(left, "was" if left == 1 else "were") if left else ""
-    found = ["{0} of {1} failed{2}".format(len(failed), plural(len(names), "database"), skipped)]
-    found += ["{0}: {1}".format(to_native(name), results[name]["msg"].rstrip(".")) for name in failed[:SHOWN]]
-    return FleetError(". ".join(found), reason=results[failed[0]].get("reason"), databases=results)
+    # type: (List[str], Dict[str, Any], List[str]) -> FleetError
+    """Return one error for the failed databases. It has the reason of the first, and all results."""
+    summary = "{0} of {1} failed".format(len(failed), plural(len(names), "database"))
+    not_started = len(names) - len(results)
+    if not_started:
+        summary += ", and {0} {1} not started".format(not_started, "was" if not_started == 1 else "were")
+    sentences = [summary]
+    for name in failed[:SHOWN]:
+        sentences.append("{0}: {1}".format(to_native(name), results[name]["msg"].rstrip(".")))
+    return FleetError(". ".join(sentences), reason=results[failed[0]].get("reason"), databases=results)
