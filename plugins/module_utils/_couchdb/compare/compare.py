@@ -4,8 +4,14 @@
 
 """Compares two databases: revisions, sampled content, metadata, and the results of indexes and functions.
 
-Writes may continue. After both feeds are read, their new rows are added and compared again until nothing changes or differs, or
-the wait is over. A new row that still differs counts as in transit.
+Writes may continue. After both changes feeds are read, their new rows are added and compared again, until the result
+is settled or the wait is over. While rows keep arriving, a new row that differs counts as in transit ("moving").
+
+"equal" guarantees that no document differs in its leaf revisions or is in transit, that the sampled content and the
+properties match, and that no index or function differs or was skipped. Differences in the security object, the _local
+documents and the numbers of shards and replicas are reported, but do not affect "equal".
+
+It cannot see the content of documents outside the sample, except through the rows of views.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -25,18 +31,20 @@ from ..api import pair
 from ..api.names import BUILT_IN
 from .compare_content import different_content
 from .compare_functions import FunctionComparison
-from .compare_revisions import PART, RECENT, SHOWN, Side, Tally
+from .compare_revisions import PART, RECENT, SHOWN, SIDES, Side, Tally
 from .compare_views import compare_views
 from .metadata import Metadata, differing_properties, effective_security, layout
 from .view_digest import hashed
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
+
+    from ..api.client import Client  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SPEC = pair.spec(
-    4,
+    parallel=4,
     sample={"type": "int", "default": 100},
     wait={"type": "int", "default": 10},
     work_dir={"type": "path"},
@@ -44,113 +52,171 @@ SPEC = pair.spec(
     functions={"type": "bool", "default": True},
     target_since={"type": "dict", "default": {}},
 )
-SIDES = ("source", "target")
 PAUSE = 1.0
+"""Seconds between two passes over the rows."""
+
+
+def compare(params, connect, clock, sleep, report):
+    # type: (Dict[str, Any], pair.Connect, pair.Clock, pair.Sleep, pair.Report) -> Dict[str, Any]
+    """Return the result of couchdb_compare."""
+    function_comparison = None
+    if params.get("functions"):
+        function_comparison = FunctionComparison()
+
+    def compare_database(options, report):
+        # type: (Dict[str, Any], pair.Report) -> Dict[str, Any]
+        begun = clock()
+        with _work_directory(options["work_dir"] or tempfile.gettempdir()) as directory:
+            sides = []
+            for side_name, database in zip(SIDES, pair.databases(options)):
+                server = options[side_name]
+                sides.append(Side(connect(server), database, server["retries"], os.path.join(directory, side_name)))
+            result = Comparison(sides, options, clock, sleep, report).run(directory, function_comparison)
+        result["changed"] = False
+        result["seconds"] = round(clock() - begun, 1)
+        result["requests"] = sum(side.client.requests for side in sides)
+        return result
+
+    return pair.for_each(params, compare_database, report)
 
 
 class Comparison(object):
-    """The comparison of one database. report receives the progress every few seconds."""
+    """The comparison of one database. sides are its source and target. report gets the progress every few seconds."""
 
     def __init__(self, sides, params, clock, sleep, report):
-        # type: (List[Side], Dict[str, Any], Callable[[], float], Callable[[float], Any], pair.Report) -> None
+        # type: (List[Side], Dict[str, Any], pair.Clock, pair.Sleep, pair.Report) -> None
         self._sides = sides
+        self._source, self._target = sides
         self._params = params
-        self._since = params["target_since"].get(params["database"])
+        # The target's sequence from which applications have used it, if they do.
+        self._in_use_since = params["target_since"].get(params["database"])
+        self._is_target_in_use = self._in_use_since is not None
         self._clock = clock
         self._sleep = sleep
         self._report = report
 
-    def run(self, directory, probe):
+    def run(self, directory, function_comparison):
         # type: (str, Optional[FunctionComparison]) -> Dict[str, Any]
+        """Return the result for the database. Without function_comparison, its functions are not run."""
         # The marks come first, so that a write during the comparison invalidates them.
-        source, target = [Metadata(side.client, side.database) for side in self._sides]
-        result = _compare_metadata(source, target)
-        result["layout"] = _compare_layout(source, target, self._sides[1].client)
-        self._read([result["marks"][side]["documents"] for side in SIDES])
-        tally = self._settle()
-        different = different_content(self._sides, self._with_designs(tally.sample))
-        views = (
-            compare_views(self._sides, tally.differing, directory, self._since is not None)
-            if self._params["views"]
-            else None
-        )
-        # Applications that use the target may have replaced design documents there.
-        replaced = set()  # type: Set[int]
-        if self._since is not None and tally.differing:
-            replaced = tally.differing
-        functions = probe and probe.compare(self._sides, tally.sample, lambda name: hashed(name) in replaced)
-        behaves = not any(one["different"] or one["skipped"] for one in (views, functions) if one)
+        source_metadata = Metadata(self._source.client, self._source.database)
+        target_metadata = Metadata(self._target.client, self._target.database)
+        result = _compare_metadata(source_metadata, target_metadata)
+        result["layout"] = _compare_layout(source_metadata, target_metadata, self._target.client)
+
+        self._read_feeds([result["marks"][side_name]["documents"] for side_name in SIDES])
+        tally = self._settled_tally()
+        different_documents = different_content(self._sides, self._with_designs(tally.sample))
+        views = None
+        if self._params["views"]:
+            views = compare_views(self._sides, tally.differing, directory, self._is_target_in_use)
+        functions = None
+        if function_comparison:
+            functions = self._compare_functions(function_comparison, tally)
+
+        has_same_data = tally.equal and not different_documents and not result["properties"]
+        has_same_behavior = not _differs_or_skipped(views) and not _differs_or_skipped(functions)
         return dict(
             result,
-            equal=tally.equal and behaves and not (different or result["properties"]),
+            equal=has_same_data and has_same_behavior,
             moving=tally.is_moving,
-            documents=dict(zip(SIDES, tally.documents)),
+            documents=tally.listed,
             differences=tally.counts,
             recent=tally.recent,
             first=tally.first,
             examples=tally.examples,
-            sample={"documents": len(tally.sample), "different": different},
+            sample={"documents": len(tally.sample), "different": different_documents},
             views=views,
             functions=functions,
             rehashed=tally.rehashed,
         )
 
-    def _with_designs(self, sample):
-        # type: (List[str]) -> List[str]
-        """Add the design documents to a sample, because each one affects the whole database."""
-        source = self._sides[0]
-        designs = set(source.client.designs(source.database)) - {BUILT_IN.get(source.database)}
-        return sample + sorted(designs - set(sample))
-
-    def _read(self, documents):
+    def _read_feeds(self, document_counts):
         # type: (List[int]) -> None
-        """Read both feeds concurrently."""
+        """Store the rows of both changes feeds, which are read concurrently."""
         begun = self._clock()
         for side in self._sides:
-            side.parts = 1 + max(documents) // PART
+            side.parts = 1 + max(document_counts) // PART
         pool = ThreadPool(len(self._sides))
         try:
-            reading = [pool.apply_async(side.read) for side in self._sides]
-            while reading:
-                reading[0].wait(pair.PROGRESS_INTERVAL)
-                for done in [one for one in reading if one.ready()]:
-                    done.get()
-                    reading.remove(done)
-                if reading:
-                    self._report(
-                        progress(sum(side.rows for side in self._sides), sum(documents), self._clock() - begun)
-                    )
+            running = [pool.apply_async(side.read) for side in self._sides]
+            while running:
+                running[0].wait(pair.PROGRESS_INTERVAL)
+                finished = [task for task in running if task.ready()]
+                for task in finished:
+                    task.get()  # raises the side's error, without waiting for the other side
+                    running.remove(task)
+                if running:
+                    rows_read = sum(side.rows for side in self._sides)
+                    self._report(progress(rows_read, sum(document_counts), self._clock() - begun))
         finally:
             pool.terminate()
-        if self._since is not None:
-            self._sides[1].store(self._since, RECENT)
+        if self._is_target_in_use:
+            # These rows are stored a second time, and the last row of a document counts.
+            self._target.store(self._in_use_since, RECENT)
 
-    def _settle(self):
+    def _settled_tally(self):
         # type: () -> Tally
+        """Return the first tally that is settled, or the last one when the wait is over."""
         tally = Tally(self._sides, self._params["sample"])
         deadline = self._clock() + self._params["wait"]
         while not self._is_settled(tally) and self._clock() < deadline:
             self._sleep(PAUSE)
             tally = Tally(self._sides, self._params["sample"])
-        if not tally.is_moving and not tally.is_complete:
-            side, listed, counted = next(
-                one for one in zip(self._sides, tally.documents, tally.counted) if one[1] != one[2]
-            )
-            raise FleetError(
-                "The changes feed of {0} at {1} lists {2} documents, but the database counts {3}".format(
-                    to_native(side.database), side.client.url, listed, counted
-                ),
-                remedy="compare again if the database was purged or recreated meanwhile; otherwise check that its replicas are in sync",
-                reason="feed",
-            )
+        if not tally.is_moving:
+            self._require_complete_feeds(tally)
         return tally
 
     def _is_settled(self, tally):
         # type: (Tally) -> bool
-        """Waiting helps with documents in transit, but not with writes to the target."""
+        """Return whether there is nothing left to wait for."""
+        # What the target lacks may be in transit.
         if tally.counts["missing"] or tally.counts["revisions"]:
             return False
-        return self._since is not None if tally.is_moving else tally.is_complete
+        # Waiting does not help with the writes of applications to the target.
+        if tally.is_moving:
+            return self._is_target_in_use
+        return tally.is_complete
+
+    def _require_complete_feeds(self, tally):
+        # type: (Tally) -> None
+        """Fail if a feed listed another number of documents than its database counts."""
+        for side_name, side in zip(SIDES, self._sides):
+            listed = tally.listed[side_name]
+            counted = tally.counted[side_name]
+            if listed == counted:
+                continue
+            problem = "The changes feed of {0} at {1} lists {2} documents, but the database counts {3}".format(
+                to_native(side.database), side.client.url, listed, counted
+            )
+            remedy = (
+                "compare again if the database was purged or recreated meanwhile;"
+                " otherwise check that its replicas are in sync"
+            )
+            raise FleetError(problem, remedy=remedy, reason="feed")
+
+    def _with_designs(self, sample):
+        # type: (List[str]) -> List[str]
+        """Return a sample plus the source's design documents, because each one affects the whole database."""
+        designs = set(self._source.client.designs(self._source.database))
+        built_in = BUILT_IN.get(self._source.database)
+        return sample + sorted(designs - {built_in} - set(sample))
+
+    def _compare_functions(self, function_comparison, tally):
+        # type: (FunctionComparison, Tally) -> Dict[str, Any]
+        # Applications that use the target may have replaced design documents there.
+        replaced = set()  # type: Set[int]
+        if self._is_target_in_use and tally.differing:
+            replaced = tally.differing
+        return function_comparison.compare(self._sides, tally.sample, lambda name: hashed(name) in replaced)
+
+
+def _differs_or_skipped(result):
+    # type: (Optional[Dict[str, Any]]) -> bool
+    """Return whether a comparison of indexes or functions found a difference or skipped one. None: it is turned off."""
+    if not result:
+        return False
+    return bool(result["different"] or result["skipped"])
 
 
 def _compare_metadata(source, target):
@@ -173,41 +239,49 @@ def _compare_metadata(source, target):
     }
 
 
-def _compare_layout(source, target, client):
-    # type: (Metadata, Metadata, Any) -> Dict[str, Dict[str, int]]
-    """Return the numbers of shards (q) and replicas (n) where they differ. n also has the number of the target's members."""
-    old, new = layout(source.info), layout(target.info)
-    differing = {
-        name: {"source": old[name], "target": new[name]} for name in old if name in new and old[name] != new[name]
-    }
+def _compare_layout(source, target, target_client):
+    # type: (Metadata, Metadata, Client) -> Dict[str, Dict[str, int]]
+    """Return the numbers of shards (q) and replicas (n) where they differ. n also counts the target's members."""
+    source_layout = layout(source.info)
+    target_layout = layout(target.info)
+    differing = {}
+    for name in source_layout:
+        if name in target_layout and source_layout[name] != target_layout[name]:
+            differing[name] = {"source": source_layout[name], "target": target_layout[name]}
     if "n" in differing:
-        differing["n"]["members"] = len(client.membership()["cluster_nodes"])
+        differing["n"]["members"] = len(target_client.membership()["cluster_nodes"])
     return differing
 
 
 def _compare_local(source, target):
     # type: (Dict[str, int], Dict[str, int]) -> Dict[str, Any]
+    """Return how the _local documents differ, given their hashes by id."""
     missing = sorted(set(source) - set(target))
-    different = sorted(name for name in source if source[name] != target.get(name, source[name]))
+    different = sorted(name for name in source if name in target and source[name] != target[name])
     extra = sorted(set(target) - set(source))
     return {"missing": len(missing), "first": missing[:SHOWN], "different": different[:SHOWN], "extra": extra[:SHOWN]}
 
 
-def progress(done, total, seconds):
+def progress(rows_read, rows_expected, seconds):
     # type: (int, int, float) -> Dict[str, Any]
     """Return the progress of both feeds together."""
-    per_second = done / max(seconds, 0.001)
+    rows_per_second = rows_read / max(seconds, 0.001)
+    seconds_left = None
+    if rows_read:
+        rows_left = max(0, rows_expected - rows_read)
+        seconds_left = int(rows_left / rows_per_second)
     return {
-        "rows_done": done,
-        "rows_total": max(done, total),
-        "rows_per_second": int(per_second),
-        "seconds_left": int(max(0, total - done) / per_second) if done else None,
+        "rows_done": rows_read,
+        "rows_total": max(rows_read, rows_expected),
+        "rows_per_second": int(rows_per_second),
+        "seconds_left": seconds_left,
     }
 
 
 @contextlib.contextmanager
 def _work_directory(parent):
     # type: (str) -> Iterator[str]
+    """Yield a temporary directory. An operating system error within the block is reported as a problem of the disk."""
     try:
         directory = tempfile.mkdtemp(prefix="couchdb_compare-", dir=parent)
         try:
@@ -221,27 +295,3 @@ def _work_directory(parent):
             "set work_dir",
             reason="disk",
         )
-
-
-def compare(params, connect, clock, sleep, report):
-    # type: (Dict[str, Any], Callable[[Any], Any], Callable[[], float], Callable[[float], Any], pair.Report) -> Dict[str, Any]
-    """Return the result of couchdb_compare."""
-    probe = FunctionComparison() if params.get("functions") else None
-
-    def compare_one(one, report):
-        # type: (Dict[str, Any], pair.Report) -> Dict[str, Any]
-        begun = clock()
-        with _work_directory(one["work_dir"] or tempfile.gettempdir()) as directory:
-            sides = [
-                Side(connect(one[name]), database, one[name]["retries"], os.path.join(directory, name))
-                for database, name in zip(pair.databases(one), SIDES)
-            ]
-            result = Comparison(sides, one, clock, sleep, report).run(directory, probe)
-        return dict(
-            result,
-            changed=False,
-            seconds=round(clock() - begun, 1),
-            requests=sum(side.client.requests for side in sides),
-        )
-
-    return pair.for_each(params, compare_one, report)

@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Compares the bodies and attachments of documents that have the same revision on both sides."""
+"""Compares the bodies and attachments of documents that have the same revision on both sides.
+
+Only the winning revisions of live documents are read. A document that a side lacks, or whose revisions differ, is no
+difference here: that is for compare_revisions.py. An attachment is downloaded only if its two stubs differ.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -10,12 +14,14 @@ __metaclass__ = type
 
 import hashlib
 
-from ..api.api import url_path
+from ..api.api import url_value
 from ..api.database_api import document_path
 from ..api.long_ids import is_long
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+
+    from .compare_revisions import Side  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -24,43 +30,52 @@ BATCH = 20
 
 
 def different_content(sides, names):
-    # type: (List[Any], List[str]) -> List[str]
-    """Return the documents whose content differs under one revision."""
-    different = []  # type: List[str]
+    # type: (List[Side], List[str]) -> List[str]
+    """Return the ids of the documents whose content differs under one revision."""
+    source, target = sides
+    different = []
     for start in range(0, len(names), BATCH):
-        source, target = [side.client.documents(side.database, names[start : start + BATCH]) for side in sides]
-        different += [name for name in sorted(set(source) & set(target)) if _differs(sides, source[name], target[name])]
+        batch = names[start : start + BATCH]
+        in_source = source.client.documents(source.database, batch)
+        in_target = target.client.documents(target.database, batch)
+        for name in sorted(set(in_source) & set(in_target)):
+            if _differs(source, target, in_source[name], in_target[name]):
+                different.append(name)
     return different
 
 
-def _differs(sides, source, target):
-    # type: (List[Any], Dict[str, Any], Dict[str, Any]) -> bool
-    if source["_rev"] != target["_rev"] or source == target:
+def _differs(source, target, original, copy):
+    # type: (Side, Side, Dict[str, Any], Dict[str, Any]) -> bool
+    """Return whether a document of the source and its copy in the target have one revision but different content."""
+    if original["_rev"] != copy["_rev"] or original == copy:
         return False
-    if _without_storage(source) != _without_storage(target):
+    if _without_storage_details(original) != _without_storage_details(copy):
         return True
-    # The digest covers the stored bytes, which depend on each server's compression settings.
-    suspects = [name for name, stub in source["_attachments"].items() if stub != target["_attachments"][name]]
-    return any(_content(sides[0], source, name) != _content(sides[1], target, name) for name in suspects)
+    # A stub's digest covers the stored bytes, which depend on each server's compression settings.
+    for attachment, stub in original["_attachments"].items():
+        if stub == copy["_attachments"][attachment]:
+            continue
+        if _attachment_fingerprint(source, original, attachment) != _attachment_fingerprint(target, copy, attachment):
+            return True
+    return False
 
 
-def _without_storage(document):
+def _without_storage_details(document):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    return dict(
-        document,
-        _attachments={name: stub.get("content_type") for name, stub in document.get("_attachments", {}).items()},
-    )
+    """Return a document in which each attachment is reduced to its content type."""
+    content_types = {name: stub.get("content_type") for name, stub in document.get("_attachments", {}).items()}
+    return dict(document, _attachments=content_types)
 
 
-def _content(side, document, attachment):
-    # type: (Any, Dict[str, Any], str) -> str
+def _attachment_fingerprint(side, document, attachment):
+    # type: (Side, Dict[str, Any], str) -> Optional[str]
+    """Return the SHA-256 of an attachment. If its path does not fit into a URL, return its content in Base64."""
     name = document["_id"]
     if is_long(name + attachment):
-        body = side.client.documents(side.database, [name], "attachments").get(name, {})
-        return body.get("_attachments", {}).get(attachment, {}).get("data")
+        with_attachments = side.client.documents(side.database, [name], "attachments").get(name, {})
+        return with_attachments.get("_attachments", {}).get(attachment, {}).get("data")
+    path = document_path(side.database, name, attachment) + "?rev=" + url_value(document["_rev"])
     digest = hashlib.sha256()
-    for chunk in side.client.chunks(
-        document_path(side.database, name, attachment) + "?rev=" + url_path(document["_rev"])[1:]
-    ):
+    for chunk in side.client.chunks(path):
         digest.update(chunk)
     return digest.hexdigest()

@@ -4,8 +4,13 @@
 
 """Runs the validation, filter and update functions of a database on both servers, with the same arguments.
 
-Calling them for real would write documents, and would show only what they do for an administrator. So each is embedded in a show
-function, in a temporary database. The sample documents travel in the request, and are stored nowhere.
+Calling them for real would write documents, and would show only what they do for an administrator. So each is embedded
+in a show function, in a temporary database. The sample documents travel in the request, and are stored nowhere.
+
+The source's code runs on both servers. A function differs if the target cannot compile or call it, or if it decides
+otherwise there. One that cannot be run in the source is "untested", and one whose run was disturbed is "skipped".
+
+It cannot see what a function does with other documents, users and parameters than those of the sample and of PROBE.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -27,24 +32,39 @@ from .view_digest import failure, hashed, members
 from .view_samples import VOLATILE
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List  # noqa: F401 (read by type comments)
 
-    Found = Dict[str, Any]
-    Outcome = Tuple[str, str]
-    """A key of the result ("" if both servers agree), and the reason."""
+    from ..api.client import Client  # noqa: F401
+    from .compare_revisions import Side  # noqa: F401
+
+    Document = Dict[str, Any]
+    CallShow = Callable[[str, Any], Any]
+    """Calls a show function by name, with a request body. Returns its JSON, or {"error": the server's words}."""
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 REPEATS = 5
 """Databases in which identical design documents are run. With a database per user, there are thousands."""
-REQUEST_BYTES, DOCUMENT_BYTES = 50000, 500000
-"""A request must stay well within the query server's os_process_timeout."""
+REQUEST_BYTES = 50000
+"""Bytes of documents per request, which must stay well within the query server's os_process_timeout."""
+DOCUMENT_BYTES = 500000
+"""Larger documents are left out, for the same reason."""
 INDEXES = ("views", "indexes", "nouveau", "st_indexes")
-RESULTS = ("different", "skipped", "untested")
+"""The members of a design document from which a server builds indexes."""
+CATEGORIES = ("different", "skipped", "untested")
 NOT_COMPILED = ("compilation_error", "unknown_query_language")
+LONGEST_ERROR = 120
+LONGEST_ID = 80
 
-# ECMAScript 3, for SpiderMonkey 1.8.5. Functions compare the user's name or a query parameter with a field of the document, so each
-# field in turn supplies both. The function is defined outside the scope of the probe's variables.
+QUOTED_WORD = re.compile(r"""['"]([A-Za-z][\w:.-]*)(?=\\?['"])""")
+"""Matches a word in quotes, also within JSON. Any of them may be a role that a function checks."""
+PARAMETER = re.compile(r"""(?:query|form)(?:\.|\[\\?['"])(\w+)""")
+"""Matches the name of a request parameter, as in req.query.name or req.form["name"]."""
+
+# The show function that calls the function at %s. For each document it returns a list with the verdict of each call:
+# "passes", "drops", "accepts", "rejects", "throws on", or "returns JSON".
+# ECMAScript 3, for SpiderMonkey 1.8.5. Functions compare the user's name or a query parameter with a field of the
+# document, so each field in turn supplies both. The function is defined outside the scope of the probe's variables.
 PROBE = u"""function () { return (function (target, design, input) {
   function copy(value) { return JSON.parse(JSON.stringify(value)); }
   function outcome(args) {
@@ -76,18 +96,26 @@ PROBE = u"""function () { return (function (target, design, input) {
 })((function () { %s
 })(), this, JSON.parse(arguments[1].body)); }"""
 
+PLAIN_SHOW = "plain{0}"
+"""The name of the show function that is a function's unchanged code, by the function's number."""
+PROBE_SHOW = "probe{0}"
+"""The name of the show function that calls it through PROBE."""
+
 Function = collections.namedtuple("Function", ["kind", "name", "code"])
+"""kind is the member of the design document: validate_doc_update, filters or updates."""
+Outcome = collections.namedtuple("Outcome", ["category", "reason"])
+"""The comparison of one function: AGREED, or one of CATEGORIES with the reason."""
+AGREED = Outcome("", "")
 
 
 def functions(name, design):
-    # type: (str, Found) -> List[Function]
+    # type: (str, Document) -> List[Function]
     """Return the functions of a design document, named like _design/app/filters/mine."""
-    found = [Function(VALIDATION, name + "/" + VALIDATION, design.get(VALIDATION))]
+    candidates = [Function(VALIDATION, name + "/" + VALIDATION, design.get(VALIDATION))]
     for kind in ("filters", "updates"):
-        found += [
-            Function(kind, u"/".join([name, kind, key]), code) for key, code in sorted(members(design, kind).items())
-        ]
-    return [one for one in found if one.code and isinstance(one.code, type(u""))]
+        for key, code in sorted(members(design, kind).items()):
+            candidates.append(Function(kind, u"/".join([name, kind, key]), code))
+    return [function for function in candidates if function.code and isinstance(function.code, type(u""))]
 
 
 class FunctionComparison(object):
@@ -95,111 +123,164 @@ class FunctionComparison(object):
 
     def __init__(self):
         # type: () -> None
+        # By the hash of a design document, the outcomes in each database in which it was fully run.
         self._runs = {}  # type: Dict[int, List[Dict[str, Outcome]]]
 
     def compare(self, sides, sample, is_replaced):
-        # type: (List[Any], List[str], Callable[[str], bool]) -> Found
-        """Return the number of functions, and by name those that differ, were skipped, or cannot be run in the source."""
-        source = sides[0]
-        designs = {
-            name: _definition(body)
-            for name, body in source.client.designs(source.database).items()
-            if functions(name, body) and name != BUILT_IN.get(source.database) and not is_replaced(name)
-        }
+        # type: (List[Side], List[str], Callable[[str], bool]) -> Dict[str, Any]
+        """Return the number of functions, and by name those that differ, were skipped, or cannot be run in the source.
+
+        sample holds document ids. is_replaced says by id which design documents to leave out.
+        """
+        source, target = sides
         batches = None
         outcomes = {}  # type: Dict[str, Outcome]
-        for name, design in sorted(designs.items()):
-            runs = self._runs.setdefault(hashed([name, design]), [])
-            if len(runs) >= REPEATS:
-                outcomes.update({key: max(run[key] for run in runs) for key in runs[0]})
+        for name, design in sorted(_designs_with_functions(source, is_replaced).items()):
+            earlier_runs = self._runs.setdefault(hashed([name, design]), [])
+            if len(earlier_runs) >= REPEATS:
+                outcomes.update(_combined(earlier_runs))
                 continue
-            batches = batches or _batches(source, sample)
-            found = _compare_design(sides, name, design, batches)
-            outcomes.update(found)
-            if sample and "skipped" not in dict(found.values()):
-                runs.append(found)
-        result = {kind: {} for kind in RESULTS}  # type: Found
-        for name, (kind, reason) in outcomes.items():
-            if kind:
-                result[kind][name] = reason
-        return dict(result, functions=len(outcomes))
+            if batches is None:
+                batches = _batches(source, sample)
+            run = _compare_design(source, target, name, design, batches)
+            outcomes.update(run)
+            was_disturbed = any(outcome.category == "skipped" for outcome in run.values())
+            if sample and not was_disturbed:
+                earlier_runs.append(run)
+        result = {category: {} for category in CATEGORIES}  # type: Dict[str, Any]
+        for name, outcome in outcomes.items():
+            if outcome != AGREED:
+                result[outcome.category][name] = outcome.reason
+        result["functions"] = len(outcomes)
+        return result
 
 
-def _definition(design):
-    # type: (Found) -> Found
-    """Keep what require() can load, but nothing that the server would index or enforce."""
+def _combined(runs):
+    # type: (List[Dict[str, Outcome]]) -> Dict[str, Outcome]
+    """Return one outcome for each function of several runs. It is AGREED only if it was in all of them."""
+    outcomes = {}
+    for name in runs[0]:
+        # Outcomes sort by category: AGREED, "different", "untested".
+        outcomes[name] = max(run[name] for run in runs)
+    return outcomes
+
+
+def _designs_with_functions(source, is_replaced):
+    # type: (Side, Callable[[str], bool]) -> Dict[str, Document]
+    """Return by id the design documents whose functions are compared, without their indexes."""
+    built_in = BUILT_IN.get(source.database)
+    designs = {}
+    for name, design in source.client.designs(source.database).items():
+        if functions(name, design) and name != built_in and not is_replaced(name):
+            designs[name] = _without_indexes(design)
+    return designs
+
+
+def _without_indexes(design):
+    # type: (Document) -> Document
+    """Return all of a design document that require() can load, but no index and no member such as _id or _rev."""
     kept = {key: value for key, value in design.items() if key not in INDEXES and not key.startswith("_")}
-    return dict(kept, views={"lib": design["views"]["lib"]}) if "lib" in members(design, "views") else kept
+    if "lib" in members(design, "views"):
+        kept["views"] = {"lib": design["views"]["lib"]}
+    return kept
 
 
 def _batches(side, sample):
-    # type: (Any, List[str]) -> List[List[Found]]
-    """Return the sample documents in groups, and an empty one, so that the functions of an empty database run too."""
-    batches, used = [[]], 0  # type: List[List[Found]], int
+    # type: (Side, List[str]) -> List[List[Document]]
+    """Return the sample documents in groups, one for each request."""
     names = [name for name in sample if not name.startswith("_design/")]
+    batches = [[]]  # type: List[List[Document]]
+    batch_bytes = 0
     for start in range(0, len(names), BATCH):
-        for _name, document in sorted(side.client.documents(side.database, names[start : start + BATCH]).items()):
+        documents = side.client.documents(side.database, names[start : start + BATCH])
+        for _name, document in sorted(documents.items()):
             size = len(json.dumps(document))
-            if size <= DOCUMENT_BYTES:
-                if used + size > REQUEST_BYTES:
-                    batches, used = batches + [[]], 0
-                batches[-1].append(document)
-                used += size
+            if size > DOCUMENT_BYTES:
+                continue
+            if batch_bytes + size > REQUEST_BYTES:
+                batches.append([])
+                batch_bytes = 0
+            batches[-1].append(document)
+            batch_bytes += size
+    # With this document, the functions of an empty database run too.
     batches[-1].append({"_id": "empty"})
     return batches
 
 
-def _compare_design(sides, name, design, batches):
-    # type: (List[Any], str, Found, List[List[Found]]) -> Dict[str, Outcome]
-    listed = functions(name, design)
-    shows = {"plain{0}".format(number): one.code for number, one in enumerate(listed)}
-    shows.update(("probe{0}".format(number), PROBE % _returning(one.code)) for number, one in enumerate(listed))
-    probes = {key: value for key, value in dict(design, shows=shows).items() if key != VALIDATION}
-    text = json.dumps(design)
+def _compare_design(source, target, name, design, batches):
+    # type: (Side, Side, str, Document, List[List[Document]]) -> Dict[str, Outcome]
+    """Return the outcome of each function of a design document, by name. After an error, all of them are skipped."""
+    design_functions = functions(name, design)
+    probe_design = _probe_design(design, design_functions)
+    design_text = json.dumps(design)
+    is_volatile = bool(VOLATILE.search(design_text))
+    # The owners differ, because source and target can be one server.
+    target_owner = [source.database, target.database]
+    source_owner = target_owner + ["source"]
+    outcomes = {}
     try:
-        security = sides[0].client.security(sides[0].database)
-        context = {
-            "database": sides[0].database,
-            "security": security,
-            "roles": sorted(set(re.findall(r"""['"]([A-Za-z][\w:.-]*)(?=\\?['"])""", text + json.dumps(security)))),
-            "parameters": sorted(set(re.findall(r"""(?:query|form)(?:\.|\[\\?['"])(\w+)""", text))),
-        }
-        owner = [side.database for side in sides]
-        with _scratch(sides[0].client, owner + ["source"], probes) as source, _scratch(
-            sides[1].client, owner, probes
-        ) as target:
-            return {
-                one.name: _compare_function(
-                    (source, target), number, dict(context, kind=one.kind), batches, bool(VOLATILE.search(text))
-                )
-                for number, one in enumerate(listed)
-            }
+        context = _probe_context(source, design_text)
+        with _scratch_database(source.client, source_owner, probe_design) as call_source:
+            with _scratch_database(target.client, target_owner, probe_design) as call_target:
+                runner = _FunctionRunner(call_source, call_target, batches, is_volatile)
+                for number, function in enumerate(design_functions):
+                    outcomes[function.name] = runner.compare(number, dict(context, kind=function.kind))
     except FleetError as error:
-        return {one.name: ("skipped", problem_of(error)) for one in listed}
+        return {function.name: Outcome("skipped", problem_of(error)) for function in design_functions}
+    return outcomes
 
 
-def _returning(code):
+def _probe_design(design, design_functions):
+    # type: (Document, List[Function]) -> Document
+    """Return the design document for the temporary databases, with two show functions for each function."""
+    shows = {}
+    for number, function in enumerate(design_functions):
+        shows[PLAIN_SHOW.format(number)] = function.code
+    for number, function in enumerate(design_functions):
+        shows[PROBE_SHOW.format(number)] = PROBE % _statements_returning(function.code)
+    probe_design = dict(design, shows=shows)
+    probe_design.pop(VALIDATION, None)  # the server would enforce it
+    return probe_design
+
+
+def _statements_returning(code):
     # type: (str) -> str
-    """Return statements that return the function. Helpers can precede it, if it is the last one that starts a line."""
-    starts = [found.start() for found in re.finditer(r"(?m)^function\s*\(", code)]
-    start = starts[-1] if starts and not re.match(r"\s*\(?function\s*\(", code) else 0
+    """Return statements that return a function. Helpers can precede it, if it is the last one that starts a line."""
+    start = 0
+    begins_with_function = re.match(r"\s*\(?function\s*\(", code)
+    anonymous_functions = list(re.finditer(r"(?m)^function\s*\(", code))
+    if anonymous_functions and not begins_with_function:
+        start = anonymous_functions[-1].start()
     return u"{0}\n;var dbfleet_target =\n{1}\n;return dbfleet_target;".format(code[:start], code[start:])
 
 
-@contextlib.contextmanager
-def _scratch(client, owner, design):
-    # type: (Any, List[str], Found) -> Iterator[Callable[[str, Any], Any]]
-    """Yield a function that calls a show function. A killed run's database with the same owner is removed.
+def _probe_context(source, design_text):
+    # type: (Side, str) -> Dict[str, Any]
+    """Return the part of PROBE's input that all functions of a design document share."""
+    security = source.client.security(source.database)
+    return {
+        "database": source.database,
+        "security": security,
+        "roles": sorted(set(QUOTED_WORD.findall(design_text + json.dumps(security)))),
+        "parameters": sorted(set(PARAMETER.findall(design_text))),
+    }
 
-    The name is new each time, because servers cache design documents by name.
+
+@contextlib.contextmanager
+def _scratch_database(client, owner, design):
+    # type: (Client, List[str], Document) -> Iterator[CallShow]
+    """Store a design document in a temporary database, and yield a function that calls its show functions.
+
+    owner identifies the comparison. A killed run's database with the same owner is removed first.
     """
     prefix = "{0}{1:012x}_".format(SCRATCH, hashed(owner))
     for leftover in client.request("GET", "/_all_dbs?startkey=%22{0}%22&endkey=%22{0}z%22".format(prefix)):
         if leftover.startswith(prefix):  # CouchDB 1 ignores the range
             client.request("DELETE", url_path(leftover))
+    # The name is new each time, because servers cache design documents by name.
     database = prefix + uuid.uuid4().hex[:8]
 
-    def call(show, body):
+    def call_show(show, body):
         # type: (str, Any) -> Any
         try:
             return client.request("POST", url_path(database, "_design", "probe", "_show", show), body)
@@ -210,49 +291,88 @@ def _scratch(client, owner, design):
     try:
         client.set_security(database, {"members": {"roles": ["_admin"]}})
         client.request("PUT", url_path(database, "_design", "probe"), design)
-        yield call
+        yield call_show
     finally:
         client.request("DELETE", url_path(database))
 
 
-def _compare_function(calls, number, context, batches, is_volatile):
-    # type: (Any, int, Found, List[List[Found]], bool) -> Outcome
-    """The unchanged code comes first: servers rewrite it before they compile it, and it can be in another language."""
-    before, after = [_compilation_error(call, "plain{0}".format(number)) for call in calls]
-    if before or after:
-        return ("untested", u"fails with " + before) if before else ("different", u"fails with " + after)
-    for batch in batches:
-        old, new = [call("probe{0}".format(number), dict(context, documents=batch)) for call in calls]
-        if not isinstance(old, list):
-            return "untested", "compiles on both servers, but cannot be called with sample documents"
-        if not isinstance(new, list):
-            return "different", u"fails with " + new.get("error", "an empty result")
-        if len(old) != len(batch) or len(new) != len(batch):
-            return "skipped", "a server did not return a result for each sample document"
-        for document, olds, news in zip(batch, old, new):
-            for was, now in zip(olds, news):
-                verbs = [text.partition(" ")[0] if text.startswith("returns") else text for text in (was, now)]
-                if verbs[0] != verbs[1] or (was != now and not is_volatile):
-                    return "different", _difference(document["_id"], *verbs)
-    return "", ""
+class _FunctionRunner(object):
+    """Runs the functions of one design document on both servers.
+
+    is_volatile: the design document reads the clock or random numbers, so the values that it returns may differ.
+    """
+
+    def __init__(self, call_source, call_target, batches, is_volatile):
+        # type: (CallShow, CallShow, List[List[Document]], bool) -> None
+        self._call_source = call_source
+        self._call_target = call_target
+        self._batches = batches
+        self._is_volatile = is_volatile
+
+    def compare(self, number, context):
+        # type: (int, Dict[str, Any]) -> Outcome
+        """Return the outcome of one function. context is PROBE's input without the documents."""
+        # The unchanged code comes first: servers rewrite it before they compile it, and it can be in another language.
+        source_error = _compilation_error(self._call_source, PLAIN_SHOW.format(number))
+        target_error = _compilation_error(self._call_target, PLAIN_SHOW.format(number))
+        if source_error:
+            return Outcome("untested", u"fails with " + source_error)
+        if target_error:
+            return Outcome("different", u"fails with " + target_error)
+        for batch in self._batches:
+            outcome = self._compare_batch(PROBE_SHOW.format(number), context, batch)
+            if outcome != AGREED:
+                return outcome
+        return AGREED
+
+    def _compare_batch(self, show, context, batch):
+        # type: (str, Dict[str, Any], List[Document]) -> Outcome
+        probe_input = dict(context, documents=batch)
+        in_source = self._call_source(show, probe_input)
+        in_target = self._call_target(show, probe_input)
+        if not isinstance(in_source, list):
+            return Outcome("untested", "compiles on both servers, but cannot be called with sample documents")
+        if not isinstance(in_target, list):
+            return Outcome("different", u"fails with " + in_target.get("error", "an empty result"))
+        if len(in_source) != len(batch) or len(in_target) != len(batch):
+            return Outcome("skipped", "a server did not return a result for each sample document")
+        for document, source_verdicts, target_verdicts in zip(batch, in_source, in_target):
+            for source_verdict, target_verdict in zip(source_verdicts, target_verdicts):
+                # Only "returns JSON" has more than a verb.
+                source_verb = "returns" if source_verdict.startswith("returns ") else source_verdict
+                target_verb = "returns" if target_verdict.startswith("returns ") else target_verdict
+                if self._is_volatile:
+                    agrees = source_verb == target_verb
+                else:
+                    agrees = source_verdict == target_verdict
+                if not agrees:
+                    return Outcome("different", _difference(document["_id"], source_verb, target_verb))
+        return AGREED
 
 
-def _compilation_error(call, show):
-    # type: (Any, str) -> str
-    """Other errors come from calling the function as a show function, with the wrong arguments."""
+def _compilation_error(call_show, show):
+    # type: (CallShow, str) -> str
+    """Return why a server cannot compile a show function, or ""."""
+    # Other errors come from calling the function as a show function, with the wrong arguments.
     try:
-        result = call(show, {})
+        result = call_show(show, {})
     except FleetError as error:
         if error.facts["reason"] == "unreachable":
             raise
         return ""
-    error_text = u"{0}".format(result.get("error", "")) if isinstance(result, dict) else u""
-    return error_text[:120] if error_text.startswith(NOT_COMPILED) else ""
+    if not isinstance(result, dict):
+        return ""
+    error_text = u"{0}".format(result.get("error", ""))
+    if error_text.startswith(NOT_COMPILED):
+        return error_text[:LONGEST_ERROR]
+    return ""
 
 
-def _difference(name, before, after):
+def _difference(name, source_verb, target_verb):
     # type: (str, str, str) -> str
-    before, after = [verb.replace("returns", "handles") for verb in (before, after)]
-    if before == after:
-        return u"returns another result for the document {0}".format(name[:80])
-    return u"{0} the document {1}, which it {2} in the source".format(after, name[:80], before)
+    """Describe how a function treats a document differently in the target."""
+    source_verb = source_verb.replace("returns", "handles")
+    target_verb = target_verb.replace("returns", "handles")
+    if source_verb == target_verb:
+        return u"returns another result for the document {0}".format(name[:LONGEST_ID])
+    return u"{0} the document {1}, which it {2} in the source".format(target_verb, name[:LONGEST_ID], source_verb)

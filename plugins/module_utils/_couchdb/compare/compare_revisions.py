@@ -4,14 +4,21 @@
 
 """Compares the id, all leaf revisions and the deleted flag of every document, in constant memory.
 
-Each changes feed has its own order, so its rows are spread over files by a checksum of the id, and the files are compared pair by
-pair. That takes about 100 bytes of disk per document and side. If a document has several rows, the last one counts.
+Each changes feed has its own order, so its rows are spread over files by a checksum of the id, and the files are
+compared pair by pair. That takes about 100 bytes of disk per document and side. If a document has several rows, the
+last one counts.
+
+Every document that differs is counted under one of KINDS, with three exceptions: the design document that each server
+writes itself, the tombstones that validation.py leaves, and users whose password hash a login has upgraded.
+
+It cannot see two different bodies under one revision, nor a purge after a row was read (but see Tally.is_complete).
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import heapq
 import io
 import os
@@ -24,7 +31,12 @@ from .validation import REMOVED
 from .view_digest import hashed
 
 try:
-    from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
+
+    from ..api.client import Client  # noqa: F401
+
+    Difference = Dict[str, Any]
+    """A differing document, as in "first" of couchdb_compare: id, difference (its kind), source and target."""
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -35,13 +47,32 @@ BUFFERED = 25000
 TRACKED = 500000
 """Differing documents that the view comparison can leave out."""
 BATCH = 20
+"""Documents whose bodies are requested at once."""
 SHOWN = 10
+"""Documents that each list in the result names."""
 
+SIDES = ("source", "target")
+
+# The kinds of difference:
+#   missing    only the source has the document
+#   revisions  the target lacks a leaf revision of the source, or only the deleted flag differs
+#   moving     the document was written during the comparison, and writes continue
+#   extra      only the target has the document
+#   newer      the target has all revisions of the source, and has updated or deleted the document
+#   conflicts  the target has all revisions of the source, and an additional live branch
 TARGET_WRITES = ("extra", "newer", "conflicts")
 KINDS = ("missing", "revisions", "moving") + TARGET_WRITES
-NEW, RECENT = b"new", b"recent"
-"""Tags of rows that were written during the comparison, and after a sequence that the caller names."""
+
+# A stored row is a line of three fields, separated by tabs: the escaped id, the leaves, and a tag that may be empty.
 DELETED = b" deleted"
+"""Follows the leaf revisions of a deleted document."""
+NEW = b"new"
+"""The tag of a row that was written during the comparison."""
+RECENT = b"recent"
+"""The tag of a row that was written after a sequence that the caller names."""
+
+Refresh = collections.namedtuple("Refresh", ["new_rows", "document_count"])
+"""Without new rows, the database's document count must match the stored rows."""
 
 
 def checksum(name):
@@ -51,10 +82,14 @@ def checksum(name):
 
 
 class Side(object):
-    """One database and the files with its rows. Not thread-safe."""
+    """One database and the files with its rows. Not thread-safe.
+
+    rows is the number of rows stored so far. parts is the number of files: set it before the first read, and to the
+    same value on both sides.
+    """
 
     def __init__(self, client, database, retries, directory):
-        # type: (Any, str, int, str) -> None
+        # type: (Client, str, int, str) -> None
         self.client = client
         self.database = database
         self.rows = 0
@@ -64,7 +99,7 @@ class Side(object):
         self._since = 0  # type: Any
         os.mkdir(directory)
 
-    def documents(self):
+    def document_count(self):
         # type: () -> int
         """Return the database's own count, including deleted documents."""
         info = self.client.database(self.database)
@@ -73,20 +108,22 @@ class Side(object):
     def read(self, tag=b""):
         # type: (bytes) -> int
         """Store the rows since the last call, and return their number."""
-        before = self.rows
+        rows_before = self.rows
         self._since = self.store(self._since, tag)
-        return self.rows - before
+        return self.rows - rows_before
 
     def refresh(self):
-        # type: () -> Tuple[int, int]
-        """Return the number of new rows and the document count. Without new rows, the count must match the stored rows."""
-        new = self.read(NEW)
-        documents = self.documents()
-        return new + self.read(NEW), documents
+        # type: () -> Refresh
+        """Store the rows that were written since the last read, and count the documents."""
+        new_rows = self.read(NEW)
+        document_count = self.document_count()
+        # A write between the first read and the count shows up here.
+        new_rows += self.read(NEW)
+        return Refresh(new_rows, document_count)
 
     def written_ids(self):
         # type: () -> List[str]
-        """Return the ids of the documents written since the last read."""
+        """Return the ids of the documents written since the last read. Their rows are not stored."""
         names = []  # type: List[str]
         for rows, sequence in follow(self.client, self.database, self._since, self._retries):
             self._since = sequence
@@ -96,31 +133,38 @@ class Side(object):
     def store(self, since, tag):
         # type: (Any, bytes) -> Any
         """Store the rows after a sequence, and return the last sequence."""
-        lines = {}  # type: Dict[int, List[bytes]]
-        flushed = self.rows
+        lines_by_part = {}  # type: Dict[int, List[bytes]]
+        rows_written = self.rows
+        last_sequence = since
         for rows, sequence in follow(self.client, self.database, since, self._retries):
-            since = sequence
+            last_sequence = sequence
             for row in rows:
+                # Escaping removes tabs and line breaks.
                 name = row["id"].encode("unicode-escape")
+                # The tombstone of an exemption from validation exists only in the target.
                 revisions = sorted([change["rev"] for change in row["changes"] if REMOVED not in change["rev"]])
-                leaves = " ".join(revisions).encode("unicode-escape") + (DELETED if row.get("deleted") else b"")
-                lines.setdefault(checksum(name) % self.parts, []).append(b"\t".join([name, leaves, tag]) + b"\n")
+                leaves = " ".join(revisions).encode("unicode-escape")
+                if row.get("deleted"):
+                    leaves += DELETED
+                line = b"\t".join([name, leaves, tag]) + b"\n"
+                lines_by_part.setdefault(checksum(name) % self.parts, []).append(line)
             self.rows += len(rows)
-            if self.rows - flushed >= BUFFERED:
-                self._write(lines)
-                lines, flushed = {}, self.rows
-        self._write(lines)
-        return since
+            if self.rows - rows_written >= BUFFERED:
+                self._write(lines_by_part)
+                lines_by_part = {}
+                rows_written = self.rows
+        self._write(lines_by_part)
+        return last_sequence
 
-    def _write(self, lines):
+    def _write(self, lines_by_part):
         # type: (Dict[int, List[bytes]]) -> None
-        for number, part in lines.items():
+        for number, lines in lines_by_part.items():
             with io.open(self._path(number), "ab") as stream:
-                stream.writelines(part)
+                stream.writelines(lines)
 
     def part(self, number):
         # type: (int) -> Dict[bytes, bytes]
-        """Return the last row of each document in one file, by id."""
+        """Return the leaves and the tag of each document's last row in one file, by escaped id."""
         if not os.path.exists(self._path(number)):
             return {}
         with io.open(self._path(number), "rb") as stream:
@@ -132,27 +176,40 @@ class Side(object):
 
 
 class Tally(object):
-    """One pass over the stored rows of both sides. It also picks sample documents that both have."""
+    """One pass over the stored rows of both sides, after their new rows were added.
 
-    def __init__(self, sides, sample):
+    is_moving  whether either side had new rows
+    counted    by side, the database's own number of documents
+    listed     by side, the number of documents in the stored rows
+    counts     by kind, the number of differing documents
+    recent     by kind, how many of the target's own writes have the tag NEW or RECENT
+    first      the first differing documents, without those that are moving
+    examples   by kind, the first ids. The recent ones are apart, under recent_KIND
+    rehashed   the number and the first ids of the users who differ only in an upgraded password hash
+    differing  the hashed ids of all differing documents, or None if there are more than TRACKED
+    sample     up to sample_size ids that both sides have
+    """
+
+    def __init__(self, sides, sample_size):
         # type: (List[Side], int) -> None
+        self._source, self._target = sides
+        self._sample_size = sample_size
         # The source goes first, so that its latest writes can have reached the target.
-        new, counted = zip(*[side.refresh() for side in sides])
-        self.is_moving = any(new)
-        self.counted = list(counted)
-        self.documents = [0, 0]
+        source_refresh = self._source.refresh()
+        target_refresh = self._target.refresh()
+        self.is_moving = bool(source_refresh.new_rows or target_refresh.new_rows)
+        self.counted = {"source": source_refresh.document_count, "target": target_refresh.document_count}
+        self.listed = {"source": 0, "target": 0}
         self.counts = dict.fromkeys(KINDS, 0)
         self.recent = dict.fromkeys(TARGET_WRITES, 0)
-        self.rehashed = {"documents": 0, "first": []}  # type: Dict[str, Any]
-        self.first = []  # type: List[Dict[str, Any]]
+        self.first = []  # type: List[Difference]
         self.examples = {}  # type: Dict[str, List[str]]
+        self.rehashed = {"documents": 0, "first": []}  # type: Dict[str, Any]
         self.differing = set()  # type: Optional[Set[int]]
         self.sample = []  # type: List[str]
-        self._sides = sides
-        self._built_in = BUILT_IN.get(sides[0].database, "").encode("ascii")
-        self._sample_size = sample
-        for number in range(sides[0].parts):
-            self.add(sides[0].part(number), sides[1].part(number))
+        self._built_in = BUILT_IN.get(self._source.database, "").encode("ascii")
+        for number in range(self._source.parts):
+            self.add(self._source.part(number), self._target.part(number))
 
     @property
     def equal(self):
@@ -162,110 +219,150 @@ class Tally(object):
     @property
     def is_complete(self):
         # type: () -> bool
-        """Check that the rows match the counts. A feed shows neither a purge nor that the database was recreated."""
-        return self.documents == self.counted
+        """Whether the rows match the counts. A feed shows neither a purge nor that the database was recreated."""
+        return self.listed == self.counted
 
-    def add(self, source, target):
+    def add(self, source_rows, target_rows):
         # type: (Dict[bytes, bytes], Dict[bytes, bytes]) -> None
-        self.documents[0] += len(source)
-        self.documents[1] += len(target)
-        if len(self.sample) < self._sample_size:
+        """Compare one pair of files."""
+        self.listed["source"] += len(source_rows)
+        self.listed["target"] += len(target_rows)
+        vacancies = self._sample_size - len(self.sample)
+        if vacancies > 0:
             # Choosing by checksum is unbiased and repeatable.
-            self.sample += map(
-                _text, heapq.nsmallest(self._sample_size - len(self.sample), set(source) & set(target), key=checksum)
-            )
-        if source != target:
-            found = (
-                self._classify(name, source.get(name, b""), target.get(name, b""))
-                for name in sorted(set(source) | set(target))
-            )
-            self._count([one for one in found if one])
+            chosen = heapq.nsmallest(vacancies, set(source_rows) & set(target_rows), key=checksum)
+            self.sample += [_unescaped(name) for name in chosen]
+        if source_rows == target_rows:
+            return
+        differences = []
+        for name in sorted(set(source_rows) | set(target_rows)):
+            difference = self._compare_rows(name, source_rows.get(name, b""), target_rows.get(name, b""))
+            if difference:
+                differences.append(difference)
+        self._mark_target_updates(differences)
+        self._count(self._without_rehashed_users(differences))
 
-    def _classify(self, name, source, target):
-        # type: (bytes, bytes, bytes) -> Optional[Dict[str, Any]]
-        (old, old_tag), (new, new_tag) = [row.rstrip(b"\n").partition(b"\t")[::2] for row in (source, target)]
-        if old == new or name == self._built_in:
+    def _compare_rows(self, name, source_row, target_row):
+        # type: (bytes, bytes, bytes) -> Optional[Difference]
+        """Return how a document differs, or None if it does not or is moving. A side that lacks it has an empty row."""
+        source_leaves, _tab, source_tag = source_row.rstrip(b"\n").partition(b"\t")
+        target_leaves, _tab, target_tag = target_row.rstrip(b"\n").partition(b"\t")
+        if source_leaves == target_leaves or name == self._built_in:
             return None
         if self.differing is not None:
-            self.differing.add(hashed(_text(name)))
+            self.differing.add(hashed(_unescaped(name)))
             if len(self.differing) > TRACKED:
                 self.differing = None
-        if self.is_moving and NEW in (old_tag, new_tag):
+        if self.is_moving and NEW in (source_tag, target_tag):
             self.counts["moving"] += 1
             return None
-        kind = "revisions" if old and new else "missing" if old else "extra"
+        if not source_leaves:
+            kind = "extra"
+        elif not target_leaves:
+            kind = "missing"
+        else:
+            kind = "revisions"
         return {
-            "id": _text(name),
+            "id": _unescaped(name),
             "difference": kind,
-            "source": _leaves(old),
-            "target": _leaves(new),
-            "recent": bool(new_tag),
+            "source": _parse_leaves(source_leaves),
+            "target": _parse_leaves(target_leaves),
+            "recent": bool(target_tag),  # _count() removes it
         }
 
-    def _count(self, found):
-        # type: (List[Dict[str, Any]]) -> None
-        common = [one for one in found if one["difference"] == "revisions"]
-        self._refine([one for one in common if one["source"]["revisions"] != one["target"]["revisions"]])
-        rehashed = self._rehashed(
-            [one for one in common if one["difference"] == "newer" and one["id"].startswith(users.PREFIX)]
-        )
-        self.rehashed["documents"] += len(rehashed)
-        self.rehashed["first"] += sorted(rehashed)[: SHOWN - len(self.rehashed["first"])]
-        found = [one for one in found if one["id"] not in rehashed]
-        for one in found:
-            kind = one["difference"]
-            self.counts[kind] += 1
-            if one.pop("recent") and kind in self.recent:
-                self.recent[kind] += 1
-                kind = "recent_" + kind
-            if len(self.examples.setdefault(kind, [])) < SHOWN:
-                self.examples[kind].append(one["id"])
-        self.first += found[: SHOWN - len(self.first)]
+    def _mark_target_updates(self, differences):
+        # type: (List[Difference]) -> None
+        """Change the kind "revisions" to "newer" or "conflicts" where the target has all revisions of the source."""
+        source_revisions = {}
+        for difference in differences:
+            if difference["difference"] != "revisions":
+                continue
+            if difference["source"]["revisions"] != difference["target"]["revisions"]:
+                source_revisions[difference["id"]] = difference["source"]["revisions"]
+        lacking = set(self._target.client.unknown(self._target.database, source_revisions))
+        branched = []
+        for difference in differences:
+            if difference["id"] not in source_revisions or difference["id"] in lacking:
+                continue
+            difference["difference"] = "newer"
+            if len(difference["target"]["revisions"]) > len(difference["source"]["revisions"]):
+                branched.append(difference)
+        self._mark_conflicts(branched)
 
-    def _rehashed(self, newer):
-        # type: (List[Dict[str, Any]]) -> Set[str]
-        """Return the users whose only new revision is the winning one, and has only an upgraded hash."""
-        added = {one["id"]: set(one["target"]["revisions"]) - set(one["source"]["revisions"]) for one in newer}
-        names, found = sorted(added), set()  # type: List[str], Set[str]
-        for start in range(0, len(names), BATCH):
-            old, new = [side.client.documents(side.database, names[start : start + BATCH]) for side in self._sides]
-            winners = [name for name in set(old) & set(new) if added[name] == {new[name]["_rev"]}]
-            found.update(name for name in winners if users.is_rehashed(old[name], new[name]))
-        return found
-
-    def _refine(self, found):
-        # type: (List[Dict[str, Any]]) -> None
-        """If the target has all revisions of the source, it either continued them or has a competing branch."""
-        target = self._sides[1]
-        lacking = set(target.client.unknown(target.database, {one["id"]: one["source"]["revisions"] for one in found}))
-        newer = [one for one in found if one["id"] not in lacking]
-        for one in newer:
-            one["difference"] = "newer"
-        branched = [one for one in newer if len(one["target"]["revisions"]) > len(one["source"]["revisions"])]
+    def _mark_conflicts(self, branched):
+        # type: (List[Difference]) -> None
+        """Set the kind "conflicts" where the target has more live leaves. A feed does not say which leaves are live."""
         for start in range(0, len(branched), BATCH):
-            batch = {one["id"]: one for one in branched[start : start + BATCH]}
-            before, after = [_live_leaves(side, list(batch)) for side in self._sides]
-            for name, count in after.items():
-                if count > before.get(name, 0):
+            batch = {difference["id"]: difference for difference in branched[start : start + BATCH]}
+            live_in_source = _live_leaf_counts(self._source, list(batch))
+            live_in_target = _live_leaf_counts(self._target, list(batch))
+            for name, count in live_in_target.items():
+                if count > live_in_source.get(name, 0):
                     batch[name]["difference"] = "conflicts"
 
+    def _without_rehashed_users(self, differences):
+        # type: (List[Difference]) -> List[Difference]
+        """Record the users who differ only in an upgraded password hash, and return the other differences."""
+        added_revisions = {}
+        for difference in differences:
+            if difference["difference"] == "newer" and difference["id"].startswith(users.PREFIX):
+                added = set(difference["target"]["revisions"]) - set(difference["source"]["revisions"])
+                added_revisions[difference["id"]] = added
+        rehashed = self._rehashed_users(added_revisions)
+        self.rehashed["documents"] += len(rehashed)
+        self.rehashed["first"] += sorted(rehashed)[: SHOWN - len(self.rehashed["first"])]
+        return [difference for difference in differences if difference["id"] not in rehashed]
 
-def _live_leaves(side, names):
+    def _rehashed_users(self, added_revisions):
+        # type: (Dict[str, Set[str]]) -> Set[str]
+        """Return the users whose only new revision is the winning one, and has only an upgraded hash."""
+        names = sorted(added_revisions)
+        rehashed = set()
+        for start in range(0, len(names), BATCH):
+            batch = names[start : start + BATCH]
+            in_source = self._source.client.documents(self._source.database, batch)
+            in_target = self._target.client.documents(self._target.database, batch)
+            for name in set(in_source) & set(in_target):
+                is_only_winner_new = added_revisions[name] == {in_target[name]["_rev"]}
+                if is_only_winner_new and users.is_rehashed(in_source[name], in_target[name]):
+                    rehashed.add(name)
+        return rehashed
+
+    def _count(self, differences):
+        # type: (List[Difference]) -> None
+        """Add differences to counts, recent, examples and first."""
+        for difference in differences:
+            kind = difference["difference"]
+            is_recent = difference.pop("recent")
+            self.counts[kind] += 1
+            heading = kind
+            if is_recent and kind in TARGET_WRITES:
+                self.recent[kind] += 1
+                heading = "recent_" + kind
+            examples = self.examples.setdefault(heading, [])
+            if len(examples) < SHOWN:
+                examples.append(difference["id"])
+        self.first += differences[: SHOWN - len(self.first)]
+
+
+def _live_leaf_counts(side, names):
     # type: (Side, List[str]) -> Dict[str, int]
-    return {
-        name: 1 + len(body.get("_conflicts", ()))
-        for name, body in side.client.documents(side.database, names, "conflicts").items()
-    }
+    """Return by id the number of leaves that are not deleted. Deleted documents are left out."""
+    documents = side.client.documents(side.database, names, "conflicts")
+    return {name: 1 + len(document.get("_conflicts", ())) for name, document in documents.items()}
 
 
-def _leaves(row):
+def _parse_leaves(leaves):
     # type: (bytes) -> Optional[Dict[str, Any]]
-    if not row:
+    """Return the revisions and the deleted flag of a stored row, or None for a document that the side lacks."""
+    if not leaves:
         return None
-    deleted = row.endswith(DELETED)
-    return {"revisions": _text(row[: -len(DELETED)] if deleted else row).split(" "), "deleted": deleted}
+    is_deleted = leaves.endswith(DELETED)
+    if is_deleted:
+        leaves = leaves[: -len(DELETED)]
+    return {"revisions": _unescaped(leaves).split(" "), "deleted": is_deleted}
 
 
-def _text(escaped):
-    # type: (bytes) -> Any
-    return escaped.decode("unicode-escape")
+def _unescaped(field):
+    # type: (bytes) -> str
+    return field.decode("unicode-escape")

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Compares the results of every index of two databases, leaving out the rows of documents that differ or are being written."""
+"""Compares the results of every index of the source database with those in the target.
+
+The rows of documents that differ or are being written are left out, so a difference here lies in the index itself.
+An index that could not be compared is listed as skipped, and one that the source cannot query as broken.
+
+It cannot see an index that only the target has. Once any document is left out, it no longer compares reduce results
+and the counts of search indexes.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -12,57 +19,86 @@ import struct
 import tempfile
 
 from ..._errors import FleetError, problem_of
-from .view_digest import Reader, difference, failure, hashed, summarize
+from .index_reader import IndexReader
+from .view_digest import difference, failure, hashed, summarize
 
 try:
-    from typing import IO, Any, Dict, Iterator, List, Optional, Set  # noqa: F401 (read by type comments)
+    from typing import IO, Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+
+    from .compare_revisions import Side  # noqa: F401
+    from .view_digest import Digest, Index  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ROW = struct.Struct(">QQQ")
+"""A row in a spool file: the hashes of its document id, of its key, and of the whole row."""
 
 
-def compare_views(sides, excluded, directory, in_use):
-    # type: (List[Any], Optional[Set[int]], str, bool) -> Dict[str, Any]
+def compare_views(sides, excluded, directory, is_target_in_use):
+    # type: (List[Side], Optional[Set[int]], str, bool) -> Dict[str, Any]
     """Return the number of indexes, and by name those that differ, were skipped, or are broken in the source.
 
-    excluded holds the hashed ids of differing documents, or is None if there are too many. in_use: applications use the target,
-    and may have replaced design documents there.
+    excluded holds the hashed ids of differing documents, or is None if there are too many. The documents that are
+    written meanwhile are added to it.
     """
-    readers = [Reader(side.client, side.database) for side in sides]
-    indexes = readers[0].indexes()
+    comparison = _IndexComparison(sides, directory)
+    indexes = comparison.source_indexes()
     result = {"indexes": len(indexes), "different": {}, "skipped": {}, "broken": {}}  # type: Dict[str, Any]
     for name, index in sorted(indexes.items()):
         if excluded is None:
             result["skipped"][name] = "too many documents differ"
             continue
         try:
-            before, after = _digests(sides, readers, index, excluded, directory)
+            in_source, in_target = comparison.digests(index, excluded)
         except FleetError as error:
             result["skipped"][name] = problem_of(error)
             continue
-        if "error" in before:
-            result["broken"][name] = before["error"]
-        elif difference(before, after) and not (in_use and hashed(index.design) in excluded):
-            result["different"][name] = difference(before, after)
+        if "error" in in_source:
+            result["broken"][name] = in_source["error"]
+            continue
+        # Applications that use the target may have replaced design documents there.
+        if is_target_in_use and hashed(index.design) in excluded:
+            continue
+        description = difference(in_source, in_target)
+        if description:
+            result["different"][name] = description
     return result
 
 
-def _digests(sides, readers, index, excluded, directory):
-    # type: (List[Any], List[Reader], Any, Set[int], str) -> List[Dict[str, Any]]
-    """Return the rows go to disk first, because only afterwards is it known which documents were written meanwhile."""
-    with tempfile.TemporaryFile(dir=directory) as source, tempfile.TemporaryFile(dir=directory) as target:
-        totals = [_spool(reader, index, spool) for reader, spool in zip(readers, (source, target))]
-        for side in sides:
-            excluded.update(hashed(name) for name in side.written_ids())
-        if excluded:
-            # Totals cannot leave out single documents.
-            totals = [one if "error" in one else {} for one in totals]
-        return [dict(summarize(_rows(spool, excluded)), **one) for spool, one in zip((source, target), totals)]
+class _IndexComparison(object):
+    """Reads indexes on both sides. directory takes the spool files."""
+
+    def __init__(self, sides, directory):
+        # type: (List[Side], str) -> None
+        source, target = sides
+        self._sides = sides
+        self._source_reader = IndexReader(source.client, source.database)
+        self._target_reader = IndexReader(target.client, target.database)
+        self._directory = directory
+
+    def source_indexes(self):
+        # type: () -> Dict[str, Index]
+        return self._source_reader.indexes()
+
+    def digests(self, index, excluded):
+        # type: (Index, Set[int]) -> Tuple[Digest, Digest]
+        """Return an index's digests in source and target. The documents written meanwhile are added to excluded."""
+        # The rows go to disk first, because only afterwards is it known which documents were written meanwhile.
+        with self._new_spool() as source_spool, self._new_spool() as target_spool:
+            source_totals = _spool_rows(self._source_reader, index, source_spool)
+            target_totals = _spool_rows(self._target_reader, index, target_spool)
+            for side in self._sides:
+                excluded.update(hashed(name) for name in side.written_ids())
+            return _digest(source_spool, source_totals, excluded), _digest(target_spool, target_totals, excluded)
+
+    def _new_spool(self):
+        # type: () -> IO[bytes]
+        return tempfile.TemporaryFile(dir=self._directory)
 
 
-def _spool(reader, index, spool):
-    # type: (Reader, Any, IO[bytes]) -> Dict[str, Any]
+def _spool_rows(reader, index, spool):
+    # type: (IndexReader, Index, IO[bytes]) -> Digest
+    """Write an index's rows to a file. Return its totals, or its error if the server cannot query it."""
     try:
         for row in reader.rows(index):
             spool.write(ROW.pack(*row))
@@ -71,8 +107,24 @@ def _spool(reader, index, spool):
         return failure(error)
 
 
-def _rows(spool, excluded):
-    # type: (IO[bytes], Set[int]) -> Iterator[Any]
+def _digest(spool, totals, excluded):
+    # type: (IO[bytes], Digest, Set[int]) -> Digest
+    """Return the digest of the spooled rows, completed by the result of _spool_rows()."""
+    digest = summarize(_spooled_rows(spool, excluded))
+    # Totals cannot leave out single documents.
+    if "error" in totals or not excluded:
+        digest.update(totals)
+    return digest
+
+
+def _spooled_rows(spool, excluded):
+    # type: (IO[bytes], Set[int]) -> Iterator[Tuple[int, int, int]]
+    """Yield the rows in a spool file, except those of the excluded documents."""
     spool.seek(0)
-    rows = (ROW.unpack(record) for record in iter(lambda: spool.read(ROW.size), b""))
-    return (row for row in rows if row[0] not in excluded)
+    record = spool.read(ROW.size)
+    while record:
+        row = ROW.unpack(record)
+        id_hash, _key_hash, _row_hash = row
+        if id_hash not in excluded:
+            yield row
+        record = spool.read(ROW.size)

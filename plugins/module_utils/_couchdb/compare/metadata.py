@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Metadata that replication does not copy: a database's properties, its security object and its _local documents."""
+"""Reads the metadata that replication does not copy: a database's properties, security object and _local documents."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -16,84 +16,52 @@ from .view_digest import hashed, is_partitioned
 
 try:
     from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
+
+    from ..api.client import Client  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+EVERY_VERSION = ()
+LOCAL_DOCS = (2, 1)
+"""From this version on, a server must be able to list _local documents. An earlier one may lack _local_docs."""
 CLUSTERED_PURGE = (2, 3)
-LIMITS = (("_revs_limit", ()), ("_purged_infos_limit", CLUSTERED_PURGE))
-"""The limits of a database, and the versions that introduced them."""
+"""The version that brought _purge to clusters, and with it _purged_infos_limit."""
+CREATION_TIME = (3,)
+"""From this version on, instance_start_time is "0" or, since 3.3, the database's creation time.
+
+In CouchDB 1 it is when the file was last opened, which changes although the database does not.
+"""
+SHARD_UUIDS = (3, 2)
+"""From this version on, a sequence has the uuids of the shards, and so shows that a database was recreated."""
+
+LIMITS = (("_revs_limit", EVERY_VERSION), ("_purged_infos_limit", CLUSTERED_PURGE))
+"""The limits of a database, each with the version that introduced it."""
 INTERNAL = re.compile(r"_local/(shard-sync-|purge-(mem3|mrview|dreyfus|nouveau|hastings)-)")
+"""Ids of the _local documents that a server keeps for its own replicas and indexes."""
 CHECKPOINT = re.compile(r"_local/([0-9a-f]{32}(\+.*)?|[\w.]{22}==)$")
 """Ids of replication checkpoints of CouchDB and PouchDB. They hold sequences, which mean nothing in another cluster."""
 
 
-def properties(client, database, info):
-    # type: (Any, str, Dict[str, Any]) -> Dict[str, Any]
-    """Return whether a database is partitioned, and the limits that its server has."""
-    limits = {name: client.request("GET", url_path(database, name)) for name, since in LIMITS if client.api() >= since}
-    return dict(limits, partitioned=is_partitioned(info))
-
-
-def layout(info):
-    # type: (Dict[str, Any]) -> Dict[str, int]
-    """Return a database's numbers of shards (q) and replicas (n). Old versions do not report them."""
-    cluster = info.get("cluster") or {}
-    return {key: cluster[key] for key in ("q", "n") if key in cluster}
-
-
-def differing_properties(source, target):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
-    return sorted(name for name in source if source[name] != target.get(name, source[name]))
-
-
-def local_documents(client, database):
-    # type: (Any, str) -> Iterator[Dict[str, Any]]
-    """Yield the _local documents of applications, without _rev. CouchDB 2.1 leaves _id out of the body."""
-    for row in client.rows(url_path(database, "_local_docs") + "?include_docs=true"):
-        body = dict(row.get("doc") or {}, _id=row["id"])
-        body.pop("_rev", None)
-        is_checkpoint = CHECKPOINT.match(row["id"]) and ("session_id" in body or "last_seq" in body)
-        if not is_checkpoint and not INTERNAL.match(row["id"]):
-            yield body
-
-
-def local_hashes(client, database):
-    # type: (Any, str) -> Optional[Dict[str, int]]
-    """Return the hashes of the _local documents by id, or None if the server cannot list them.
-
-    Servers without the endpoint take _local_docs for a missing or illegal document id.
-    """
-    try:
-        return {body["_id"]: hashed(body) for body in local_documents(client, database)}
-    except FleetError as error:
-        if client.api() >= (2, 1) or error.facts.get("http_status") not in (400, 404):
-            raise
-        return None
-
-
-def effective_security(security):
-    # type: (Any) -> Any
-    """Return a security object without empty members and with sorted lists, which grants the same access."""
-    if isinstance(security, dict):
-        members = {name: effective_security(value) for name, value in security.items()}
-        return {name: value for name, value in members.items() if value not in ({}, [])}
-    return sorted(security, key=repr) if isinstance(security, list) else security
-
-
 class Metadata(object):
-    """The metadata of one database, read once."""
+    """The metadata of one database, read once. info is the database's info, if the caller has it already.
+
+    local holds the hashes of the _local documents by id, or is None if the server cannot list them.
+    """
 
     def __init__(self, client, database, info=None):
-        # type: (Any, str, Optional[Dict[str, Any]]) -> None
+        # type: (Client, str, Optional[Dict[str, Any]]) -> None
         self.info = info or client.database(database)
         self.properties = properties(client, database, self.info)
         self.security = client.security(database)
         self.local = local_hashes(client, database)
-        # In CouchDB 1 this is when the file was last opened. Clusters report "0" until 3.3, and then the creation time.
-        self._created = int(self.info.get("instance_start_time") or 0) if client.api() >= (3,) else 0
-        # Without the shard uuids that sequences have in 3.2, only the content shows that a database was recreated.
-        first = client.rows(url_path(database, "_all_docs") + "?limit=100") if client.api() < (3, 2) else ()
-        self._head = hashed(list(first))
+        self._created = 0
+        if client.api() >= CREATION_TIME:
+            self._created = int(self.info.get("instance_start_time") or 0)
+        first_rows = []  # type: List[Dict[str, Any]]
+        if client.api() < SHARD_UUIDS:
+            # Only the content shows that the database was recreated.
+            first_rows = list(client.rows(url_path(database, "_all_docs") + "?limit=100"))
+        self._first_rows_hash = hashed(first_rows)
 
     def mark(self):
         # type: () -> Dict[str, Any]
@@ -106,15 +74,74 @@ class Metadata(object):
             "documents": self.info["doc_count"] + self.info["doc_del_count"],
             "purges": sequence_number(self.info.get("purge_seq")),
             "created": self._created,
-            "head": self._head,
+            "head": self._first_rows_hash,
             "properties": self.properties,
             "security": hashed(effective_security(self.security)),
             "local": None if self.local is None else hashed(self.local),
         }
 
 
+def properties(client, database, info):
+    # type: (Client, str, Dict[str, Any]) -> Dict[str, Any]
+    """Return those LIMITS of a database that its server has, and whether it is partitioned."""
+    values = {}
+    for limit, first_version in LIMITS:
+        if client.api() >= first_version:
+            values[limit] = client.request("GET", url_path(database, limit))
+    values["partitioned"] = is_partitioned(info)
+    return values
+
+
+def differing_properties(source, target):
+    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    """Return the names of the properties that both sides have, with different values."""
+    return sorted(name for name in source if name in target and source[name] != target[name])
+
+
+def layout(info):
+    # type: (Dict[str, Any]) -> Dict[str, int]
+    """Return a database's numbers of shards (q) and replicas (n). Old versions do not report them."""
+    cluster = info.get("cluster") or {}
+    return {key: cluster[key] for key in ("q", "n") if key in cluster}
+
+
+def local_documents(client, database):
+    # type: (Client, str) -> Iterator[Dict[str, Any]]
+    """Yield the _local documents of applications, without _rev."""
+    for row in client.rows(url_path(database, "_local_docs") + "?include_docs=true"):
+        # CouchDB 2.1 leaves _id out of the body.
+        body = dict(row.get("doc") or {}, _id=row["id"])
+        body.pop("_rev", None)
+        is_checkpoint = CHECKPOINT.match(row["id"]) and ("session_id" in body or "last_seq" in body)
+        if not is_checkpoint and not INTERNAL.match(row["id"]):
+            yield body
+
+
+def local_hashes(client, database):
+    # type: (Client, str) -> Optional[Dict[str, int]]
+    """Return the hashes of the _local documents by id, or None if the server cannot list them."""
+    try:
+        return {body["_id"]: hashed(body) for body in local_documents(client, database)}
+    except FleetError as error:
+        # Servers without the endpoint take _local_docs for an illegal or missing document id.
+        if client.api() < LOCAL_DOCS and error.facts.get("http_status") in (400, 404):
+            return None
+        raise
+
+
+def effective_security(security):
+    # type: (Any) -> Any
+    """Return a security object without empty members and with sorted lists, which grants the same access."""
+    if isinstance(security, dict):
+        members = {name: effective_security(value) for name, value in security.items()}
+        return {name: value for name, value in members.items() if value not in ({}, [])}
+    if isinstance(security, list):
+        return sorted(security, key=repr)
+    return security
+
+
 def sequence_number(sequence):
     # type: (Any) -> int
-    """Return the counter at the start of a sequence of any version, or 0."""
-    found = re.search(r"\d+", str(sequence))
-    return int(found.group(0)) if found else 0
+    """Return the counter at the start of a sequence of any version, or the generation of a revision. Otherwise 0."""
+    digits = re.search(r"\d+", str(sequence))
+    return int(digits.group(0)) if digits else 0

@@ -4,9 +4,12 @@
 
 """Exempts the replicating user from the source's validate_doc_update functions while a replication runs.
 
-Once such a function has arrived, it rejects stored documents: it sees the administrator instead of their author, or enforces a
-rule that is newer than they are. So its design document gets a temporary winning revision on a branch of its own, which lets this
-user pass. The real revisions replicate beneath it, and views stay available. A marker in the revision lets any later run remove it.
+Once such a function has arrived, it rejects stored documents: it sees the administrator instead of their author, or
+enforces a rule that is newer than they are. So its design document gets a temporary winning revision on a branch of
+its own, which lets this user pass. The real revisions replicate beneath it, and views stay available.
+
+Only the target is written to. Other users are still validated, unless a function is not plain JavaScript: that one is
+suspended for everyone. A marker in the revision lets any later run remove it, and restore() fails if one remains.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -24,55 +27,79 @@ from ..api.names import BUILT_IN
 from .metadata import CLUSTERED_PURGE, sequence_number
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+
+    from ..api.client import Client  # noqa: F401
+    from ..api.pair import DatabaseNames  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 FUNCTION = "validate_doc_update"
-ACTIVE, REMOVED = "dbf1ee7dbf1ee7a1", "dbf1ee7dbf1ee7de"
-"""How the hashes of the temporary revision and of its tombstone begin."""
+ACTIVE = "dbf1ee7dbf1ee7a1"
+"""How the hash of the temporary revision begins."""
+REMOVED = "dbf1ee7dbf1ee7de"
+"""How the hash of its tombstone begins."""
 REMOVAL_ATTEMPTS = 3
 LEAD = 1000
 """Generations by which the temporary revision is ahead, so that it wins against updates during the replication."""
 SUSPENDED = "dbfleet_suspended_validation"
-"""Holds a function into which no exemption can be inserted."""
+"""The member of a design document that holds a function into which no exemption can be inserted."""
 EXEMPTION = u" /* dbfleet */ if (arguments[2].name === {0}) return; "
+"""The statement that lets one user pass. The third argument of a validation function is the user."""
 INSERTED = re.compile(r" /\* dbfleet \*/ if \(arguments\[2\]\.name === .*?\) return; ")
+"""Matches EXEMPTION for any user."""
 HEADER = re.compile(r"(?:\s|\(|//[^\n]*\n|/\*(?:(?!\*/).)*\*/)*function\b[^(]*\([^)]*\)\s*\{", re.DOTALL)
+"""Matches a JavaScript function up to its opening brace, after any white space, parentheses and comments."""
 
 
 def exempt(source, target, databases, user):
-    # type: (Any, Any, Tuple[str, str], Optional[str]) -> bool
-    """Write the temporary revisions, and return whether any is needed. Functions that only the target ever had stay in force."""
-    old, new = source.designs(databases[0]), target.designs(databases[1])
-    present = {name: [body["_rev"]] for name, body in new.items() if FUNCTION in body}
-    names = set(present) - set(source.unknown(databases[0], present)) | {
-        name for name, body in old.items() if FUNCTION in body
-    }
-    names -= set(BUILT_IN.values())
-    for name in sorted(names):
-        if name in new and ACTIVE in new[name]["_rev"]:
+    # type: (Client, Client, DatabaseNames, Optional[str]) -> bool
+    """Write the temporary revisions that are not there yet, and return whether any is needed."""
+    source_designs = source.designs(databases.source)
+    target_designs = target.designs(databases.target)
+    names = _validating_designs(source, databases.source, source_designs, target_designs)
+    for name in names:
+        if name in target_designs and ACTIVE in target_designs[name]["_rev"]:
             continue
-        client, database = (target, databases[1]) if name in new else (source, databases[0])
-        generation = LEAD + max(sequence_number(designs.get(name, {}).get("_rev")) for designs in (old, new))
-        revision = "{0}-{1}{2}".format(generation, ACTIVE, uuid.uuid4().hex[:16])
-        bodies = [
-            dict(exempted(body, user), _rev=revision)
-            for body in client.documents(database, [name], "attachments").values()
-        ]
+        revision = _temporary_revision(source_designs.get(name, {}), target_designs.get(name, {}))
+        if name in target_designs:
+            originals = target.documents(databases.target, [name], "attachments")
+        else:
+            originals = source.documents(databases.source, [name], "attachments")
+        documents = [dict(_with_exemption(design, user), _rev=revision) for design in originals.values()]
         # If the target rejects this revision, it rejects the real one too, and the replication reports that.
-        target.request("POST", url_path(databases[1], "_bulk_docs"), {"docs": bodies, "new_edits": False})
+        target.request("POST", url_path(databases.target, "_bulk_docs"), {"docs": documents, "new_edits": False})
     return bool(names)
 
 
-def exempted(design, user):
+def _validating_designs(source, source_database, source_designs, target_designs):
+    # type: (Client, str, Dict[str, Any], Dict[str, Any]) -> List[str]
+    """Return the ids of the design documents with a validation function that the source has, or once had.
+
+    Functions that only the target ever had stay in force, and so do the servers' own.
+    """
+    in_target = {name: [design["_rev"]] for name, design in target_designs.items() if FUNCTION in design}
+    replicated_earlier = set(in_target) - set(source.unknown(source_database, in_target))
+    in_source = {name for name, design in source_designs.items() if FUNCTION in design}
+    return sorted((replicated_earlier | in_source) - set(BUILT_IN.values()))
+
+
+def _temporary_revision(source_design, target_design):
+    # type: (Dict[str, Any], Dict[str, Any]) -> str
+    """Return a new revision id that wins against a design document on both sides. A side that lacks it has {}."""
+    latest = max(sequence_number(source_design.get("_rev")), sequence_number(target_design.get("_rev")))
+    return "{0}-{1}{2}".format(latest + LEAD, ACTIVE, uuid.uuid4().hex[:16])
+
+
+def _with_exemption(design, user):
     # type: (Dict[str, Any], Optional[str]) -> Dict[str, Any]
-    """Return a design document whose validation returns early for one user. A function that is not plain JavaScript is suspended."""
+    """Return a design document whose validation returns early for one user, or is suspended if that is impossible."""
     design = dict(design)
     code = u"{0}".format(design.pop(FUNCTION, ""))
     header = HEADER.match(code)
     if header:
-        design[FUNCTION] = header.group(0) + EXEMPTION.format(json.dumps(user or None)) + code[header.end() :]
+        exemption = EXEMPTION.format(json.dumps(user or None))
+        design[FUNCTION] = header.group(0) + exemption + code[header.end() :]
     elif code:
         design[SUSPENDED] = code
     return design
@@ -80,27 +107,31 @@ def exempted(design, user):
 
 def _without_exemption(design):
     # type: (Dict[str, Any]) -> Dict[str, Any]
+    """Return a design document as it was before _with_exemption()."""
     design = dict(design)
     if SUSPENDED in design:
-        design.setdefault(FUNCTION, design.pop(SUSPENDED))
+        suspended = design.pop(SUSPENDED)
+        design.setdefault(FUNCTION, suspended)
     elif INSERTED.search(u"{0}".format(design.get(FUNCTION))):
         design[FUNCTION] = INSERTED.sub("", design[FUNCTION])
     return design
 
 
 def restore(target, database, purge, check_mode):
-    # type: (Any, str, bool, bool) -> bool
+    # type: (Client, str, bool, bool) -> bool
     """Remove every exemption, and return whether there was any.
 
     purge also removes the tombstones. A database in use must keep them for the clients that replicate from it.
     """
     exempting = _exempting_revisions(target, database)
-    if check_mode or not exempting:
-        return bool(exempting)
+    if not exempting:
+        return False
+    if check_mode:
+        return True
     for _attempt in range(REMOVAL_ATTEMPTS):
         for leaf in exempting:
             if ACTIVE in leaf["_rev"]:
-                _delete(target, database, leaf, purge)
+                _delete_temporary_revision(target, database, leaf, purge)
             else:  # a client has edited the temporary revision
                 target.write(database, [_without_exemption(leaf)])
         exempting = _exempting_revisions(target, database)
@@ -114,38 +145,43 @@ def restore(target, database, purge, check_mode):
 
 
 def _exempting_revisions(target, database):
-    # type: (Any, str) -> List[Dict[str, Any]]
-    """Return the live revisions of design documents that hold an exemption."""
+    # type: (Client, str) -> List[Dict[str, Any]]
+    """Return the live revisions of design documents that hold an exemption. A missing database has none."""
     try:
-        names = [name for name, body in target.designs(database).items() if body.get("language") != "query"]
+        designs = target.designs(database)
     except FleetError as error:
         if error.facts["reason"] != "not-found":
             raise
         return []
     exempting = []
-    for name in names:
-        for leaf in _leaves(target, database, name):
+    for name, design in designs.items():
+        if design.get("language") == "query":  # a Mango index
+            continue
+        # A revision that loses now would win once the others are deleted.
+        for leaf in _live_leaves(target, database, name):
             if ACTIVE in leaf["_rev"] or leaf != _without_exemption(leaf):
                 exempting.append(leaf)
     return exempting
 
 
-def _leaves(target, database, name):
-    # type: (Any, str, str) -> List[Dict[str, Any]]
-    """Return the live revisions on all replicas. One that loses now would win once the others are deleted."""
+def _live_leaves(target, database, name):
+    # type: (Client, str, str) -> List[Dict[str, Any]]
+    """Return a document's leaf revisions on all replicas, without the deleted ones."""
     rows = target.find(document_path(database, name) + "?open_revs=all&r={0}".format(ALL_REPLICAS)) or []
     return [row["ok"] for row in rows if "ok" in row and not row["ok"].get("_deleted")]
 
 
-def _delete(target, database, leaf, purge):
-    # type: (Any, str, Dict[str, Any], bool) -> None
-    """A replicated database keeps the tombstone, without which a lagging replica could bring the revision back."""
-    generation, parent = sequence_number(leaf["_rev"]) + 1, leaf["_rev"].partition("-")[2]
-    child = parent.replace(ACTIVE, REMOVED)
-    target.write(
-        database,
-        [{"_id": leaf["_id"], "_deleted": True, "_revisions": {"start": generation, "ids": [child, parent]}}],
-        False,
-    )
-    if purge and target.api() >= CLUSTERED_PURGE and target.database(database)["cluster"]["n"] == 1:
-        target.request("POST", url_path(database, "_purge"), {leaf["_id"]: ["{0}-{1}".format(generation, child)]})
+def _delete_temporary_revision(target, database, leaf, purge):
+    # type: (Client, str, Dict[str, Any], bool) -> None
+    """End the branch of a temporary revision with a tombstone, whose hash begins with REMOVED."""
+    generation = sequence_number(leaf["_rev"]) + 1
+    leaf_hash = leaf["_rev"].partition("-")[2]
+    tombstone_hash = leaf_hash.replace(ACTIVE, REMOVED)
+    history = {"start": generation, "ids": [tombstone_hash, leaf_hash]}
+    target.write(database, [{"_id": leaf["_id"], "_deleted": True, "_revisions": history}], new_edits=False)
+    if not purge or target.api() < CLUSTERED_PURGE:
+        return
+    # A database with several replicas keeps the tombstone, without which a lagging one could bring the revision back.
+    if target.database(database)["cluster"]["n"] == 1:
+        tombstone = "{0}-{1}".format(generation, tombstone_hash)
+        target.request("POST", url_path(database, "_purge"), {leaf["_id"]: [tombstone]})

@@ -2,14 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Digests of what views, Mango indexes and search indexes return, to compare two servers or one server over time.
+"""Lists a database's views, Mango indexes and search indexes, and compares digests of what they return.
 
-A digest is JSON: ``error`` if the index cannot be queried, and otherwise
+A digest has ``error`` if the index cannot be queried, and otherwise
 
     rows     the number of rows
     content  the sum of the row hashes (id, key and value)
     order    a checksum of the keys in order, which exposes a change of collation
     reduce   a checksum of the grouped reduce results, or None
+
+It shows that an index differs and in which respect, but not in which row. index_reader.py supplies the rows.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -25,191 +27,153 @@ from zlib import crc32
 from ..._errors import problem_of
 from ..._text import plural
 from ..api.api import url_path
-from ..api.client import release
 
 try:
-    from typing import Any, Dict, Iterable, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, Optional, Tuple  # noqa: F401 (read by type comments)
 
     from ..._errors import FleetError  # noqa: F401
+
+    Digest = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 HASH_RANGE = 1 << 48
 """Hashes and their sums stay exact in every JSON parser."""
+HASH_DIGITS = 12
+"""The hexadecimal digits of a hash within HASH_RANGE."""
 SERVICES = {"search": "Clouseau", "nouveau": "Nouveau"}
 """The search services, by the feature that a server lists for them. Their endpoints have the same names."""
-SEARCH_QUERY = "?q=*:*&limit=1"
-
-_encode = json.JSONEncoder(sort_keys=True, separators=(",", ":")).encode
+VIEW = "_view"
+ENDPOINTS = (("views", VIEW), ("indexes", "_search"), ("nouveau", "_nouveau"))
+"""The members of a design document that define indexes, each with the endpoint that queries them."""
+ANY_PARTITION = "any"
+"""A made-up partition, for a query whose rows do not matter."""
+LONGEST_ERROR = 200
 
 Index = collections.namedtuple("Index", ["design", "name", "endpoint", "reduce", "partitioned"])
+"""design is the id of the design document. reduce is the reduce function, or None."""
 
-
-def indexes(designs, partitioned):
-    # type: (Dict[str, Any], bool) -> Dict[str, Index]
-    """Return the indexes of design documents by a name such as _design/app/_view/by_date."""
-    found = {}
-    for design, body in designs.items():
-        by_partition = bool(partitioned and members(body, "options").get("partitioned", True))
-        for field, endpoint in (("views", "_view"), ("indexes", "_search"), ("nouveau", "_nouveau")):
-            for name, definition in members(body, field).items():
-                # views.lib holds shared code.
-                if isinstance(definition, dict) and (endpoint != "_view" or ("map" in definition and name != "lib")):
-                    found[u"/".join([design, endpoint, name])] = Index(
-                        design, name, endpoint, definition.get("reduce"), by_partition
-                    )
-    return found
-
-
-def members(body, field):
-    # type: (Dict[str, Any], str) -> Dict[str, Any]
-    """Old versions store design documents of any shape."""
-    return body[field] if isinstance(body.get(field), dict) else {}
-
-
-def is_partitioned(info):
-    # type: (Dict[str, Any]) -> bool
-    return bool((info.get("props") or {}).get("partitioned"))
-
-
-def index_path(database, index, partition):
-    # type: (str, Index, Optional[str]) -> str
-    scope = ["_partition", partition or "any"] if index.partitioned else []
-    return url_path(database, *(scope + ["_design", index.design[len("_design/") :], index.endpoint, index.name]))
+canonical_json = json.JSONEncoder(sort_keys=True, separators=(",", ":")).encode
 
 
 def hashed(value):
     # type: (Any) -> int
     """Return the hash of a JSON value."""
-    return int(hashlib.sha256(_encode(value).encode("ascii")).hexdigest()[:12], 16)
+    return int(hashlib.sha256(canonical_json(value).encode("ascii")).hexdigest()[:HASH_DIGITS], 16)
 
 
-class Reader(object):
-    """Queries the indexes of one database."""
+def indexes(designs, partitioned):
+    # type: (Dict[str, Any], bool) -> Dict[str, Index]
+    """Return the indexes of design documents by a name such as _design/app/_view/by_date.
 
-    def __init__(self, client, database):
-        # type: (Any, str) -> None
-        self._client = client
-        self._database = database
-        self._partitions = None  # type: Optional[List[str]]
-
-    def indexes(self):
-        # type: () -> Dict[str, Index]
-        designs = self._client.designs(self._database)
-        return indexes(designs, bool(designs) and is_partitioned(self._client.database(self._database)))
-
-    def rows(self, index):
-        # type: (Index) -> Iterator[Tuple[int, int, int]]
-        """Yield the hashes of id, key and whole row. Search indexes have no rows to list."""
-        for path in self.paths(index) if index.endpoint == "_view" else ():
-            for row in self._pages(path + "?reduce=false"):
-                key = _normalized(row["key"])
-                yield hashed(row["id"]), hashed(key), hashed([row["id"], key, _normalized(row["value"])])
-
-    def totals(self, index):
-        # type: (Index) -> Dict[str, Any]
-        """Return the members of a digest that do not come from rows()."""
-        if index.endpoint != "_view":
-            if not self._has_service(index.endpoint[1:]):
-                return {"error": "no {0} service".format(index.endpoint[1:])}
-            results = (self._client.request("GET", path + SEARCH_QUERY) for path in self.paths(index))
-            return {"rows": sum(result.get("total_rows", result.get("total_hits", 0)) for result in results)}
-        if not index.reduce or index.reduce == "_count":
-            return {}
-        # Built-in reducers do not depend on the query server, so a few groups show that they accept the values.
-        query = "?group=true" + ("&limit=10" if _encode(index.reduce).startswith('"_') else "")
-        groups = (row for path in self.paths(index) for row in self._client.rows(path + query))
-        return {
-            "reduce": sum(hashed([_normalized(row["key"]), _normalized(row["value"], True)]) for row in groups)
-            % HASH_RANGE
-        }
-
-    def _has_service(self, feature):
-        # type: (str) -> bool
-        """A search query hangs if the service is not running. Cloudant always has it, and does not list it."""
-        welcome = self._client.welcome()
-        return feature in welcome.get("features", ()) or release(welcome)["product"] == "cloudant"
-
-    def _pages(self, path):
-        # type: (str) -> Iterator[Dict[str, Any]]
-        """Continue where query_limit or partition_query_limit cut a response short."""
-        count = 0
-        while True:
-            skip = count
-            header = {}  # type: Dict[str, Any]
-            for row in self._client.rows(path + ("&skip={0}".format(skip) if skip else ""), header):
-                count += 1
-                yield row
-            if count == skip or count >= (header.get("total_rows") or 0):
-                return
-
-    def paths(self, index):
-        # type: (Index) -> Iterable[str]
-        """Return the path of an index, or one path per partition."""
-        if not index.partitioned:
-            return [index_path(self._database, index, None)]
-        if self._partitions is None:
-            ids = (row["id"] for row in self._client.rows(url_path(self._database, "_all_docs")))
-            self._partitions = sorted({name.partition(":")[0] for name in ids if not name.startswith("_")})
-        return (index_path(self._database, index, partition) for partition in self._partitions)
+    partitioned says whether the database is. A design document can opt out of that.
+    """
+    by_name = {}
+    for design, body in designs.items():
+        is_by_partition = bool(partitioned and members(body, "options").get("partitioned", True))
+        for field, endpoint in ENDPOINTS:
+            for name, definition in members(body, field).items():
+                if not _defines_index(endpoint, name, definition):
+                    continue
+                index = Index(design, name, endpoint, definition.get("reduce"), is_by_partition)
+                by_name[u"/".join([design, endpoint, name])] = index
+    return by_name
 
 
-def _normalized(value, reduced=False):
-    # type: (Any, bool) -> Any
-    """Make 1.0 equal 1. In reduce results, also drop what depends on the shape of the B-tree: list order and rounding errors."""
-    if isinstance(value, float):
-        if reduced:
-            value = round(value, 0) if abs(value - round(value)) < 1e-6 else float("%.9g" % value)
-        return int(value) if value.is_integer() else value
-    if isinstance(value, list):
-        items = [_normalized(item, reduced) for item in value]
-        return sorted(items, key=_encode) if reduced else items
-    if isinstance(value, dict):
-        return {name: _normalized(item, reduced) for name, item in value.items()}
-    return value
+def _defines_index(endpoint, name, definition):
+    # type: (str, str, Any) -> bool
+    if not isinstance(definition, dict):
+        return False
+    if endpoint != VIEW:
+        return True
+    # views.lib holds shared code.
+    return "map" in definition and name != "lib"
+
+
+def members(body, field):
+    # type: (Dict[str, Any], str) -> Dict[str, Any]
+    """Return the object in a field of a design document, or {} if there is none."""
+    # Old versions store design documents of any shape.
+    if isinstance(body.get(field), dict):
+        return body[field]
+    return {}
+
+
+def is_partitioned(info):
+    # type: (Dict[str, Any]) -> bool
+    """Return whether a database is partitioned, given its info."""
+    props = info.get("props") or {}
+    return bool(props.get("partitioned"))
+
+
+def index_path(database, index, partition):
+    # type: (str, Index, Optional[str]) -> str
+    """Return the path that queries an index. partition matters only if the index is partitioned."""
+    segments = [database]
+    if index.partitioned:
+        segments += ["_partition", partition or ANY_PARTITION]
+    segments += ["_design", index.design[len("_design/") :], index.endpoint, index.name]
+    return url_path(*segments)
 
 
 def summarize(rows):
-    # type: (Iterable[Tuple[int, int, int]]) -> Dict[str, Any]
-    """Return the digest of hashed rows."""
-    count = content = order = 0
-    for _document, key, row in rows:
+    # type: (Iterable[Tuple[int, int, int]]) -> Digest
+    """Return the digest of the rows of IndexReader.rows()."""
+    count = 0
+    content = 0
+    order = 0
+    for _id_hash, key_hash, row_hash in rows:
         count += 1
-        content = (content + row) % HASH_RANGE
-        order = crc32(struct.pack(">Q", key), order)
+        content = (content + row_hash) % HASH_RANGE
+        order = crc32(struct.pack(">Q", key_hash), order)
+    # The CRC is signed on Python 2.
     return {"rows": count, "content": content, "order": order & 0xFFFFFFFF, "reduce": None}
 
 
 def is_timeout(error):
     # type: (FleetError) -> bool
     """Return whether a query got no response in time, which says nothing about the index."""
+    if error.facts["reason"] == "unreachable":
+        return True
     status = error.facts.get("http_status")
-    return (
-        error.facts["reason"] == "unreachable"
-        or status in (502, 504)
-        or (status == 500 and "timeout" in str(error).split(": ", 1)[-1])
-    )
+    if status in (502, 504):
+        return True
+    return status == 500 and "timeout" in _server_words(str(error))
 
 
 def failure(error):
-    # type: (FleetError) -> Dict[str, Any]
+    # type: (FleetError) -> Digest
     """Return the digest of an index that the server cannot query. Raise errors that are not about the index."""
-    if is_timeout(error) or error.facts["reason"] not in ("server", "not-found") or "http_status" not in error.facts:
+    if is_timeout(error):
         raise error
-    return {"error": problem_of(error).split(": ", 1)[-1][:200]}
+    is_servers_response = error.facts["reason"] in ("server", "not-found") and "http_status" in error.facts
+    if not is_servers_response:
+        raise error
+    return {"error": _server_words(problem_of(error))[:LONGEST_ERROR]}
+
+
+def _server_words(message):
+    # type: (str) -> str
+    """Return an error message without its beginning, which names the server and the request."""
+    return message.split(": ", 1)[-1]
 
 
 def difference(before, after):
-    # type: (Dict[str, Any], Dict[str, Any]) -> str
-    """Describe how an index's second digest differs from its first, or return "". An index that already failed cannot differ."""
+    # type: (Digest, Digest) -> str
+    """Describe how an index's second digest differs from its first, or return "".
+
+    An index that already failed cannot differ.
+    """
     if "error" in before:
         return ""
     if "error" in after:
         return "fails with {0}".format(after["error"])
-    checks = (
-        ("rows", "returns {0} instead of {1}".format(plural(after["rows"], "row"), before["rows"])),
-        ("content", "returns different keys or values"),
-        ("order", "returns its rows in a different order"),
-        ("reduce", "returns different reduce results"),
-    )
-    return next((text for member, text in checks if before[member] != after[member]), "")
+    if before["rows"] != after["rows"]:
+        return "returns {0} instead of {1}".format(plural(after["rows"], "row"), before["rows"])
+    if before["content"] != after["content"]:
+        return "returns different keys or values"
+    if before["order"] != after["order"]:
+        return "returns its rows in a different order"
+    if before["reduce"] != after["reduce"]:
+        return "returns different reduce results"
+    return ""

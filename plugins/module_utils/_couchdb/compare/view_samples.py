@@ -2,16 +2,23 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Check that views give the same results after an in-place upgrade.
+"""Checks that views give the same results after an in-place upgrade.
 
-Querying the real views would show nothing: the new version reuses the index files, and clients keep writing. So each distinct set of
-views is built from the same sample documents before and after, in a temporary node-local database that the cluster does not see.
+Querying the real views would show nothing: the new version reuses the index files, and clients keep writing. So each
+distinct set of views is built from the same sample documents before and after, in a temporary node-local database
+that the cluster does not see.
+
+A view differs if it now fails, emits other rows for the sample, or starts or stops reducing to null. Each view is
+either counted as compared or covered by a note: it failed before, had no documents, or its design document was edited.
+
+It cannot see documents outside the sample, the order of rows, or the values that a reduce function returns.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import hashlib
 import json
 import re
@@ -21,130 +28,166 @@ from ansible.module_utils.common.text.converters import to_bytes, to_text
 from ..._errors import FleetError, problem_of
 
 try:
-    from typing import Any, Callable, Dict, Iterable, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, Iterator, List  # noqa: F401 (read by type comments)
+
+    from ..api.client import Client  # noqa: F401
+
+    Sample = Dict[str, Any]
+    """Stored as JSON: the key and the definition of a set of views, its places, the documents, and results by view."""
+    Place = List[str]
+    """A database, and the id of a design document in it."""
+    Result = Dict[str, Any]
+    """What a view returns for a sample: error, or else rows and, where they apply, digest and reduces."""
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
 SCRATCH = "dbfleet_view_check_"
+"""How the names of the temporary databases begin."""
 SAMPLE = 20
 """Documents taken from each view, and from each end of a shard."""
+SHARDS_PER_VIEW = 20
+"""The most shards whose index is searched for those documents."""
 MAX_SAMPLE_BYTES = 4 * 1024 * 1024
+LONGEST_ERROR = 200
 VOLATILE = re.compile(r"Math\.random|Date\.now|Date\s*\(\s*\)|new\s+Date\b(?!\s*\()")
 """Map functions that match cannot repeat their rows, so only the row count is compared."""
+
+Listing = collections.namedtuple("Listing", ["shard", "path", "options"])
+"""A query that lists document ids: the path within a shard, and what follows the limit in the query string."""
+ViewComparison = collections.namedtuple("ViewComparison", ["compared", "differences", "notes"])
+"""The number of views compared, including those that differ, and two lists of sentences."""
 
 
 class ViewSampler(object):
     """Samples and evaluates the views of one node. shards maps each database to the node's shards of it."""
 
     def __init__(self, client, node, shards):
-        # type: (Any, str, Dict[str, List[str]]) -> None
+        # type: (Client, str, Dict[str, List[str]]) -> None
         self._client = client
         self._node = node
         self._shards = shards
 
     def record(self):
-        # type: () -> Iterator[Dict[str, Any]]
-        """Yield the definition, sample documents and results of each distinct design document. The node must be in service."""
+        # type: () -> Iterator[Sample]
+        """Yield a sample for each distinct set of views. The node must be in service."""
         self.remove_leftovers()
-        for key, (definition, places) in sorted(self._definitions().items()):
-            sample = {
-                "key": key,
-                "definition": definition,
-                "places": places,
-                "documents": self._sample(definition, places),
-            }
+        for _key, view_set in sorted(self._distinct_view_sets().items()):
+            sample = dict(view_set, documents=self._sample_documents(view_set["definition"], view_set["places"]))
             yield dict(sample, results=self._evaluate(sample, "before"))
 
     def compare(self, samples):
-        # type: (Iterable[Dict[str, Any]]) -> Tuple[int, List[str], List[str]]
-        """Return the number of views compared, the differences, and notes."""
-        count, differences, notes = 0, [], []
+        # type: (Iterable[Sample]) -> ViewComparison
+        """Evaluate the recorded samples again, and compare the results."""
+        compared = 0
+        differences = []
+        notes = []
         for sample in samples:
             results = self._evaluate(sample, "after")
-            places = sample["places"] if results == sample["results"] else self._still_used(sample)
+            places = sample["places"]
+            if results != sample["results"]:
+                places = self._unedited_places(sample)
             if not places:
-                notes.append(
-                    u"{0}/{1} was edited or deleted during the upgrade and was not compared".format(
-                        *sample["places"][0]
-                    )
-                )
+                note = u"{0}/{1} was edited or deleted during the upgrade and was not compared"
+                notes.append(note.format(*sample["places"][0]))
                 continue
+            database, design = places[0]
             for view, before in sorted(sample["results"].items()):
-                name = u"{0}/{1}/_view/{2}".format(places[0][0], places[0][1], view)
+                name = u"{0}/{1}/_view/{2}".format(database, design, view)
                 if "error" in before:
                     notes.append(u"{0} already failed before the upgrade: {1}".format(name, before["error"]))
-                    continue
-                if results[view] != before:
+                elif results[view] != before:
                     differences.append(u"{0} {1}".format(name, _difference(before, results[view])))
+                    compared += 1
                 elif not sample["documents"]:
                     notes.append(u"{0} was only compiled: no document was found to test it with".format(name))
-                    continue
-                count += 1
-        return count, differences, notes
+                else:
+                    compared += 1
+        return ViewComparison(compared, differences, notes)
 
-    def _definitions(self):
-        # type: () -> Dict[str, Tuple[Dict[str, Any], List[List[str]]]]
-        """Group design documents by their views: with a database per user, thousands are identical."""
-        found = {}  # type: Dict[str, Tuple[Dict[str, Any], List[List[str]]]]
+    def remove_leftovers(self):
+        # type: () -> None
+        """Delete the temporary databases that an interrupted run has left."""
+        for name in self._request("GET", ["_all_dbs"]):
+            if name.startswith(SCRATCH):
+                self._request("DELETE", [name])
+
+    def _distinct_view_sets(self):
+        # type: () -> Dict[str, Sample]
+        """Return by key each distinct set of views, as a sample that still lacks its documents and results."""
+        # With a database per user, thousands of design documents are identical.
+        samples = {}  # type: Dict[str, Sample]
         for database in sorted(self._shards):
-            for name, design in sorted((self._client.unless_deleted(database, self._client.designs) or {}).items()):
+            designs = self._client.unless_deleted(database, self._client.designs) or {}
+            for name, design in sorted(designs.items()):
                 definition = _definition(design)
-                if _views(definition):
-                    found.setdefault(_digest(definition), (definition, []))[1].append([database, name])
-        return found
+                if not _views(definition):
+                    continue
+                key = _digest(definition)
+                if key not in samples:
+                    samples[key] = {"key": key, "definition": definition, "places": []}
+                samples[key]["places"].append([database, name])
+        return samples
 
-    def _still_used(self, sample):
-        # type: (Dict[str, Any]) -> List[List[str]]
+    def _unedited_places(self, sample):
+        # type: (Sample) -> List[Place]
         """Return the places whose design document is unchanged. One that cannot be read counts as unchanged."""
         places = []
         for database, name in sample["places"]:
+            if database not in self._shards:
+                continue
             try:
-                if (
-                    database in self._shards
-                    and _definition(self._client.designs(database).get(name, {})) == sample["definition"]
-                ):
-                    places.append([database, name])
+                design = self._client.designs(database).get(name, {})
             except FleetError:  # a single node in maintenance mode serves no database
+                places.append([database, name])
+                continue
+            if _definition(design) == sample["definition"]:
                 places.append([database, name])
         return places
 
-    def _sample(self, definition, places):
-        # type: (Dict[str, Any], List[List[str]]) -> List[Dict[str, Any]]
-        """Take documents that each view has indexed, without updating the index, and documents from both ends of a shard."""
-        shards = [(shard, name) for database, name in places for shard in self._shards[database]]
-        sources = [
-            [
-                ([shard, "_design", name.partition("/")[2], "_view", view], "&stale=ok&reduce=false")
-                for shard, name in shards[:SAMPLE]
-            ]
-            for view in _views(definition)
-        ]
-        sources += [[([shard, "_all_docs"], order) for shard, _name in shards] for order in ("", "&descending=true")]
+    def _sample_documents(self, definition, places):
+        # type: (Dict[str, Any], List[Place]) -> List[Dict[str, Any]]
+        """Return documents that each view has indexed, and documents from both ends of a shard."""
+        shards = []
+        for database, design in places:
+            design_name = design.partition("/")[2]
+            shards += [(shard, design_name) for shard in self._shards[database]]
+        # Each group of listings contributes up to SAMPLE documents, and gets an equal share of the bytes.
+        groups = []
+        for view in _views(definition):
+            listings = []
+            for shard, design_name in shards[:SHARDS_PER_VIEW]:
+                # stale=ok reads the index without updating it.
+                listings.append(Listing(shard, ["_design", design_name, "_view", view], "&stale=ok&reduce=false"))
+            groups.append(listings)
+        for order in ("", "&descending=true"):
+            groups.append([Listing(shard, ["_all_docs"], order) for shard, _design_name in shards])
         documents = {}  # type: Dict[str, Dict[str, Any]]
-        for requests in sources:
-            documents.update(self._take(requests, MAX_SAMPLE_BYTES // len(sources)))
+        for listings in groups:
+            documents.update(self._listed_documents(listings, MAX_SAMPLE_BYTES // len(groups)))
         return list(documents.values())
 
-    def _take(self, requests, remaining):
-        # type: (List[Tuple[List[str], str]], int) -> Dict[str, Dict[str, Any]]
-        found = {}  # type: Dict[str, Dict[str, Any]]
-        for path, query in requests:
-            for name in sorted(
-                {row["id"] for row in self._optional(path, "?limit={0}{1}".format(SAMPLE, query)).get("rows", ())}
-            ):
-                document = {}  # type: Dict[str, Any]
-                if not name.startswith("_design/"):
-                    document = self._optional([path[0], name], "")
+    def _listed_documents(self, listings, bytes_left):
+        # type: (List[Listing], int) -> Dict[str, Dict[str, Any]]
+        """Return the first listed documents by id, until there are SAMPLE of them or they have used up the bytes."""
+        documents = {}  # type: Dict[str, Dict[str, Any]]
+        for listing in listings:
+            query = "?limit={0}{1}".format(SAMPLE, listing.options)
+            rows = self._get_unless_refused([listing.shard] + listing.path, query).get("rows", ())
+            for name in sorted({row["id"] for row in rows}):
+                if name.startswith("_design/"):
+                    continue
+                document = self._get_unless_refused([listing.shard, name], "")
                 size = len(json.dumps(document))
                 if document and size <= MAX_SAMPLE_BYTES:
-                    found[name] = _with_empty_attachments(document)
-                    remaining -= size
-                if len(found) >= SAMPLE or remaining <= 0:
-                    return found
-        return found
+                    documents[name] = _with_empty_attachments(document)
+                    bytes_left -= size
+                if len(documents) >= SAMPLE or bytes_left <= 0:
+                    return documents
+        return documents
 
-    def _optional(self, path, query):
+    def _get_unless_refused(self, path, query):
         # type: (List[str], str) -> Dict[str, Any]
-        """Return {} if the server refuses: the view may be broken or partitioned, and documents may be deleted meanwhile."""
+        """Return a response, or {}: the view may be broken or partitioned, and documents may be deleted meanwhile."""
         try:
             return self._request("GET", path, query)
         except FleetError as error:
@@ -153,40 +196,35 @@ class ViewSampler(object):
             return {}
 
     def _evaluate(self, sample, moment):
-        # type: (Dict[str, Any], str) -> Dict[str, Dict[str, Any]]
+        # type: (Sample, str) -> Dict[str, Result]
+        """Build a sample's views in a temporary database, and return their results by name."""
         database = "{0}{1}_{2}".format(SCRATCH, moment, sample["key"][:16])
         views = _views(sample["definition"])
         self._request("PUT", [database])
         try:
             self._request("PUT", [database, "_security"], body={"members": {"roles": ["_admin"]}})
             self._request("POST", [database, "_bulk_docs"], body={"docs": sample["documents"], "new_edits": False})
-            saved = _attempt(self._request, "PUT", [database, "_design", "sample"], "", sample["definition"])
-            return {
-                name: saved if "error" in saved else _attempt(self._query, database, name, view)
-                for name, view in views.items()
-            }
+            saved = _result_or_error(self._request, "PUT", [database, "_design", "sample"], "", sample["definition"])
+            if "error" in saved:
+                return {name: saved for name in views}
+            return {name: _result_or_error(self._query, database, name, view) for name, view in views.items()}
         finally:
             self._request("DELETE", [database])
 
     def _query(self, database, name, view):
-        # type: (str, str, Dict[str, Any]) -> Dict[str, Any]
-        """Ignore the row order, which depends on the ICU version. A reduce function that throws yields null."""
+        # type: (str, str, Dict[str, Any]) -> Result
+        """Return the result of one view in a temporary database."""
         path = [database, "_design", "sample", "_view", name]
         rows = self._request("GET", path, "?reduce=false")["rows"]
-        result = {"rows": len(rows)}  # type: Dict[str, Any]
+        result = {"rows": len(rows)}  # type: Result
         if not VOLATILE.search(to_text(view["map"])):
+            # The order of the rows depends on the ICU version.
             result["digest"] = _digest(sorted(_digest(row) for row in rows))
         if view.get("reduce"):
-            result["reduces"] = all(
-                row.get("value") is not None for row in self._request("GET", path, "?group=true")["rows"]
-            )
+            groups = self._request("GET", path, "?group=true")["rows"]
+            # A reduce function that throws yields null.
+            result["reduces"] = all(group.get("value") is not None for group in groups)
         return result
-
-    def remove_leftovers(self):
-        # type: () -> None
-        for name in self._request("GET", ["_all_dbs"]):
-            if name.startswith(SCRATCH):
-                self._request("DELETE", [name])
 
     def _request(self, method, path, query="", body=None):
         # type: (str, List[str], str, Any) -> Any
@@ -195,38 +233,43 @@ class ViewSampler(object):
 
 def _definition(design):
     # type: (Dict[str, Any]) -> Dict[str, Any]
+    """Return the members of a design document that define its views."""
     return {key: design[key] for key in ("language", "views") if key in design}
 
 
 def _views(definition):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    """Leave out "lib", which holds CommonJS modules."""
+    """Return the views that have a map function, by name."""
     views = definition.get("views")
     if not isinstance(views, dict):
         return {}
+    # "lib" holds CommonJS modules.
     return {name: view for name, view in views.items() if name != "lib" and isinstance(view, dict) and "map" in view}
 
 
 def _with_empty_attachments(document):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    """A stub cannot be saved in another database."""
+    """Replace a document's stubs with empty attachments, and return it. A stub cannot be saved in another database."""
     for name, stub in list(document.get("_attachments", {}).items()):
         document["_attachments"][name] = {"content_type": stub["content_type"], "data": ""}
     return document
 
 
-def _attempt(function, *arguments):
+def _result_or_error(function, *arguments):
     # type: (Callable[..., Dict[str, Any]], Any) -> Dict[str, Any]
+    """Return the result of a call, or {"error": the server's words} if the server refuses its request."""
     try:
         return function(*arguments)
     except FleetError as error:
         if not _is_refusal(error):
             raise
-        return {"error": to_text(problem_of(error)).partition(": ")[2][:200]}
+        _request, _colon, words = to_text(problem_of(error)).partition(": ")
+        return {"error": words[:LONGEST_ERROR]}
 
 
 def _is_refusal(error):
     # type: (FleetError) -> bool
+    """Return whether an error is about the request itself, and not about the connection, the login or a peer."""
     return error.facts.get("reason") in ("server", "not-found")
 
 
@@ -236,9 +279,12 @@ def _digest(value):
 
 
 def _difference(before, after):
-    # type: (Dict[str, Any], Dict[str, Any]) -> str
+    # type: (Result, Result) -> str
+    """Describe how two unequal results of a view differ."""
     if "error" in after:
         return u"fails: {0}".format(after["error"])
     if after["rows"] != before["rows"]:
         return u"has a row count of {0} instead of {1} for the sample".format(after["rows"], before["rows"])
-    return u"emits different keys or values" if after.get("digest") != before.get("digest") else u"reduces differently"
+    if after.get("digest") != before.get("digest"):
+        return u"emits different keys or values"
+    return u"reduces differently"

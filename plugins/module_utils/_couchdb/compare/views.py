@@ -11,10 +11,14 @@ __metaclass__ = type
 from ..._errors import FleetError
 from ..api import pair
 from ..api.client import ARGUMENTS
-from .view_digest import Reader, index_path, is_timeout
+from .index_reader import IndexReader
+from .view_digest import VIEW, index_path, is_timeout
 
 try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
+
+    from ..api.client import Client  # noqa: F401
+    from .view_digest import Index  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -25,13 +29,27 @@ OPTIONS = {
 }
 SPEC = {"argument_spec": dict(ARGUMENTS, **OPTIONS)}
 PAUSE = 2.0
+"""Seconds between a query that timed out and the next."""
+WITHOUT_ROWS = "?limit=0&reduce=false"
+
+
+def build(params, connect, check_mode, clock, sleep, report):
+    # type: (Dict[str, Any], pair.Connect, bool, pair.Clock, pair.Sleep, pair.Report) -> Dict[str, Any]
+    """Return the result of couchdb_views."""
+
+    def build_database(options, report):
+        # type: (Dict[str, Any], pair.Report) -> Dict[str, Any]
+        views = Views(connect(options), options["database"], options["limit"], clock, sleep, report)
+        return views.build(check_mode)
+
+    return pair.for_each(params, build_database, report)
 
 
 class Views(object):
     """The views of one database. limit is how many seconds a build may make no progress."""
 
     def __init__(self, client, database, limit, clock, sleep, report):
-        # type: (Any, str, float, Callable[[], float], Callable[[float], Any], pair.Report) -> None
+        # type: (Client, str, float, pair.Clock, pair.Sleep, pair.Report) -> None
         self._client = client
         self._database = database
         self._limit = limit
@@ -41,54 +59,58 @@ class Views(object):
 
     def build(self, check_mode):
         # type: (bool) -> Dict[str, Any]
-        """Return how many design documents have views, and why some could not be built."""
-        indexes = sorted(Reader(self._client, self._database).indexes().items())
-        # A query of one view builds all views of its design document.
-        views = {index.design: index for _name, index in indexes if index.endpoint == "_view"}
-        changed, failures = False, {}
-        for design, index in sorted(views.items()):
+        """Build the views that lag behind. Return how many design documents have views, and why some failed."""
+        views = self._one_view_per_design()
+        changed = False
+        failures = {}
+        for design, view in sorted(views.items()):
             try:
-                if self._client.unindexed(self._database, design) != 0:
-                    if not check_mode:
-                        self._wait(index)
-                    changed = True
+                # A server that does not report the lag (None) is queried anyway.
+                if self._client.unindexed(self._database, design) == 0:
+                    continue
+                if not check_mode:
+                    self._wait_until_built(view)
+                changed = True
             except FleetError as error:
                 failures[design] = str(error)
         return {"changed": changed, "design_documents": len(views), "failures": failures}
 
-    def _wait(self, index):
-        # type: (Any) -> None
-        """Query a view until it responds. The server keeps building after a timeout."""
-        seen = None  # type: Optional[int]
-        since = self._clock()
+    def _one_view_per_design(self):
+        # type: () -> Dict[str, Index]
+        """Return the last view of each design document. A query of one view builds all views of its design document."""
+        indexes = IndexReader(self._client, self._database).indexes()
+        return {index.design: index for _name, index in sorted(indexes.items()) if index.endpoint == VIEW}
+
+    def _wait_until_built(self, view):
+        # type: (Index) -> None
+        """Query a view until it responds. Raise the timeout once the build has made no progress for the limit."""
+        last_lag = None  # type: Optional[int]
+        last_progress = self._clock()
         while True:
             try:
-                self._client.request("GET", index_path(self._database, index, None) + "?limit=0&reduce=false")
-                # A partition query builds only the shard that holds the partition.
-                if index.partitioned:
-                    for path in Reader(self._client, self._database).paths(index):
-                        if self._client.unindexed(self._database, index.design) == 0:
-                            break
-                        self._client.request("GET", path + "?limit=0&reduce=false")
+                self._query(view)
                 return
             except FleetError as error:
                 if not is_timeout(error):
                     raise
-                left = self._client.unindexed(self._database, index.design)
-                if left != seen:
-                    seen, since = left, self._clock()
-                if self._clock() - since >= self._limit:
+                # The server keeps building after a timeout.
+                lag = self._client.unindexed(self._database, view.design)
+                if lag != last_lag:
+                    last_lag = lag
+                    last_progress = self._clock()
+                if self._clock() - last_progress >= self._limit:
                     raise error
-            self._report({"design": index.design, "left": seen})
+            self._report({"design": view.design, "left": last_lag})
             self._sleep(PAUSE)
 
-
-def build(params, connect, check_mode, clock, sleep, report):
-    # type: (Dict[str, Any], Callable[[Any], Any], bool, Callable[[], float], Callable[[float], Any], pair.Report) -> Dict[str, Any]
-    """Return the result of couchdb_views."""
-
-    def build_one(one, report):
-        # type: (Dict[str, Any], pair.Report) -> Dict[str, Any]
-        return Views(connect(one), one["database"], one["limit"], clock, sleep, report).build(check_mode)
-
-    return pair.for_each(params, build_one, report)
+    def _query(self, view):
+        # type: (Index) -> None
+        """Send the queries that make the server build a view in every shard."""
+        self._client.request("GET", index_path(self._database, view, None) + WITHOUT_ROWS)
+        if not view.partitioned:
+            return
+        # A partition query builds only the shard that holds the partition.
+        for path in IndexReader(self._client, self._database).paths(view):
+            if self._client.unindexed(self._database, view.design) == 0:
+                return
+            self._client.request("GET", path + WITHOUT_ROWS)
