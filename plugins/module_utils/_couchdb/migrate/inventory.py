@@ -16,11 +16,13 @@ from ..api.database_api import document_path
 from ..api.names import AUTH_DESIGN, REPLICATOR, USERS, is_cluster_local, is_replicator, matching
 from ..compare import validation
 from ..compare.metadata import Metadata, effective_security
-from ..compare.view_digest import indexes
+from ..compare.view_digest import VIEW, indexes
 from ..observe import access, settings
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+
+    from ..api.client import Client  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -34,57 +36,58 @@ SPEC = {
     )
 }
 PARALLEL = 8
+"""Databases whose details are read concurrently."""
+MAX_DOCUMENT_SIZE = "couchdb/max_document_size"
+AUTHENTICATION_DB = "chttpd_auth/authentication_db"
 
 
 def read(params, connect):
-    # type: (Dict[str, Any], Callable[[Dict[str, Any]], Any]) -> Dict[str, Any]
+    # type: (Dict[str, Any], pair.Connect) -> Dict[str, Any]
     """Return the result of couchdb_info."""
     client = connect(params)
     welcome = client.welcome()
-    found = release(welcome)
+    server = release(welcome)
     infos = client.databases(client.all_dbs())
+
+    # Both stay None if the server does not expose its configuration.
+    configured = None
+    digests = None
     config = settings.read_config(client)
-    configured, digests = None, None
     if config:
         configured = settings.public(client, config)
         if params.get("digest_key"):
             digests = settings.hidden_digests(config, params["digest_key"])
     defaults = settings.effective({}, client.api())
-    size, authentication = (
-        (configured or defaults)[name] for name in ("couchdb/max_document_size", "chttpd_auth/authentication_db")
-    )
+    effective = configured or defaults
+    max_document_size = effective[MAX_DOCUMENT_SIZE]
+    if not max_document_size.isdigit():
+        max_document_size = defaults[MAX_DOCUMENT_SIZE]
+
     selected = [name for name in matching(infos, params["details"]) if not is_cluster_local(name)]
-    details = pair.for_each(
-        dict(params, databases=selected, parallel=PARALLEL),
-        lambda one, _report: _details(
-            connect(one), one["database"], infos[one["database"]], one["since"].get(one["database"])
-        ),
-    )["databases"]
+    details = _details_by_name(params, connect, selected, infos)
+    deleted = set(selected) - set(details)
     instance = None
     if configured:
         instance = _instance(client)
     hash_formats = []
-    if authentication in selected:
-        hash_formats = users.hash_formats(client, authentication)
+    if effective[AUTHENTICATION_DB] in selected:
+        hash_formats = users.hash_formats(client, effective[AUTHENTICATION_DB])
+    document_counts = {name: _document_count(info) for name, info in infos.items() if name not in deleted}
+    replications = _replications(client, sorted(name for name in infos if is_replicator(name)))
+    exempted = [name for name in params.get("migrated", ()) if _has_exemption(client, name)]
     return {
-        "product": found["product"],
-        "version": found["version"],
-        "api_version": found["api"],
+        "product": server["product"],
+        "version": server["version"],
+        "api_version": server["api"],
         "uuid": welcome.get("uuid"),
         "features": welcome.get("features", []),
         "instance": instance,
         "clustered": settings.is_clustered(welcome),
-        "databases": {
-            name: info["doc_count"] + info["doc_del_count"] for name, info in infos.items() if details.get(name) != {}
-        },
-        "details": {name: one for name, one in details.items() if one},
-        "replications": _replications(client, sorted(filter(is_replicator, infos))),
-        "exempted": [
-            name
-            for name in params.get("migrated", ())
-            if validation.restore(client, name, purge=False, check_mode=True)
-        ],
-        "max_document_size": int(size if size.isdigit() else defaults["couchdb/max_document_size"]),
+        "databases": document_counts,
+        "details": details,
+        "replications": replications,
+        "exempted": exempted,
+        "max_document_size": int(max_document_size),
         "settings": configured,
         "digests": digests,
         "service": dict(access.observe(client, configured), user=params.get("username")),
@@ -92,8 +95,20 @@ def read(params, connect):
     }
 
 
+def _document_count(info):
+    # type: (Dict[str, Any]) -> int
+    """Return the number of a database's documents, including the deleted ones."""
+    return info["doc_count"] + info["doc_del_count"]
+
+
+def _has_exemption(client, database):
+    # type: (Client, str) -> bool
+    """Return whether a replication has left its exemption from validation in a database."""
+    return validation.restore(client, database, purge=False, check_mode=True)
+
+
 def _replications(client, databases):
-    # type: (Any, List[str]) -> List[str]
+    # type: (Client, List[str]) -> List[str]
     """Return the ids of the replication documents. Outside _replicator, they begin with the database's name."""
     jobs = []
     for database in databases:
@@ -103,59 +118,99 @@ def _replications(client, databases):
 
 
 def _instance(client):
-    # type: (Any) -> Optional[str]
-    """Identify the running cluster by when its first node opened the shard map. Copied ini files and cloned disks share all else."""
+    # type: (Client) -> Optional[str]
+    """Return a text that identifies the running cluster, or None before 3.0."""
     if client.api() < NODE_PROXY:
         return None
-    info = client.request("GET", url_path("_node", client.membership()["all_nodes"][0], "_dbs"))
+    # It includes when the first node opened the shard map. Copied ini files and cloned disks share all else.
+    first_node = client.membership()["all_nodes"][0]
+    info = client.request("GET", url_path("_node", first_node, "_dbs"))
     return "{0}-{1}".format(info.get("uuid"), info.get("instance_start_time"))
 
 
+def _details_by_name(params, connect, names, infos):
+    # type: (Dict[str, Any], pair.Connect, List[str], Dict[str, Any]) -> Dict[str, Dict[str, Any]]
+    """Return the details of databases, without those that were deleted meanwhile."""
+
+    def read_details(options, _report):
+        # type: (Dict[str, Any], pair.Report) -> Dict[str, Any]
+        database = options["database"]
+        return _details(connect(options), database, infos[database], options["since"].get(database))
+
+    results = pair.for_each(dict(params, databases=names, parallel=PARALLEL), read_details)["databases"]
+    return {name: details for name, details in results.items() if details}
+
+
 def _details(client, database, info, since):
-    # type: (Any, str, Dict[str, Any], Any) -> Dict[str, Any]
-    """Return the details of a database, or {} if it was deleted meanwhile."""
+    # type: (Client, str, Dict[str, Any], Any) -> Dict[str, Any]
+    """Return the details of a database, or {} if it was deleted meanwhile. since is a sequence of it, or None."""
     try:
-        metadata, designs = Metadata(client, database, info), client.designs(database)
+        metadata = Metadata(client, database, info)
+        designs = client.designs(database)
     except FleetError:
         if client.info_unless_deleted(database) is None:
             return {}
         raise
     security = effective_security(metadata.security)
-    with_views = [name for name, body in designs.items() if body.get("views")]
-    index_bytes = sum(_index_size(client, database, name) for name in with_views)
+    with_views = [name for name, design in designs.items() if design.get("views")]
+    index_bytes = sum(_index_bytes(client, database, name) for name in with_views)
     return {
         "mark": metadata.mark(),
-        "written": since is not None and since != info["update_seq"] and _is_written(client, database, since),
-        "bytes": _size(info) + index_bytes,
+        "written": _was_written(client, database, info, since),
+        "bytes": _live_bytes(info) + index_bytes,
         "cloudant_security": "cloudant" in security and not security.get("couchdb_auth_only"),
-        "search": sorted({index.endpoint[1:] for index in indexes(designs, False).values()} - {"view"}),
-        "empty": info["doc_count"] + info["doc_del_count"] <= (database == USERS and AUTH_DESIGN in designs),
+        "search": _search_features(designs),
+        "empty": _is_empty(database, info, designs),
     }
 
 
-def _is_written(client, database, since):
-    # type: (Any, str, Any) -> bool
-    """Any other number is a change in CouchDB 1, and so is a sequence that the server rejects."""
-    try:
-        return isinstance(since, int) or client.pending(database, since) != 0
-    except FleetError as error:
-        if "http_status" not in error.facts:
-            raise
+def _was_written(client, database, info, since):
+    # type: (Client, str, Dict[str, Any], Any) -> bool
+    """Return whether a database has changed after a sequence. Without a sequence, return False."""
+    if since is None or since == info["update_seq"]:
+        return False
+    # In CouchDB 1, any other number is a change.
+    if isinstance(since, int):
         return True
-
-
-def _index_size(client, database, design):
-    # type: (Any, str, str) -> int
-    """An invalid design document has no index."""
     try:
-        return _size(client.request("GET", document_path(database, design, "_info"))["view_index"])
+        return client.pending(database, since) != 0
     except FleetError as error:
         if "http_status" not in error.facts:
             raise
-        return 0
+        return True  # the server rejects the sequence
 
 
-def _size(info):
+def _search_features(designs):
+    # type: (Dict[str, Any]) -> List[str]
+    """Return the features that the search indexes of design documents need: search, nouveau, or both."""
+    endpoints = {index.endpoint for index in indexes(designs, partitioned=False).values()}
+    return sorted(endpoint[len("_") :] for endpoint in endpoints if endpoint != VIEW)
+
+
+def _is_empty(database, info, designs):
+    # type: (str, Dict[str, Any], Dict[str, Any]) -> bool
+    """Return whether a database has no documents, not even deleted ones. In _users, the server's own does not count."""
+    if database == USERS and AUTH_DESIGN in designs:
+        return _document_count(info) <= 1
+    return _document_count(info) == 0
+
+
+def _index_bytes(client, database, design):
+    # type: (Client, str, str) -> int
+    """Return the live bytes of a design document's views."""
+    try:
+        return _live_bytes(client.request("GET", document_path(database, design, "_info"))["view_index"])
+    except FleetError as error:
+        if "http_status" not in error.facts:
+            raise
+        return 0  # an invalid design document has no index
+
+
+def _live_bytes(info):
     # type: (Dict[str, Any]) -> int
-    """Return the live bytes of one replica."""
-    return (info.get("sizes") or {}).get("active") or info.get("data_size") or info.get("disk_size") or 0
+    """Return the live bytes of one replica, from the best figure in the info of a database or an index."""
+    sizes = info.get("sizes") or {}
+    for size in (sizes.get("active"), info.get("data_size"), info.get("disk_size")):
+        if size:
+            return size
+    return 0

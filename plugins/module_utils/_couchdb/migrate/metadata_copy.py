@@ -4,7 +4,12 @@
 
 """Creates target databases with the source's properties, and copies the metadata that replication does not carry.
 
-Whatever is written is read back, because the target can acknowledge a request and apply something else.
+Until a target has been verified, it gets the source's limits, security object and _local documents. Afterwards
+applications may be using it, so it keeps its security object, and what the baseline shows to have changed there is
+never overwritten. No _local document is deleted.
+
+Whatever is written is read back, because the target can acknowledge a request and apply something else. For a _local
+document, that shows only that the write had an effect. couchdb_compare compares the content.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -29,48 +34,87 @@ from ..compare.metadata import (
 from ..compare.view_digest import hashed, is_partitioned
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
+
+    from ..api.client import Client  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SPEC = pair.spec(10, baselines={"type": "dict", "default": {}})
+SPEC = pair.spec(parallel=10, baselines={"type": "dict", "default": {}})
 PARTITIONS = (3, 0)
+"""The version that introduced partitioned databases."""
+LOCKED_USERS_SECURITY = (3, 0)
+"""From this version on, _users/_security is read-only unless [couchdb] users_db_security_editable is true."""
 BATCH = 100
+"""_local documents per write."""
+
+
+def copy(params, connect, check_mode):
+    # type: (Dict[str, Any], pair.Connect, bool) -> Dict[str, Any]
+    """Return the result of couchdb_metadata."""
+
+    def copy_database(options, _report):
+        # type: (Dict[str, Any], pair.Report) -> Dict[str, Any]
+        baseline = options["baselines"].get(options["database"])
+        source = connect(options["source"])
+        target = connect(options["target"])
+        return MetadataCopy(source, target, pair.databases(options), baseline).run(check_mode)
+
+    return pair.for_each(params, copy_database)
 
 
 def create_target(source, target, databases, check_mode):
-    # type: (Any, Any, Tuple[str, str], bool) -> None
-    """Create the target if it is missing. The limits are set at once, because _revs_limit truncates histories as they arrive."""
-    info, existing = source.database(databases[0]), target.find(url_path(databases[1]))
-    partitioned = is_partitioned(info)
-    if partitioned != (is_partitioned(existing) if existing else partitioned and target.api() >= PARTITIONS):
-        raise FleetError(
-            "Only one of {0} and {1} is partitioned".format(source.address(databases[0]), target.address(databases[1])),
-            remedy="delete the target database, which cannot be converted, and run again. Partitions need CouchDB 3",
-            reason="properties",
+    # type: (Client, Client, pair.DatabaseNames, bool) -> None
+    """Create the target database if it is missing. Fail if it is not, or cannot be, partitioned like the source."""
+    source_info = source.database(databases.source)
+    target_info = target.find(url_path(databases.target))
+    if not _can_match_partitioning(source_info, target, target_info):
+        problem = "Only one of {0} and {1} is partitioned".format(
+            source.address(databases.source), target.address(databases.target)
         )
-    if existing or check_mode:
-        return
+        remedy = "delete the target database, which cannot be converted, and run again. Partitions need CouchDB 3"
+        raise FleetError(problem, remedy=remedy, reason="properties")
+    if not target_info and not check_mode:
+        _create_like_source(source, target, databases, source_info)
+
+
+def _can_match_partitioning(source_info, target, target_info):
+    # type: (Dict[str, Any], Client, Optional[Dict[str, Any]]) -> bool
+    """Return whether the target database is partitioned like the source or, if it is missing, can be created so."""
+    if target_info:
+        return is_partitioned(target_info) == is_partitioned(source_info)
+    if is_partitioned(source_info):
+        return target.api() >= PARTITIONS
+    return True
+
+
+def _create_like_source(source, target, databases, source_info):
+    # type: (Client, Client, pair.DatabaseNames, Dict[str, Any]) -> None
+    """Create the target database with the source's partitioning, number of shards and limits, and read them back."""
+    source_layout = layout(source_info)
     options = []
-    if partitioned:
+    if is_partitioned(source_info):
         options.append("partitioned=true")
-    if "q" in layout(info):
-        options.append("q={0}".format(layout(info)["q"]))
-    target.request("PUT", url_path(databases[1]) + "?" + "&".join(options))
-    wanted = properties(source, databases[0], info)
-    for name, since in LIMITS:
-        if name in wanted and target.api() >= since:
-            target.request("PUT", url_path(databases[1], name), wanted[name])
-    created = target.database(databases[1])
-    differing = differing_properties(wanted, properties(target, databases[1], created))
-    if "q" in layout(info) and layout(created).get("q") != layout(info)["q"]:
+    if "q" in source_layout:
+        options.append("q={0}".format(source_layout["q"]))
+    target.request("PUT", url_path(databases.target) + "?" + "&".join(options))
+
+    # The limits are set at once, because _revs_limit truncates histories as they arrive.
+    wanted = properties(source, databases.source, source_info)
+    for limit, first_version in LIMITS:
+        if limit in wanted and target.api() >= first_version:
+            target.request("PUT", url_path(databases.target, limit), wanted[limit])
+
+    target_info = target.database(databases.target)
+    differing = differing_properties(wanted, properties(target, databases.target, target_info))
+    if "q" in source_layout and layout(target_info).get("q") != source_layout["q"]:
         differing.append("q")
     if differing:
-        raise not_stored(target, databases[1], differing, "delete that database")
+        raise not_stored(target, databases.target, differing, "delete that database")
 
 
 def not_stored(target, database, names, remedy="check the target's log"):
-    # type: (Any, str, List[str], str) -> FleetError
+    # type: (Client, str, List[str], str) -> FleetError
     """Return the error for what the target acknowledged, and does not return when it is read back."""
     problem = "{0} does not return what was written to it: {1}".format(target.address(database), name_list(names))
     return FleetError(problem, remedy=remedy + ", and run again", reason="server")
@@ -79,100 +123,105 @@ def not_stored(target, database, names, remedy="check the target's log"):
 class MetadataCopy(object):
     """Copies the metadata of one database.
 
-    baseline is the source's mark at the last verification, {} if that is unknown, and None if there was no verification.
-    Applications may be using a verified target, so what was changed there is never overwritten.
+    baseline is the source's mark at the last verification, {} if that is unknown, and None if there was none.
     """
 
     def __init__(self, source, target, databases, baseline):
-        # type: (Any, Any, Tuple[str, str], Optional[Dict[str, Any]]) -> None
-        self._source, self._target = source, target
+        # type: (Client, Client, pair.DatabaseNames, Optional[Dict[str, Any]]) -> None
+        self._source = source
+        self._target = target
         self._databases = databases
-        self._baseline = baseline
-        self._old, self._new = Metadata(source, databases[0]), Metadata(target, databases[1])
+        self._was_verified = baseline is not None
+        self._baseline = baseline or {}
+        # Both are from before the copy.
+        self._in_source = Metadata(source, databases.source)
+        self._in_target = Metadata(target, databases.target)
 
     def run(self, check_mode):
         # type: (bool) -> Dict[str, Any]
-        limits, local = self._limits(), self._local_ids()
-        security = (
-            self._baseline is None
-            and self._old.mark()["security"] != self._new.mark()["security"]
-            and self._is_editable()
-        )
+        """Copy what differs and may be overwritten. Return the limits, the number of _local documents, and security."""
+        limits = self._limits_to_copy()
+        local_ids = self._local_ids_to_copy()
+        copies_security = self._should_copy_security()
         if not check_mode:
-            if security:
-                self._target.set_security(self._databases[1], self._old.security)
-            for name in limits:
-                self._target.request("PUT", url_path(self._databases[1], name), self._old.properties[name])
-            written = set()  # type: Set[str]
-            if local:
-                written = self._write_local(local)
-            if security or limits or written:
-                differing = self._target.read_back(lambda: self._not_stored(security, limits, written))
-                if differing:
-                    raise not_stored(self._target, self._databases[1], differing)
+            self._write(copies_security, limits, local_ids)
         return {
-            "changed": bool(limits or security or local),
+            "changed": bool(limits or copies_security or local_ids),
             "limits": limits,
-            "security": security,
-            "local": len(local),
+            "security": copies_security,
+            "local": len(local_ids),
         }
 
-    def _limits(self):
+    def _limits_to_copy(self):
         # type: () -> List[str]
-        changed_in_target = differing_properties((self._baseline or {}).get("properties", {}), self._new.properties)
-        return sorted(
-            set(differing_properties(self._old.properties, self._new.properties))
-            - set(changed_in_target)
-            - {"partitioned"}
-        )
+        differing = differing_properties(self._in_source.properties, self._in_target.properties)
+        changed_in_target = differing_properties(self._baseline.get("properties", {}), self._in_target.properties)
+        return [name for name in differing if name not in changed_in_target and name != "partitioned"]
 
-    def _is_editable(self):
+    def _should_copy_security(self):
         # type: () -> bool
-        if self._databases[1] != USERS or self._target.api() < (3, 0):
-            return True
-        return self._target.config("_local", "couchdb", "users_db_security_editable") == "true"
+        if self._was_verified:
+            return False
+        if self._in_source.mark()["security"] == self._in_target.mark()["security"]:
+            return False
+        if self._databases.target == USERS and self._target.api() >= LOCKED_USERS_SECURITY:
+            return self._target.config("_local", "couchdb", "users_db_security_editable") == "true"
+        return True
 
-    def _local_ids(self):
+    def _local_ids_to_copy(self):
         # type: () -> Set[str]
-        old, new = self._old.local or {}, self._new.local or {}
-        if self._baseline is None or self._baseline.get("local") == self._new.mark()["local"]:
-            return {name for name in old if old[name] != new.get(name)}
-        return set() if self._baseline.get("local") == self._old.mark()["local"] else set(old) - set(new)
+        source_hashes = self._in_source.local or {}
+        target_hashes = self._in_target.local or {}
+        # The baseline has one hash of all _local documents, so it does not show which of them changed.
+        verified_hash = self._baseline.get("local")
+        may_overwrite = not self._was_verified or self._in_target.mark()["local"] == verified_hash
+        if may_overwrite:
+            return {name for name in source_hashes if source_hashes[name] != target_hashes.get(name)}
+        has_source_changed = self._in_source.mark()["local"] != verified_hash
+        if has_source_changed:
+            return set(source_hashes) - set(target_hashes)
+        return set()
 
-    def _write_local(self, names):
+    def _write(self, copies_security, limits, local_ids):
+        # type: (bool, List[str], Set[str]) -> None
+        """Write to the target, and fail unless it then returns what was written."""
+        database = self._databases.target
+        if copies_security:
+            self._target.set_security(database, self._in_source.security)
+        for limit in limits:
+            self._target.request("PUT", url_path(database, limit), self._in_source.properties[limit])
+        changed_ids = set()  # type: Set[str]
+        if local_ids:
+            changed_ids = self._write_local_documents(local_ids)
+        if not (copies_security or limits or changed_ids):
+            return
+        lost = self._target.read_back(lambda: self._lost_writes(copies_security, limits, changed_ids))
+        if lost:
+            raise not_stored(self._target, database, lost)
+
+    def _write_local_documents(self, local_ids):
         # type: (Set[str]) -> Set[str]
-        """Copy _local documents, and return the ids of those that changed the target. Clients may have changed the source since."""
-        written = set()  # type: Set[str]
-        earlier = self._new.local or {}
-        documents = (body for body in local_documents(self._source, self._databases[0]) if body["_id"] in names)
-        for batch in iter(lambda: list(itertools.islice(documents, BATCH)), []):
-            self._target.write(self._databases[1], batch)
-            written.update(body["_id"] for body in batch if hashed(body) != earlier.get(body["_id"]))
-        return written
+        """Copy _local documents, and return the ids of those that changed the target."""
+        changed_ids = set()  # type: Set[str]
+        earlier_hashes = self._in_target.local or {}
+        documents = (body for body in local_documents(self._source, self._databases.source) if body["_id"] in local_ids)
+        while True:
+            batch = list(itertools.islice(documents, BATCH))
+            if not batch:
+                return changed_ids
+            self._target.write(self._databases.target, batch)
+            # Clients may have changed the source since it was first read.
+            changed_ids.update(body["_id"] for body in batch if hashed(body) != earlier_hashes.get(body["_id"]))
 
-    def _not_stored(self, has_security, limits, local_ids):
+    def _lost_writes(self, has_copied_security, limits, local_ids):
         # type: (bool, List[str], Set[str]) -> List[str]
         """Return the names of what was written, and what the target does not return."""
-        stored = Metadata(self._target, self._databases[1])
-        differing = [name for name in limits if stored.properties[name] != self._old.properties[name]]
-        if has_security and effective_security(stored.security) != effective_security(self._old.security):
-            differing.append("_security")
+        stored = Metadata(self._target, self._databases.target)
+        lost = [limit for limit in limits if stored.properties[limit] != self._in_source.properties[limit]]
+        if has_copied_security and effective_security(stored.security) != effective_security(self._in_source.security):
+            lost.append("_security")
         if stored.local is not None:
-            # Applications may have changed a document since, so only a write without effect counts. couchdb_compare sees the rest.
-            earlier = self._new.local or {}
-            differing += sorted(name for name in local_ids if stored.local.get(name) == earlier.get(name))
-        return differing
-
-
-def copy(params, connect, check_mode):
-    # type: (Dict[str, Any], Callable[[Dict[str, Any]], Any], bool) -> Dict[str, Any]
-    """Return the result of couchdb_metadata."""
-
-    def copy_one(one, _report):
-        # type: (Dict[str, Any], Any) -> Dict[str, Any]
-        baseline = one["baselines"].get(one["database"])
-        return MetadataCopy(connect(one["source"]), connect(one["target"]), pair.databases(one), baseline).run(
-            check_mode
-        )
-
-    return pair.for_each(params, copy_one)
+            # Applications may have changed a document since, so only a write without effect counts.
+            earlier_hashes = self._in_target.local or {}
+            lost += sorted(name for name in local_ids if stored.local.get(name) == earlier_hashes.get(name))
+        return lost

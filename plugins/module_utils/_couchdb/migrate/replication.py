@@ -4,46 +4,52 @@
 
 """Runs a job in the target's replicator, which pulls one database from the source.
 
-The job's document id is derived from both ends, so a repeated call finds the same job.
+The job's document id is derived from both ends, so a repeated call finds the same job. If there is no such document,
+an equivalent job of another user is reused. Another user's document is never changed or deleted.
+
+With state=completed, a call returns once a job has completed, and fails if the job makes no progress. The target then
+has what the source had at the call, except for the rejected documents in doc_write_failures. The exemption from
+validation (see validation.py) is removed after a failure too.
+
+It relies on what the replicator reports, and does not compare the databases: couchdb_compare does.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-import base64
 import calendar
 import time
-from threading import Lock
 
-from ansible.module_utils.common.text.converters import to_bytes, to_native, to_text
+from ansible.module_utils.common.text.converters import to_native
 
 from ..._errors import FleetError, name_list
 from ..._host.job import monotonic
 from ..._text import plural
 from ..api import long_ids, pair, users
 from ..api.api import url_path
-from ..api.database_api import ALL_REPLICAS, SCHEDULER
+from ..api.database_api import ALL_REPLICAS
 from ..api.names import REPLICATOR, USERS, document_name, is_cluster_local
 from ..compare import validation
-from ..compare.metadata import sequence_number
 from . import unreadable
 from .metadata_copy import create_target, not_stored
+from .replication_document import REFUSED_BEFORE, definition, meaning, wanted
+from .replication_jobs import COUNTS, HEALTHY, JobList, info_of, job_of, progress_of, state_name
 
 try:
-    from urllib.parse import unquote
-except ImportError:  # Python 2.7
-    from urllib import unquote  # type: ignore[attr-defined, no-redef]
+    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
-try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from ..api.client import Client  # noqa: F401
+    from .replication_document import Document  # noqa: F401
+    from .replication_jobs import Job  # noqa: F401
 
-    Found = Dict[str, Any]
+    Result = Dict[str, Any]
+    """What couchdb_replication returns for one database."""
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SPEC = pair.spec(
-    25,
+    parallel=25,
     state={"type": "str", "choices": ["present", "completed", "absent"], "default": "present"},
     continuous={"type": "bool", "default": False},
     since_seq={"type": "str"},
@@ -52,16 +58,13 @@ SPEC = pair.spec(
     former_sources={"type": "list", "elements": "str", "default": []},
 )
 
-STATES = {None: "initializing", "triggered": "running"}
-"""Maps a state that the scheduler does not know yet, and the name used before 2.1."""
-ACTIVE = ("running", "pending", "crashing")
-HEALTHY = (None, "initializing", "triggered", "running", "pending")
-"""States worth waiting for. A crashing job backs off exponentially, so it is restarted instead."""
-COUNTS = ("docs_read", "docs_written", "doc_write_failures")
 CUMULATIVE_STATS = (3, 0)
 """From this version on, a job's doc_write_failures includes those of earlier jobs between the same databases."""
-REFUSED_BEFORE = "refused_before"
-"""The member of our document that stores that earlier count."""
+CREATION_TIME = (3, 0)
+"""From this version on, instance_start_time is "0" or, since 3.3, the database's creation time.
+
+In CouchDB 1 it is when the file was last opened, which does not show that the database was recreated.
+"""
 
 REMEDIES = (
     (("unauthorized", "forbidden"), "check that both users are server administrators"),
@@ -72,326 +75,290 @@ REMEDIES = (
     ),
     (("too_large", "too_long"), "raise the size limits of the target"),
 )
+"""Words in a job's error, and the remedy if it has any of them."""
+LONGEST_ERROR = 400
 DELETE_ATTEMPTS = 10
 STALLED = 10.0
-"""Seconds without progress after which the source is searched for ids that the replicator cannot handle, and a job that is crashing
-or was overlooked is recreated once."""
+"""Seconds without progress after which Replication._wait() tries to get a job going."""
 PAUSES = (0.3, 5.0)
 """First and longest polling interval. CouchDB delays the start of a job by up to five seconds."""
+PAUSE_GROWTH = 1.5
 
 
-def wanted(source, target, params):
-    # type: (Any, Any, Found) -> Found
-    """Return the replication document."""
-    here, there = pair.databases(params)
-    since = params["since_seq"]
-    document = {
-        "_id": document_name(source.url, here, there),
-        "source": _endpoint(source.address(here), params["source"]),
-        "target": _endpoint(target.address(there), params["target"]),
-        "create_target": True,
-        "continuous": params["continuous"],
-    }
-    if since is not None:
-        # The value is passed on unchanged, and CouchDB 1 accepts only numbers.
-        document["since_seq"] = int(since) if since.isdigit() else since
-    return document
+def replicate(params, connect, check_mode, clock=monotonic, sleep=time.sleep, report=pair.silent):
+    # type: (Dict[str, Any], pair.Connect, bool, pair.Clock, pair.Sleep, pair.Report) -> Dict[str, Any]
+    """Return the result of couchdb_replication."""
+    job_list = JobList()
 
+    def replicate_database(options, report):
+        # type: (Dict[str, Any], pair.Report) -> Result
+        if options["state"] == "completed" and options["continuous"]:
+            problem = "A continuous job is never completed"
+            raise FleetError(problem, "continuous=false", "use state=present", reason="job")
+        replication = Replication(connect(options["source"]), connect(options["target"]), options, job_list)
+        if options["state"] == "completed":
+            return replication.complete(check_mode, Poller(options["limit"], clock, sleep), report)
+        if options["state"] == "absent":
+            return replication.remove(check_mode)
+        return replication.ensure_present(check_mode)
 
-def _endpoint(url, server):
-    # type: (str, Found) -> Found
-    """Return an endpoint. Every version accepts this header, and shows it only to administrators and the document's owner."""
-    if not server["username"]:
-        return {"url": url}
-    user = u":".join(to_text(server[name] or "") for name in ("username", "password"))
-    return {"url": url, "headers": {"Authorization": "Basic " + to_native(base64.b64encode(to_bytes(user)))}}
-
-
-def _definition(document):
-    # type: (Found) -> Found
-    """Return a document without the server's members and our bookkeeping."""
-    return {
-        name: value
-        for name, value in document.items()
-        if name == "_id" or not (name.startswith(("_", "owner")) or name == REFUSED_BEFORE)
-    }
-
-
-def _meaning(document):
-    # type: (Found) -> Found
-    """Return what a replication document copies, from where and to where."""
-    meaning = {name: document.get(name) for name in ("continuous", "since_seq", "filter", "selector", "doc_ids")}
-    for end in ("source", "target"):
-        endpoint = document.get(end)
-        meaning[end] = endpoint.get("url") if isinstance(endpoint, dict) else endpoint
-    return meaning
-
-
-class JobList(object):
-    """The scheduler's list of all jobs, fetched once because it can be long."""
-
-    def __init__(self):
-        # type: () -> None
-        self._jobs = None  # type: Optional[List[Found]]
-        self._lock = Lock()
-
-    def of(self, target):
-        # type: (Any) -> List[Found]
-        with self._lock:
-            if self._jobs is None:
-                self._jobs = target.replications()
-            return self._jobs
-
-
-def _progress(info):
-    # type: (Found) -> int
-    """Return a number that grows while a job makes progress."""
-    counts = [info.get(name) or 0 for name in COUNTS + ("revisions_checked",)]
-    return sum(counts) + sequence_number(info.get("through_seq"))
+    result = pair.for_each(dict(params, in_use=set(params["in_use"])), replicate_database, report)
+    if params["state"] == "absent" and result["changed"] and not check_mode:
+        _compact_replicator(connect(params["target"]))
+    return result
 
 
 class Poller(object):
-    """Polls a job. It may stall for limit seconds, or crash for a quarter of that, which allows two attempts."""
+    """Paces the polls of a job.
+
+    The job may stall for limit seconds. In a state that is not HEALTHY it gets a quarter of that, which allows a
+    crashing job two attempts.
+    """
 
     def __init__(self, limit, clock, sleep):
-        # type: (float, Callable[[], float], Callable[[float], Any]) -> None
+        # type: (float, pair.Clock, pair.Sleep) -> None
         self._limit = limit
         self._clock = clock
         self._sleep = sleep
-        self._pause = PAUSES[0]
-        self._progress = -1
-        self._since = clock()
-
-    def idle(self):
-        # type: () -> float
-        """Return the seconds since the last progress."""
-        return self._clock() - self._since
+        self._first_pause, self._longest_pause = PAUSES
+        self.reset()
 
     def reset(self):
         # type: () -> None
         """Start over for a new job, whose counters can be lower."""
-        self._progress, self._since, self._pause = -1, self._clock(), PAUSES[0]
+        self._progress = -1  # the first poll always counts as progress
+        self._progress_time = self._clock()
+        self._pause = self._first_pause
+
+    def idle_seconds(self):
+        # type: () -> float
+        """Return the seconds since the last progress."""
+        return self._clock() - self._progress_time
 
     def wait(self, job):
-        # type: (Found) -> bool
+        # type: (Job) -> bool
         """Sleep and return True, or return False once the limit is reached."""
-        reached = _progress(job.get("info") or {})
-        if reached > self._progress:
-            self._progress, self._since = reached, self._clock()
-        if self.idle() >= self._limit / (1.0 if job["state"] in HEALTHY else 4.0):
+        progress = progress_of(job)
+        if progress > self._progress:
+            self._progress = progress
+            self._progress_time = self._clock()
+        limit = self._limit if job["state"] in HEALTHY else self._limit / 4.0
+        if self.idle_seconds() >= limit:
             return False
         self._sleep(self._pause)
-        self._pause = min(1.5 * self._pause, PAUSES[1])
+        self._pause = min(PAUSE_GROWTH * self._pause, self._longest_pause)
         return True
 
 
 class Replication(object):
-    """The job for one database. source and target are clients."""
+    """The job for one database."""
 
-    def __init__(self, source, target, params, others):
-        # type: (Any, Any, Found, JobList) -> None
+    def __init__(self, source, target, params, job_list):
+        # type: (Client, Client, Dict[str, Any], JobList) -> None
         self._source = source
         self._target = target
         self._databases = pair.databases(params)
         self._wanted = wanted(source, target, params)
         self._params = params
-        self._others = others
-        self._refused_before = 0
+        self._job_list = job_list
+        # The part of the job's doc_write_failures that comes from earlier jobs.
+        self._rejected_before = 0
 
-    def ensure(self, state, check_mode):
-        # type: (str, bool) -> Found
-        if state == "absent":
-            return self._remove(check_mode)
-        found, job = self._find()
-        is_same = not found or _definition(found) == self._wanted
-        if job and is_same and not self._is_obsolete(job):
+    def ensure_present(self, check_mode):
+        # type: (bool) -> Result
+        """Start the job, unless it exists as it is wanted and is not obsolete."""
+        document, job = self._find()
+        is_as_wanted = not document or definition(document) == self._wanted
+        if job and is_as_wanted and not self._is_obsolete(job):
             return dict(self._status(job), changed=False)
-        self._prepare(check_mode)
-        return self._begin(check_mode)
+        self._prepare_target(check_mode)
+        if not check_mode:
+            self._start()
+        return self._result_without_job("initializing", changed=True)
+
+    def remove(self, check_mode):
+        # type: (bool) -> Result
+        """Delete our documents for the source's present and former URLs, and any exemption from validation."""
+        source_urls = [self._source.url] + self._params["former_sources"]
+        names = {document_name(url, self._databases.source, self._databases.target) for url in source_urls}
+        existing = [name for name in sorted(names) if self._target.document(REPLICATOR, name)]
+        if not check_mode:
+            for name in existing:
+                self._delete(name)
+        had_exemption = self._restore_validation(check_mode)
+        return self._result_without_job("absent", changed=bool(existing) or had_exemption)
 
     def complete(self, check_mode, poller, report):
-        # type: (bool, Poller, pair.Report) -> Found
+        # type: (bool, Poller, pair.Report) -> Result
         """Wait until the target has what the source had at this call, except for rejected documents."""
         try:
             result = self._catch_up(check_mode, poller, report)
         finally:
-            restored = self._restore_validation(check_mode)
-        is_users = self._databases[1] == USERS and not check_mode
-        resolved = is_users and users.resolve_auth_conflict(self._source, self._target, *self._databases)
-        return dict(result, changed=result["changed"] or restored or resolved)
+            had_exemption = self._restore_validation(check_mode)
+        had_conflict = False
+        if self._databases.target == USERS and not check_mode:
+            had_conflict = users.resolve_auth_conflict(
+                self._source, self._target, self._databases.source, self._databases.target
+            )
+        return dict(result, changed=result["changed"] or had_exemption or had_conflict)
 
     def _catch_up(self, check_mode, poller, report):
-        # type: (bool, Poller, pair.Report) -> Found
-        found, job = self._find()
-        # The starting sequence matters only if the caller names one.
-        same = [self._wanted] if "since_seq" in self._wanted else [self._wanted, dict(self._wanted, **_since(found))]
-        is_joined = job is not None and job["state"] in HEALTHY and (not found or _definition(found) in same)
-        if job and is_joined:
-            if check_mode:
-                return dict(self._status(job), changed=True)
-            job = self._wait(job["doc_id"], poller, report)
-        status = {}  # type: Found
+        # type: (bool, Poller, pair.Report) -> Result
+        """Wait for the existing job if that can help, and run a new one unless the target is then up to date."""
+        document, job = self._find()
         if job:
+            is_awaited = self._is_worth_awaiting(document, job)
+            if is_awaited:
+                if check_mode:
+                    return dict(self._status(job), changed=True)
+                job = self._wait(job["doc_id"], poller, report)
             status = self._status(job)
-        if job and self._is_current(job, status) and ((found and is_joined) or "since_seq" not in self._wanted):
-            return dict(status, changed=False)
-        if status.get("doc_write_failures"):
-            # The replicator never retries rejected documents.
-            self._wanted.setdefault("since_seq", 0)
-        self._prepare(check_mode)
+            # A sequence that the caller names applies to every call. Only our own running job is known to start there.
+            honors_since_seq = "since_seq" not in self._wanted or (is_awaited and bool(document))
+            if self._is_up_to_date(job, status) and honors_since_seq:
+                return dict(status, changed=False)
+            if status["doc_write_failures"]:
+                self._reread_rejected_documents()
+        self._prepare_target(check_mode)
         if check_mode:
-            return self._begin(check_mode)
+            return self._result_without_job("initializing", changed=True)
+        return dict(self._run_exempted(poller, report, is_first_job=not document), changed=True)
+
+    def _is_worth_awaiting(self, document, job):
+        # type: (Optional[Document], Job) -> bool
+        """Return whether an existing job is healthy, and defined as it is wanted."""
+        if job["state"] not in HEALTHY:
+            return False
+        if not document:  # an equivalent job of another user
+            return True
+        existing = definition(document)
+        # The starting sequence matters only if the caller names one.
+        if "since_seq" not in self._wanted:
+            existing.pop("since_seq", None)
+        return existing == self._wanted
+
+    def _is_up_to_date(self, job, status):
+        # type: (Job, Result) -> bool
+        """Return whether a job completed without rejections and the source has not changed since."""
+        if job["state"] != "completed" or self._is_obsolete(job):
+            return False
+        return status["changes_pending"] == 0 and not status["doc_write_failures"]
+
+    def _reread_rejected_documents(self):
+        # type: () -> None
+        """Make the next job read from the start, unless the caller names a sequence."""
+        # The replicator never retries rejected documents.
+        self._wanted.setdefault("since_seq", 0)
+
+    def _run_exempted(self, poller, report, is_first_job):
+        # type: (Poller, pair.Report, bool) -> Result
+        """Run a job with the exemption from validation, and another if that can clear or clarify its rejections."""
         is_exempt = validation.exempt(self._source, self._target, self._databases, self._params["target"]["username"])
         status = self._run(poller, report)
+        if not status["doc_write_failures"]:
+            return status
+        has_copied_long_ids = long_ids.copy(self._source, self._target, self._databases) > 0
         # The server reloads validation functions asynchronously, so the first batch can still have met the old ones.
         # Without an earlier document, only a second job separates new rejections from those in the checkpoint.
-        if status["doc_write_failures"] and (
-            long_ids.copy(self._source, self._target, self._databases) or is_exempt or not found
-        ):
-            self._wanted.setdefault("since_seq", 0)
-            status = self._run(poller, report)
-        return dict(status, changed=True)
+        if has_copied_long_ids or is_exempt or is_first_job:
+            self._reread_rejected_documents()
+            return self._run(poller, report)
+        return status
 
     def _run(self, poller, report):
-        # type: (Poller, pair.Report) -> Found
+        # type: (Poller, pair.Report) -> Result
+        """Start our job, and return its status once it has completed."""
         self._start()
         return self._status(self._wait(self._wanted["_id"], poller, report))
 
     def _restore_validation(self, check_mode):
         # type: (bool) -> bool
-        return validation.restore(
-            self._target, self._databases[1], self._databases[1] not in self._params["in_use"], check_mode
-        )
+        """Remove any exemption from validation, and return whether there was one."""
+        may_purge = self._databases.target not in self._params["in_use"]
+        return validation.restore(self._target, self._databases.target, may_purge, check_mode)
 
     def _find(self):
-        # type: () -> Tuple[Optional[Found], Optional[Found]]
-        """Return our document and its job, or else an equivalent job of another user."""
-        found = self._target.document(REPLICATOR, self._wanted["_id"])
-        self._refused_before = (found or {}).get(REFUSED_BEFORE, 0)
-        return found, self._job(found) if found else self._foreign_job()
-
-    def _is_current(self, job, status):
-        # type: (Found, Found) -> bool
-        """Return whether a job completed without rejections and the source has not changed since."""
-        is_completed = job["state"] == "completed" and not self._is_obsolete(job)
-        return is_completed and status["changes_pending"] == 0 and not status["doc_write_failures"]
+        # type: () -> Tuple[Optional[Document], Optional[Job]]
+        """Return our document and its job. Without our document, the job is another user's equivalent one, or None."""
+        document = self._target.document(REPLICATOR, self._wanted["_id"])
+        if not document:
+            # The server would reject a duplicate of that job.
+            return None, self._job_list.equivalent_job(self._target, self._wanted)
+        self._rejected_before = document.get(REFUSED_BEFORE, 0)
+        return document, job_of(self._target, document)
 
     def _wait(self, name, poller, report):
-        # type: (str, Poller, pair.Report) -> Found
+        # type: (str, Poller, pair.Report) -> Job
+        """Return the job of a document once it has completed, and fail if it makes no progress.
+
+        If our own job stalls, two remedies are tried, each once: recreating a job that the replicator has overlooked,
+        and copying the documents with long ids, on which it stalls.
+        """
         poller.reset()
         is_ours = name == self._wanted["_id"]
-        may_search = may_recreate_overlooked = is_ours
+        may_recreate_overlooked = is_ours
+        may_copy_long_ids = is_ours
         while True:
-            job = self._job(self._target.document(REPLICATOR, name) or {"_id": name})
+            document = self._target.document(REPLICATOR, name) or {"_id": name}
+            job = job_of(self._target, document)
             if job["state"] == "completed":
                 return job
-            info = job.get("info") or {}
-            report({"docs_read": info.get("docs_read") or 0, "state": job["state"]})
-            keep_waiting = job["state"] != "failed" and poller.wait(job)
-            is_stalled = poller.idle() >= STALLED or not keep_waiting
-            recreate = False
+            report({"docs_read": info_of(job).get("docs_read") or 0, "state": job["state"]})
+            has_time_left = False
+            if job["state"] != "failed":
+                has_time_left = poller.wait(job)
+            is_stalled = poller.idle_seconds() >= STALLED or not has_time_left
+            needs_restart = False
             if is_stalled and may_recreate_overlooked and job["state"] is None:
                 # The replicator skips the first documents of a _replicator that was recreated within a second (3.3.1).
                 may_recreate_overlooked = False
-                recreate = True
-            elif is_stalled and may_search and job["state"] in ("running", "crashing"):
-                may_search = False
+                needs_restart = True
+            elif is_stalled and may_copy_long_ids and job["state"] in ("running", "crashing"):
+                may_copy_long_ids = False
                 copied = long_ids.copy(self._source, self._target, self._databases)
-                # The scheduler's own restart of a job can keep failing as unauthorized although the credentials are valid (3.2.2).
-                recreate = copied > 0 or job["state"] == "crashing"
-            if recreate:
+                # The scheduler's own restart of a job can keep failing as unauthorized although the credentials are
+                # valid (3.2.2).
+                needs_restart = copied > 0 or job["state"] == "crashing"
+            if needs_restart:
                 self._start()
                 poller.reset()
-            elif not keep_waiting:
-                raise self._stuck(job)
+            elif not has_time_left:
+                raise self._no_progress_error(job)
 
-    def _stuck(self, job):
-        # type: (Found) -> FleetError
-        error = to_native((job.get("info") or {}).get("error") or "")
-        state = STATES.get(job["state"], job["state"])
-        found = "The replication of {0} makes no progress. It is {1}".format(to_native(self._databases[0]), state)
-        remedy = next((text for words, text in REMEDIES if any(word in error for word in words)), "")
-        damaged = [] if remedy else self._unreadable()
-        if damaged:
-            found += " because the source cannot read {0}".format(name_list([to_native(name) for name in damaged]))
-            remedy = "restore these documents in the source from another replica or a backup, or purge them there"
-        remedy = (remedy or "look up the job in the target's log") + ". The next call resumes the job"
-        return FleetError(found + (error and ": " + error[:400]), remedy=remedy, reason="job")
+    def _no_progress_error(self, job):
+        # type: (Job) -> FleetError
+        job_error = to_native(info_of(job).get("error") or "")
+        database = to_native(self._databases.source)
+        problem = "The replication of {0} makes no progress. It is {1}".format(database, state_name(job))
+        remedy = _known_remedy(job_error)
+        if not remedy:
+            damaged = [to_native(name) for name in self._unreadable_documents()]
+            if damaged:
+                problem += " because the source cannot read {0}".format(name_list(damaged))
+                remedy = "restore these documents in the source from another replica or a backup, or purge them there"
+            else:
+                remedy = "look up the job in the target's log"
+        if job_error:
+            problem += ": " + job_error[:LONGEST_ERROR]
+        return FleetError(problem, remedy=remedy + ". The next call resumes the job", reason="job")
 
-    def _unreadable(self):
+    def _unreadable_documents(self):
         # type: () -> List[str]
-        """A failed search must not hide the job's own error."""
         try:
             return unreadable.find(self._source, self._target, self._databases)
-        except FleetError:
+        except FleetError:  # a failed search must not hide the job's own error
             return []
 
-    def _begin(self, check_mode):
-        # type: (bool) -> Found
-        if not check_mode:
-            self._start()
-        return dict(self._status({"doc_id": self._wanted["_id"], "state": "initializing"}), changed=True)
-
-    def _remove(self, check_mode):
-        # type: (bool) -> Found
-        names = {document_name(url, *self._databases) for url in [self._source.url] + self._params["former_sources"]}
-        found = [name for name in sorted(names) if self._target.document(REPLICATOR, name)]
-        if not check_mode:
-            for name in found:
-                self._delete(name)
-        restored = self._restore_validation(check_mode)
-        return dict(self._status({"doc_id": self._wanted["_id"], "state": "absent"}), changed=bool(found) or restored)
-
-    def _delete(self, name):
-        # type: (str) -> None
-        """Delete every live revision, because each holds the passwords.
-
-        The replicator writes a job's state to one replica only, so a read with the usual quorum can miss a revision.
-        """
-        for _attempt in range(DELETE_ATTEMPTS):
-            current = self._target.find(url_path(REPLICATOR, name) + "?conflicts=true&r={0}".format(ALL_REPLICAS))
-            if current is None:
-                return
-            try:
-                for revision in current.get("_conflicts", []) + [current["_rev"]]:
-                    self._target.remove(REPLICATOR, dict(current, _rev=revision))
-            except FleetError as error:
-                if error.facts.get("http_status") not in (404, 409):
-                    raise
-        raise FleetError(
-            "The replication document {0} could not be deleted".format(name), remedy="run again", reason="job"
-        )
-
-    def _start(self):
-        # type: () -> None
-        """Recreate the document, because versions before 2.1 do not allow an update."""
-        found = self._target.document(REPLICATOR, self._wanted["_id"])
-        counted = 0
-        if found:
-            counted = self._counted(self._job(found))
-            self._delete(found["_id"])
-        self._refused_before = counted if self._target.api() >= CUMULATIVE_STATS else 0
-        document = dict(self._wanted)
-        if self._refused_before:
-            document[REFUSED_BEFORE] = self._refused_before
-        self._target.save(REPLICATOR, document)
-        stored = self._target.document(REPLICATOR, document["_id"]) or {}
-        if not stored or _meaning(stored) != _meaning(document):
-            raise not_stored(self._target, REPLICATOR, [document["_id"]])
-
-    @staticmethod
-    def _counted(job):
-        # type: (Found) -> int
-        return (job.get("info") or {}).get("doc_write_failures") or 0
-
-    def _prepare(self, check_mode):
+    def _prepare_target(self, check_mode):
         # type: (bool) -> None
-        for name in filter(is_cluster_local, self._databases):
-            raise FleetError(
-                "{0} is a system database and must stay in its cluster".format(to_native(name)),
-                remedy="leave it out; recreate the documents of a replicator database by hand",
-                reason="system",
-            )
+        """Refuse a replication that must not or cannot run, and create the target database."""
+        for name in self._databases:
+            if is_cluster_local(name):
+                raise FleetError(
+                    "{0} is a system database and must stay in its cluster".format(to_native(name)),
+                    remedy="leave it out; recreate the documents of a replicator database by hand",
+                    reason="system",
+                )
         if not self._target.is_admin():
             raise FleetError(
                 "The target user is not a server administrator and cannot write design documents",
@@ -400,116 +367,117 @@ class Replication(object):
             )
         create_target(self._source, self._target, self._databases, check_mode)
 
-    def _job(self, document):
-        # type: (Found) -> Found
-        """Return a job's status from the scheduler, or from its document before 2.1."""
-        name = document["_id"]
-        if self._target.api() >= SCHEDULER:
-            job = self._target.replication(name) or {"doc_id": name, "state": "initializing"}
-            # Before 3.0, the info of a failing job is the error text.
-            return job if isinstance(job.get("info") or {}, dict) else dict(job, info={"error": job["info"]})
-        info = dict(document.get("_replication_stats") or {}, error=document.get("_replication_state_reason"))
-        return {"doc_id": name, "state": document.get("_replication_state"), "info": info}
+    def _start(self):
+        # type: () -> None
+        """Write our document in place of any earlier one, and read it back."""
+        earlier = self._target.document(REPLICATOR, self._wanted["_id"])
+        rejected = 0
+        if earlier:
+            rejected = info_of(job_of(self._target, earlier)).get("doc_write_failures") or 0
+            # Versions before 2.1 do not allow an update.
+            self._delete(earlier["_id"])
+        self._rejected_before = rejected if self._target.api() >= CUMULATIVE_STATS else 0
+        document = dict(self._wanted)
+        if self._rejected_before:
+            document[REFUSED_BEFORE] = self._rejected_before
+        self._target.save(REPLICATOR, document)
+        stored = self._target.document(REPLICATOR, document["_id"])
+        if not stored or meaning(stored) != meaning(document):
+            raise not_stored(self._target, REPLICATOR, [document["_id"]])
 
-    def _foreign_job(self):
-        # type: () -> Optional[Found]
-        """Return another user's equivalent job. The server would reject a duplicate."""
-        if self._target.api() < SCHEDULER:
-            return None
-        return next(
-            (job for job in self._others.of(self._target) if job["state"] in ACTIVE and self._is_same(job)), None
-        )
-
-    def _is_same(self, job):
-        # type: (Found) -> bool
-        """The id of an active job ends with its options: +continuous+create_target."""
-        ends = all(_normalized(job[end]) == _normalized(self._wanted[end]["url"]) for end in ("source", "target"))
-        return ends and ("+continuous" in job["id"]) == self._wanted["continuous"]
+    def _delete(self, name):
+        # type: (str) -> None
+        """Delete every live revision of a replication document, because each holds the passwords."""
+        # The replicator writes a job's state to one replica only, so a read with the usual quorum can miss a revision.
+        path = url_path(REPLICATOR, name) + "?conflicts=true&r={0}".format(ALL_REPLICAS)
+        for _attempt in range(DELETE_ATTEMPTS):
+            document = self._target.find(path)
+            if document is None:
+                return
+            try:
+                for revision in document.get("_conflicts", []) + [document["_rev"]]:
+                    self._target.remove(REPLICATOR, dict(document, _rev=revision))
+            except FleetError as error:
+                has_changed_meanwhile = error.facts.get("http_status") in (404, 409)
+                if not has_changed_meanwhile:
+                    raise
+        problem = "The replication document {0} could not be deleted".format(name)
+        raise FleetError(problem, remedy="run again", reason="job")
 
     def _is_obsolete(self, job):
-        # type: (Found) -> bool
+        # type: (Job) -> bool
         """Return whether a completed job's target was deleted or, from 3.3 on, recreated."""
         if job["state"] != "completed":
             return False
         try:
-            made = self._target.database(self._databases[1])["instance_start_time"]
+            created = self._target.database(self._databases.target)["instance_start_time"]
         except FleetError as error:
             if error.facts["reason"] != "not-found":
                 raise
             return True
-        if self._target.api() < (3, 0):
+        if self._target.api() < CREATION_TIME:
             return False
-        return int(made) > calendar.timegm(time.strptime(job["last_updated"], "%Y-%m-%dT%H:%M:%SZ"))
+        completed = calendar.timegm(time.strptime(job["last_updated"], "%Y-%m-%dT%H:%M:%SZ"))
+        return int(created) > completed
+
+    def _result_without_job(self, state, changed):
+        # type: (str, bool) -> Result
+        """Return the result for our job when the replicator has nothing to report of it."""
+        return dict(self._status({"doc_id": self._wanted["_id"], "state": state}), changed=changed)
 
     def _status(self, job):
-        # type: (Found) -> Found
-        info = job.get("info") or {}
+        # type: (Job) -> Result
+        """Return the result for a job, without changed. doc_write_failures counts only its own rejections."""
+        info = info_of(job)
         status = {name: info.get(name) for name in COUNTS}
+        rejected = status["doc_write_failures"]
+        # A count below the earlier one means that the target was recreated.
+        if rejected and rejected >= self._rejected_before:
+            status["doc_write_failures"] = rejected - self._rejected_before
+        status["document"] = job["doc_id"]
+        status["state"] = state_name(job)
+        status["error"] = info.get("error")
+        status["changes_pending"] = self._pending_changes(info)
         if status["doc_write_failures"]:
-            # A lower count means that the target was recreated.
-            refused_now = status["doc_write_failures"] - self._refused_before
-            status["doc_write_failures"] = refused_now if refused_now >= 0 else status["doc_write_failures"]
-        state = STATES.get(job["state"], job["state"])
-        status.update(document=job["doc_id"], state=state, error=info.get("error"), changes_pending=self._pending(info))
-        if status["doc_write_failures"]:
-            status["warnings"] = [str(refused(self._databases[1], status["doc_write_failures"]))]
+            status["warnings"] = [_rejection_warning(self._databases.target, status["doc_write_failures"])]
         return status
 
-    def _pending(self, info):
-        # type: (Found) -> Optional[int]
-        """Query the source, because the replicator usually reports null."""
+    def _pending_changes(self, info):
+        # type: (Dict[str, Any]) -> Optional[int]
+        """Return how many documents of the source changed after a job's sequence, or None if that is unknown."""
         since = info.get("through_seq") or info.get("checkpointed_source_seq")
-        return None if since is None else self._source.pending(self._databases[0], since)
+        if since is None:
+            return None
+        # The replicator's own changes_pending is usually null.
+        return self._source.pending(self._databases.source, since)
 
 
-def refused(database, count):
-    # type: (str, int) -> FleetError
-    return FleetError(
-        "{0} rejected {1}".format(to_native(database), plural(count, "document")),
-        remedy="check the target's validate_doc_update functions and size limits, and that it can compile the design documents. Then"
-        " replicate again with since_seq 0, as state=completed does. couchdb_compare names the missing documents",
-    )
-
-
-def _since(document):
-    # type: (Optional[Found]) -> Found
-    """Return a document's since_seq member, if any."""
-    return {"since_seq": document["since_seq"]} if document and "since_seq" in document else {}
-
-
-def _normalized(url):
+def _known_remedy(job_error):
     # type: (str) -> str
-    """Normalize escaping and the trailing slash."""
-    return unquote(url).rstrip("/")
+    """Return the remedy for a job's error, or "" if REMEDIES has none."""
+    for words, remedy in REMEDIES:
+        if any(word in job_error for word in words):
+            return remedy
+    return ""
 
 
-def replicate(params, connect, check_mode, clock=monotonic, sleep=time.sleep, report=pair.silent):
-    # type: (Found, Callable[[Found], Any], bool, Callable[[], float], Callable[[float], Any], pair.Report) -> Found
-    """Return the result of couchdb_replication."""
-    others = JobList()
-
-    def process(one, report):
-        # type: (Found, pair.Report) -> Found
-        if one["state"] == "completed" and one["continuous"]:
-            raise FleetError(
-                "A continuous job is never completed", "continuous=false", "use state=present", reason="job"
-            )
-        job = Replication(connect(one["source"]), connect(one["target"]), one, others)
-        if one["state"] == "completed":
-            return job.complete(check_mode, Poller(one["limit"], clock, sleep), report)
-        return job.ensure(one["state"], check_mode)
-
-    result = pair.for_each(dict(params, in_use=set(params["in_use"])), process, report)
-    if params["state"] == "absent" and result["changed"] and not check_mode:
-        _compact(connect(params["target"]))
-    return result
+def _rejection_warning(database, count):
+    # type: (str, int) -> str
+    problem = "{0} rejected {1}".format(to_native(database), plural(count, "document"))
+    remedy = (
+        "check the target's validate_doc_update functions and size limits,"
+        " and that it can compile the design documents."
+        " Then replicate again with since_seq 0, as state=completed does. couchdb_compare names the missing documents"
+    )
+    return str(FleetError(problem, remedy=remedy))
 
 
-def _compact(target):
-    # type: (Any) -> None
-    """Drop the old revisions of deleted replication documents, which still hold the passwords. Cloudant does not allow it."""
+def _compact_replicator(target):
+    # type: (Client) -> None
+    """Drop the old revisions of deleted replication documents, which still hold the passwords."""
     try:
         target.request("POST", url_path(REPLICATOR, "_compact"), {})
     except FleetError as error:
+        # A refusal is tolerated, because Cloudant does not allow the request.
         if "http_status" not in error.facts:
             raise

@@ -13,28 +13,31 @@ from ..compare.metadata import effective_security
 from .metadata_copy import not_stored
 
 try:
-    from typing import Any, Callable, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
-SPEC = pair.spec(10)
+SPEC = pair.spec(parallel=10)
 
 
 def copy(params, connect, check_mode):
-    # type: (Dict[str, Any], Callable[[Dict[str, Any]], Any], bool) -> Dict[str, Any]
+    # type: (Dict[str, Any], pair.Connect, bool) -> Dict[str, Any]
     """Return the result of couchdb_security."""
-    return pair.for_each(params, lambda one, _report: _copy(one, connect, check_mode))
+    return pair.for_each(params, lambda options, _report: _copy_for_database(options, connect, check_mode))
 
 
-def _copy(params, connect, check_mode):
-    # type: (Dict[str, Any], Callable[[Dict[str, Any]], Any], bool) -> Dict[str, Any]
-    source, target = (connect(params[name]) for name in ("source", "target"))
-    here, there = pair.databases(params)
-    before, after = target.security(there), source.security(here)
-    changed = before != after
+def _copy_for_database(params, connect, check_mode):
+    # type: (Dict[str, Any], pair.Connect, bool) -> Dict[str, Any]
+    source = connect(params["source"])
+    target = connect(params["target"])
+    databases = pair.databases(params)
+    current = target.security(databases.target)
+    wanted = source.security(databases.source)
+    changed = current != wanted
     if changed and not check_mode:
-        target.set_security(there, after)
-        if effective_security(target.security(there)) != effective_security(after):
-            raise not_stored(target, there, ["_security"])
-    return {"changed": changed, "security": after, "diff": {"before": before, "after": after}}
+        target.set_security(databases.target, wanted)
+        stored = target.security(databases.target)
+        if effective_security(stored) != effective_security(wanted):
+            raise not_stored(target, databases.target, ["_security"])
+    return {"changed": changed, "security": wanted, "diff": {"before": current, "after": wanted}}

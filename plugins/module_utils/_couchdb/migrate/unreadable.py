@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds the documents that stop a replication because the source cannot read them. The replicator's error does not name them."""
+"""Finds the documents that stop a replication because the source cannot read them. The job's error names none."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -11,13 +11,16 @@ __metaclass__ = type
 import itertools
 
 from ..._errors import FleetError
-from ..api.api import url_path
+from ..api.api import url_value
 from ..api.changes import follow
 from ..api.database_api import document_path
 from ..api.long_ids import RETRIES, is_long
 
 try:
-    from typing import Any, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Iterator, List, Tuple  # noqa: F401 (read by type comments)
+
+    from ..api.client import Client  # noqa: F401
+    from ..api.pair import DatabaseNames  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -27,28 +30,37 @@ SHOWN = 5
 
 
 def find(source, target, databases):
-    # type: (Any, Any, Tuple[str, str]) -> List[str]
-    """Return the first ids of documents that the target lacks and of which the source cannot read a revision or an attachment."""
-    lacking = itertools.islice(_lacking(source, target, databases), SEARCHED)
-    found = (
-        name for name, leaves in lacking if not all(_is_readable(source, databases[0], name, leaf) for leaf in leaves)
-    )
-    return list(itertools.islice(found, SHOWN))
+    # type: (Client, Client, DatabaseNames) -> List[str]
+    """Return the first ids that the target lacks, and of which the source cannot read a revision or an attachment."""
+    unreadable = []
+    for name, leaves in itertools.islice(_lacking_documents(source, target, databases), SEARCHED):
+        if all(_is_readable(source, databases.source, name, revision) for revision in leaves):
+            continue
+        unreadable.append(name)
+        if len(unreadable) == SHOWN:
+            break
+    return unreadable
 
 
-def _lacking(source, target, databases):
-    # type: (Any, Any, Tuple[str, str]) -> Iterator[Tuple[str, List[str]]]
-    for rows, _sequence in follow(source, databases[0], 0, RETRIES):
-        leaves = {row["id"]: [change["rev"] for change in row["changes"]] for row in rows if not is_long(row["id"])}
-        for name in sorted(target.unknown(databases[1], leaves)):
+def _lacking_documents(source, target, databases):
+    # type: (Client, Client, DatabaseNames) -> Iterator[Tuple[str, List[str]]]
+    """Yield the id and the leaf revisions of each document of which the target lacks one, except for long ids."""
+    for rows, _sequence in follow(source, databases.source, since=0, retries=RETRIES):
+        leaves = {}
+        for row in rows:
+            if not is_long(row["id"]):
+                leaves[row["id"]] = [change["rev"] for change in row["changes"]]
+        for name in sorted(target.unknown(databases.target, leaves)):
             yield name, leaves[name]
 
 
 def _is_readable(source, database, name, revision):
-    # type: (Any, str, str, str) -> bool
-    query = "?rev=" + url_path(revision)[1:]
+    # type: (Client, str, str, str) -> bool
+    """Return whether the source serves a revision and all of its attachments."""
+    query = "?rev=" + url_value(revision)
     try:
-        for attachment in source.request("GET", document_path(database, name) + query).get("_attachments", {}):
+        document = source.request("GET", document_path(database, name) + query)
+        for attachment in document.get("_attachments", {}):
             for _chunk in source.chunks(document_path(database, name, attachment) + query):
                 pass
     except FleetError:

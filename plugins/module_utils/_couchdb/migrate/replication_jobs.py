@@ -1,0 +1,116 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Reads the status of the jobs in a server's replicator, in one form for every version."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+from threading import Lock
+
+from ..api.database_api import SCHEDULER
+from ..compare.metadata import sequence_number
+
+try:
+    from urllib.parse import unquote
+except ImportError:  # Python 2.7
+    from urllib import unquote  # type: ignore[attr-defined, no-redef]
+
+try:
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+
+    from ..api.client import Client  # noqa: F401
+
+    Job = Dict[str, Any]
+    """A job as /_scheduler/docs shows it. It has at least doc_id and state."""
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+STATE_NAMES = {None: "initializing", "triggered": "running"}
+"""Maps a state that the scheduler does not know yet, and the name used before 2.1."""
+ACTIVE = ("running", "pending", "crashing")
+HEALTHY = (None, "initializing", "triggered", "running", "pending")
+"""States worth waiting for. A crashing job backs off exponentially, so it is restarted instead."""
+COUNTS = ("docs_read", "docs_written", "doc_write_failures")
+
+
+def job_of(target, document):
+    # type: (Client, Dict[str, Any]) -> Job
+    """Return the job of a replication document: from the scheduler, or before 2.1 from the document itself."""
+    name = document["_id"]
+    if target.api() < SCHEDULER:
+        info = dict(document.get("_replication_stats") or {}, error=document.get("_replication_state_reason"))
+        return {"doc_id": name, "state": document.get("_replication_state"), "info": info}
+    job = target.replication(name)
+    if not job:
+        return {"doc_id": name, "state": "initializing"}
+    # Before 3.0, the info of a failing job is the error text.
+    if not isinstance(info_of(job), dict):
+        return dict(job, info={"error": job["info"]})
+    return job
+
+
+def info_of(job):
+    # type: (Job) -> Any
+    """Return a job's counters, sequences and error, or {} if it has none."""
+    return job.get("info") or {}
+
+
+def state_name(job):
+    # type: (Job) -> str
+    """Return a job's state as results and messages name it."""
+    if job["state"] in STATE_NAMES:
+        return STATE_NAMES[job["state"]]
+    return job["state"]
+
+
+def progress_of(job):
+    # type: (Job) -> int
+    """Return a number that grows while a job makes progress."""
+    info = info_of(job)
+    counts = [info.get(name) or 0 for name in COUNTS + ("revisions_checked",)]
+    return sum(counts) + sequence_number(info.get("through_seq"))
+
+
+class JobList(object):
+    """The scheduler's list of all jobs. It can be long, so it is fetched once for all databases and threads."""
+
+    def __init__(self):
+        # type: () -> None
+        self._jobs = None  # type: Optional[List[Job]]
+        self._lock = Lock()
+
+    def equivalent_job(self, target, document):
+        # type: (Client, Dict[str, Any]) -> Optional[Job]
+        """Return an active job that does what a replication document asks for, or None."""
+        if target.api() < SCHEDULER:
+            return None
+        for job in self._all_jobs(target):
+            if job["state"] in ACTIVE and _is_equivalent(job, document):
+                return job
+        return None
+
+    def _all_jobs(self, target):
+        # type: (Client) -> List[Job]
+        with self._lock:
+            if self._jobs is None:
+                self._jobs = target.replications()
+            return self._jobs
+
+
+def _is_equivalent(job, document):
+    # type: (Job, Dict[str, Any]) -> bool
+    for side in ("source", "target"):
+        if _normalized(job[side]) != _normalized(document[side]["url"]):
+            return False
+    # The id of an active job ends with its options: +continuous+create_target.
+    is_continuous = "+continuous" in job["id"]
+    return is_continuous == document["continuous"]
+
+
+def _normalized(url):
+    # type: (str) -> str
+    """Return a URL without escaping and without a trailing slash."""
+    return unquote(url).rstrip("/")
