@@ -9,7 +9,6 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import glob
-import itertools
 import os
 
 from .._errors import FleetError, problem_of
@@ -19,60 +18,92 @@ from .._service import listeners
 from .._service.observer import Observer
 
 try:
-    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+REPLACING_OPTIONS = ("-sf", "-st")
+"""After these options, a process that a reload has started names the process ids of its predecessors."""
+
 
 def current_processes(processes, unit, unit_of=procfs.service_unit):
-    # type: (List[Dict[str, Any]], str, Any) -> List[Dict[str, Any]]
-    """Return the processes of a unit, without the workers that a reload has replaced: their successors name them after -sf or -st."""
+    # type: (List[Dict[str, Any]], str, Callable[[int], Any]) -> List[Dict[str, Any]]
+    """Return the processes that no reload has replaced. If any of them belongs to the unit, return only those."""
     replaced = set()  # type: Set[int]
-    for args in [one["args"] for one in processes]:
-        for index in [index for index, word in enumerate(args) if word in ("-sf", "-st")]:
-            replaced.update(int(word) for word in itertools.takewhile(str.isdigit, args[index + 1 :]))
-    current = [one for one in processes if one["pid"] not in replaced]
-    return [one for one in current if unit_of(one["pid"]) == unit] or current
+    for process in processes:
+        replaced.update(_replaced_pids(process["args"]))
+    current = [process for process in processes if process["pid"] not in replaced]
+    in_unit = [process for process in current if unit_of(process["pid"]) == unit]
+    return in_unit or current
+
+
+def _replaced_pids(arguments):
+    # type: (List[str]) -> List[int]
+    """Return the numbers that follow one of REPLACING_OPTIONS in a command line."""
+    pids = []
+    is_in_pid_list = False
+    for word in arguments:
+        if is_in_pid_list and word.isdigit():
+            pids.append(int(word))
+        else:
+            is_in_pid_list = word in REPLACING_OPTIONS
+    return pids
+
+
+def _config_paths(arguments):
+    # type: (List[str]) -> List[str]
+    """Return the files and directories that follow -f in a command line."""
+    return [path for option, path in zip(arguments, arguments[1:]) if option == "-f"]
 
 
 class HaproxyObserver(Observer):
-    """url is the statistics page."""
+    """Observes the current processes of HAProxy. The option url is its statistics page."""
 
     def __init__(self, params, baseline):
         # type: (Dict[str, Any], Dict[str, Any]) -> None
         super(HaproxyObserver, self).__init__(params, baseline)
-        self.probe = Probe(params["url"], ca_path=params["ca_path"]) if params["url"] else None
+        if params["url"]:
+            self.probe = Probe(params["url"], ca_path=params["ca_path"])
         self._sockets = set()  # type: Set[listeners.Socket]
 
     def tls_ports(self, observation):
         # type: (Dict[str, Any]) -> List[int]
-        """The configuration cannot show which frontends use TLS, because it may have been edited since the last reload."""
-        return [one.port for one in self._sockets]
+        """Return every port on which HAProxy listens."""
+        # The configuration cannot show which frontends use TLS, because it may have been edited since the last reload.
+        return [listener.port for listener in self._sockets]
 
     def config_files(self):
         # type: () -> List[str]
-        named = [
-            path for one in self._current() for option, path in zip(one["args"], one["args"][1:]) if option == "-f"
-        ]
-        paths = set(super(HaproxyObserver, self).config_files() + named)
-        return sorted(one for path in paths for one in (glob.glob(path + "/*.cfg") if os.path.isdir(path) else [path]))
+        """Return the option config and the files that the processes name. A directory stands for its .cfg files."""
+        paths = set(super(HaproxyObserver, self).config_files())
+        for process in self._current_processes():
+            paths.update(_config_paths(process["args"]))
+        files = []
+        for path in paths:
+            if os.path.isdir(path):
+                files += glob.glob(path + "/*.cfg")
+            else:
+                files.append(path)
+        return sorted(files)
 
-    def _current(self):
+    def _current_processes(self):
         # type: () -> List[Dict[str, Any]]
-        return current_processes(procfs.find(os.path.basename(self.params["program"])), self.service["unit"])
+        processes = procfs.find(os.path.basename(self.params["program"]))
+        return current_processes(processes, self.service["unit"])
 
     def _find_processes(self):
         # type: () -> Set[listeners.Socket]
-        self.processes = self._current()
-        self._sockets = {one for process in self.processes for one in listeners.sockets_of(process["pid"])}
+        self.processes = self._current_processes()
+        self._sockets = set()
+        for process in self.processes:
+            self._sockets.update(listeners.sockets_of(process["pid"]))
         return self._sockets
 
     def _anonymous(self):
         # type: () -> Dict[str, Any]
-        """The URL is the controller's, and need not work on the node."""
+        """Observe whether the statistics page needs credentials. If the request fails, that is only unchecked."""
         try:
             return super(HaproxyObserver, self)._anonymous()
-        except FleetError as error:
-            return {
-                "unchecked": ["Could not check whether the statistics page needs credentials: " + problem_of(error)]
-            }
+        except FleetError as error:  # the URL is the controller's, and need not work on the node
+            sentence = "Could not check whether the statistics page needs credentials: " + problem_of(error)
+            return {"unchecked": [sentence]}

@@ -2,33 +2,46 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The administrative state of a server of an HAProxy: ready, drain or maint."""
+"""Sets the administrative state of a server in HAProxy: ready, drain or maint.
+
+The state is set through the socket or the statistics page, and read back. Then the call waits until a ready server is
+up, or until a server in another state has no sessions. A ready server that stays down is an error, unless the wait
+is 0. Sessions that stay open are no error.
+
+It cannot see whether a server that is DOWN or NOLB is ready or drained, so the state is then always set.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import re
 
 from .._errors import FleetError
-from .statistics import describe, is_up, match, query_socket, read, request_page, servers, shown
+from .statistics import describe, is_up, match, query_socket, read, request_page, server_summary, servers
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
 
     from .statistics import Row  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 STATES = ("ready", "drain", "maint")
+STATE_BY_STATUS = (("MAINT", "maint"), ("DRAIN", "drain"), ("UP", "ready"), ("no check", "ready"))
+"""How a status begins, and the state that it shows."""
 PAUSE = 1.0
+
+Backend = collections.namedtuple("Backend", ["server", "others"])
+"""The row of the server whose state is set, and the rows of the other servers of its backend."""
 
 
 def state_of(row):
     # type: (Row) -> Optional[str]
-    """Return the state of a server; None for one that is DOWN or NOLB, which HAProxy shows alike whether it is drained or not."""
-    for begin, state in (("MAINT", "maint"), ("DRAIN", "drain"), ("UP", "ready"), ("no check", "ready")):
-        if row["status"].startswith(begin):
+    """Return a server's state, or None if it is DOWN or NOLB, which HAProxy shows whether it is drained or not."""
+    for prefix, state in STATE_BY_STATUS:
+        if row["status"].startswith(prefix):
             return state
     return None
 
@@ -36,32 +49,37 @@ def state_of(row):
 def ensure(params, check_mode, clock, sleep):
     # type: (Dict[str, Any], bool, Callable[[], float], Callable[[float], Any]) -> Dict[str, Any]
     """Return the result of haproxy_server."""
-    row, others = _observe(params)
-    former = state_of(row)
+    backend = _read_backend(params)
+    former = state_of(backend.server)
     changed = former != params["state"]
     if changed:
-        (_by_socket if params["socket"] else _by_page)(params, row["svname"], check_mode)
+        if params["socket"]:
+            _set_through_socket(params, backend.server["svname"], check_mode)
+        else:
+            _set_through_page(params, backend.server["svname"], check_mode)
     if not check_mode:
-        row, others = _verify(params, clock, sleep)
+        backend = _verify_and_wait(params, clock, sleep)
     return {
         "changed": changed,
         "former": former,
-        "server": shown(row),
-        "others_up": [one["svname"] for one in others if is_up(one)],
+        "server": server_summary(backend.server),
+        "others_up": [row["svname"] for row in backend.others if is_up(row)],
     }
 
 
-def _observe(params):
-    # type: (Dict[str, Any]) -> Tuple[Row, List[Row]]
-    """Return the server, and the others of its backend."""
+def _read_backend(params):
+    # type: (Dict[str, Any]) -> Backend
     rows = servers(read(params), params["backend"])
-    row = match(rows, params["server"][0], names=params["server"][1:])
-    return row, [one for one in rows if one is not row]
+    host = params["server"][0]
+    other_names = params["server"][1:]
+    server = match(rows, host, names=other_names)
+    return Backend(server, [row for row in rows if row is not server])
 
 
-def _by_socket(params, name, check_mode):
+def _set_through_socket(params, name, check_mode):
     # type: (Dict[str, Any], str, bool) -> None
-    """A command without a state changes nothing, but still checks the permission."""
+    """Set a server's state, or in check mode only check the permission."""
+    # A command without a state changes nothing, but still checks the permission.
     state = "" if check_mode else params["state"]
     reply = query_socket(params, "set server {0}/{1} state {2}".format(params["backend"], name, state)).strip()
     if "ermission denied" in reply:
@@ -70,14 +88,18 @@ def _by_socket(params, name, check_mode):
         raise _refused(params["socket"], reply)
 
 
-def _by_page(params, name, check_mode):
+def _set_through_page(params, name, check_mode):
     # type: (Dict[str, Any], str, bool) -> None
-    """Only administrators see the form. The redirect's location holds the result."""
+    """Set a server's state, or in check mode only check the permission."""
     if check_mode:
-        reply = "DONE" if "<select name=action>" in request_page(params).text else "DENY"
+        # Only administrators see the form.
+        has_form = "<select name=action>" in request_page(params).text
+        reply = "DONE" if has_form else "DENY"
     else:
         response = request_page(params, fields={"s": name, "b": params["backend"], "action": params["state"]})
-        reply = "".join(re.findall(r";st=(\w+)", response.headers.get("Location", "")))
+        # The redirect's location holds the result.
+        results = re.findall(r";st=(\w+)", response.headers.get("Location", ""))
+        reply = "".join(results)
     if reply == "DENY":
         raise _denied(params["url"], "'stats admin' in haproxy.cfg, with a condition that this host and user meet")
     if reply != "DONE":
@@ -104,27 +126,44 @@ def _refused(where, reply):
     )
 
 
-def _verify(params, clock, sleep):
-    # type: (Dict[str, Any], Callable[[], float], Callable[[float], Any]) -> Tuple[Row, List[Row]]
-    """Verify the state, and wait until the server is up (ready) or has no sessions."""
+def _verify_and_wait(params, clock, sleep):
+    # type: (Dict[str, Any], Callable[[], float], Callable[[float], Any]) -> Backend
+    """Verify the state, wait until it has taken effect, and return the last reading."""
     wanted = params["state"]
     deadline = clock() + params["wait"]
     while True:
-        row, others = _observe(params)
-        if state_of(row) != wanted and (state_of(row) or wanted == "maint"):
-            raise _unlike(row, wanted, "check haproxy.cfg for overriding settings, such as 'track'", "state")
-        if is_up(row) if wanted == "ready" else not row["scur"]:
-            return row, others
+        backend = _read_backend(params)
+        if _contradicts(backend.server, wanted):
+            remedy = "check haproxy.cfg for overriding settings, such as 'track'"
+            raise _unexpected_status(backend.server, wanted, remedy, reason="state")
+        if _has_taken_effect(backend.server, wanted):
+            return backend
         if clock() >= deadline:
             break
         sleep(PAUSE)
     if wanted == "ready" and params["wait"]:
-        raise _unlike(
-            row, "UP after {0} seconds".format(params["wait"]), "fix its health check; its state is ready", "down"
-        )
-    return row, others
+        expected = "UP after {0} seconds".format(params["wait"])
+        raise _unexpected_status(backend.server, expected, "fix its health check; its state is ready", reason="down")
+    return backend
 
 
-def _unlike(row, expected, remedy, reason):
+def _contradicts(row, wanted):
+    # type: (Row, str) -> bool
+    """Return whether a server's status shows that it is not in a state."""
+    state = state_of(row)
+    if state is None:  # DOWN or NOLB can hide ready and drain
+        return wanted == "maint"
+    return state != wanted
+
+
+def _has_taken_effect(row, wanted):
+    # type: (Row, str) -> bool
+    """Return whether a ready server is up, or one in another state has no sessions."""
+    if wanted == "ready":
+        return is_up(row)
+    return not row["scur"]
+
+
+def _unexpected_status(row, expected, remedy, reason):
     # type: (Row, str, str, str) -> FleetError
     return FleetError("HAProxy shows {0}".format(describe(row)), expected, remedy, reason=reason)

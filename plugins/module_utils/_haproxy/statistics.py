@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read HAProxy's server states from its statistics page or socket."""
+"""Reads HAProxy's statistics from its page or socket, and interprets the state of its servers.
+
+A row is a line of the CSV, by HAProxy's column names. These are the less obvious ones:
+
+    pxname   the name of the frontend or backend
+    svname   the name of the server
+    scur     the current sessions, and stot all sessions so far
+    act      for a server, 1 if it is active, and bck 1 if it is a backup
+    lastchg  seconds since the status last changed
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -27,10 +36,12 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 FIRST_COLUMNS = "# pxname,svname,"
-# The type column.
-FRONTEND, BACKEND, SERVER = 0, 1, 2
+# The values of the column type.
+FRONTEND = 0
+BACKEND = 1
+SERVER = 2
 # A server may be called 1; these columns are never numbers.
-TEXTS = (
+TEXT_COLUMNS = (
     "pxname",
     "svname",
     "status",
@@ -47,6 +58,7 @@ TEXTS = (
 )
 # "MAINT (via backend/server)" and "DOWN 1/2" (checks pass again, not often enough yet) begin like MAINT and DOWN.
 OUT = ("NOLB", "MAINT", "DRAIN", "DOWN")
+RECEIVE_BYTES = 65536
 
 
 def spec(**options):
@@ -73,7 +85,8 @@ def read(params):
     """Return the rows of the page at url or behind the socket."""
     if params["socket"]:
         return parse(query_socket(params, "show stat"), params["socket"])
-    return parse(to_native(request_page(params, ";csv").content, errors="surrogate_or_replace"), params["url"])
+    response = request_page(params, ";csv")
+    return parse(to_native(response.content, errors="surrogate_or_replace"), params["url"])
 
 
 def parse(text, source="HAProxy"):
@@ -96,14 +109,21 @@ def parse(text, source="HAProxy"):
             "read them again",
             reason="server",
         )
-    return [{name: _value(name, cell) for name, cell in zip(columns, line) if name} for line in lines[1:]]
+    rows = []
+    for line in lines[1:]:
+        # The comma that ends each line gives a column without a name.
+        rows.append({column: _value(column, cell) for column, cell in zip(columns, line) if column})
+    return rows
 
 
 def _value(column, cell):
     # type: (str, str) -> Any
-    if cell and column not in TEXTS and re.match(r"-?\d+$", cell):
+    """Return a cell as a number or as text, or None if it is empty."""
+    if not cell:
+        return None
+    if column not in TEXT_COLUMNS and re.match(r"-?\d+$", cell):
         return int(cell)
-    return cell or None
+    return cell
 
 
 def frontends(rows):
@@ -121,9 +141,10 @@ def servers(rows, backend):
     """Return the rows of the servers of a backend, which has to exist."""
     known = sorted(row["pxname"] for row in backends(rows))
     if backend not in known:
+        expected = "one of: {0}".format(", ".join(known)) if known else "at least one backend"
         raise FleetError(
             "HAProxy shows no backend {0}".format(backend),
-            "one of: {0}".format(", ".join(known)) if known else "at least one backend",
+            expected,
             "correct the name of the backend, or the 'stats scope' of the page",
             reason="backend",
         )
@@ -138,95 +159,134 @@ def is_out(row):
 
 def is_up(row):
     # type: (Row) -> bool
-    """Return whether the server gets requests and passes all checks. "UP 1/3" is going down, and is neither out nor up."""
+    """Return whether the server gets requests and passes all checks."""
+    # "UP 1/3" is going down, and is neither out nor up.
     return row["status"] in ("UP", "no check") and not is_out(row)
 
 
 def has_http_check(row):
     # type: (Row) -> bool
-    """Return whether the server has an HTTP health check. L4 and L6 checks only see an open port."""
-    return row["status"] != "no check" and not (row.get("check_status") or "").startswith(("L4OK", "L6OK"))
+    """Return whether the server has an HTTP health check."""
+    if row["status"] == "no check":
+        return False
+    # L4 and L6 checks only see an open port.
+    check_status = row.get("check_status") or ""
+    return not check_status.startswith(("L4OK", "L6OK"))
 
 
 def describe(row):
     # type: (Row) -> str
     """Describe a server: "couchdb1 (10.0.0.1:5984) DOWN L7STS/404"."""
-    address = " ({0})".format(row["addr"]) if row.get("addr") else ""
-    check = "/".join(str(row[name]) for name in ("check_status", "check_code") if row.get(name) is not None)
-    weight = "weight 0" if row["weight"] == 0 else ""
-    return " ".join(part for part in (row["svname"] + address, row["status"], check, weight) if part)
+    name = row["svname"]
+    if row.get("addr"):
+        name += " ({0})".format(row["addr"])
+    words = [name]
+    if row["status"]:
+        words.append(row["status"])
+    check = [str(row[column]) for column in ("check_status", "check_code") if row.get(column) is not None]
+    if check:
+        words.append("/".join(check))
+    if row["weight"] == 0:
+        words.append("weight 0")
+    return " ".join(words)
 
 
 def resolve(host):
     # type: (str) -> List[str]
-    """Resolve a name, or return no addresses."""
+    """Return the addresses of a name, or none if it does not resolve."""
     try:
-        return [str(found[4][0]) for found in socket.getaddrinfo(host, None, 0, socket.SOCK_STREAM)]
+        endpoints = socket.getaddrinfo(host, None, 0, socket.SOCK_STREAM)
     except socket.error:
         return []
+    return [str(socket_address[0]) for _family, _type, _protocol, _name, socket_address in endpoints]
 
 
 def match(rows, host, port=None, names=(), resolve=resolve):
     # type: (List[Row], str, Optional[int], Iterable[str], Callable[[str], List[str]]) -> Row
-    """Find the node's server by its address, else by a name (host, its first label, or one of names).
+    """Return a node's server, found by its address or else by its name. Fail unless there is exactly one.
 
-    HAProxy shows addresses since 1.7, on a page with "stats show-legends" and by a socket of level operator or admin.
+    The name can be host, its first label, or one of names. It also decides among several servers at the address.
     """
-    addressed = _at(rows, set([host.lower()] + resolve(host)), port) if any(row.get("addr") for row in rows) else []
-    called = set(names) | set([host] if re.match(r"\d+\.", host) else [host, host.split(".")[0]])
-    found = addressed if len(addressed) == 1 else [row for row in addressed or rows if row["svname"] in called]
-    if len(found) == 1:
-        return found[0]
-    raise FleetError(
-        "{0} of the servers of HAProxy is {1}".format(
-            "More than one" if addressed or found else "None", host if port is None else "{0}:{1}".format(host, port)
-        ),
-        "one of: {0}".format(", ".join(describe(row) for row in rows)) if rows else "at least one server",
-        "name the server in haproxy.cfg like the node, or let HAProxy show addresses, with 'stats show-legends' for the page",
-        reason="match",
+    at_address = []  # type: List[Row]
+    # HAProxy shows addresses since 1.7, on a page with "stats show-legends" and by a socket of level operator or admin.
+    if any(row.get("addr") for row in rows):
+        at_address = _at_address(rows, set([host.lower()] + resolve(host)), port)
+    if len(at_address) == 1:
+        return at_address[0]
+
+    node_names = set(names) | {host}
+    is_ip_address = re.match(r"\d+\.", host)
+    if not is_ip_address:
+        node_names.add(host.split(".")[0])
+    candidates = at_address or rows
+    with_name = [row for row in candidates if row["svname"] in node_names]
+    if len(with_name) == 1:
+        return with_name[0]
+
+    how_many = "More than one" if at_address or with_name else "None"
+    node = host if port is None else "{0}:{1}".format(host, port)
+    expected = "at least one server"
+    if rows:
+        expected = "one of: {0}".format(", ".join(describe(row) for row in rows))
+    remedy = (
+        "name the server in haproxy.cfg like the node,"
+        " or let HAProxy show addresses, with 'stats show-legends' for the page"
     )
+    raise FleetError("{0} of the servers of HAProxy is {1}".format(how_many, node), expected, remedy, reason="match")
 
 
-def _at(rows, hosts, port):
+def _at_address(rows, hosts, port):
     # type: (List[Row], Set[str], Optional[int]) -> List[Row]
-    found = []
+    """Return the servers at one of the hosts, and at the port if there is one."""
+    matching = []
     for row in rows:
-        host, _colon, shown = (row.get("addr") or "").rpartition(":")
-        if host.strip("[]").lower() in hosts and (port is None or shown == str(port)):
-            found.append(row)
-    return found
+        address = row.get("addr") or ""
+        server_host, _colon, server_port = address.rpartition(":")
+        is_at_host = server_host.strip("[]").lower() in hosts
+        is_at_port = port is None or server_port == str(port)
+        if is_at_host and is_at_port:
+            matching.append(row)
+    return matching
 
 
 def overview(rows, backend=None):
     # type: (List[Row], Optional[str]) -> Dict[str, Any]
-    """Return the result of haproxy_info."""
-    names = [backend] if backend else [row["pxname"] for row in backends(rows)]
+    """Return the result of haproxy_info, for one backend or for all."""
+    if backend:
+        names = [backend]
+    else:
+        names = [row["pxname"] for row in backends(rows)]
     return {
-        "backends": [_pool(rows, name) for name in names],
+        "backends": [_backend_summary(rows, name) for name in names],
         "frontends": [_totals(row) for row in frontends(rows)],
     }
 
 
-def _pool(rows, name):
+def _backend_summary(rows, name):
     # type: (List[Row], str) -> Dict[str, Any]
-    members = [shown(row) for row in servers(rows, name)]
-    return dict(_totals(next(row for row in backends(rows) if row["pxname"] == name)), servers=members)
+    """Return a backend as haproxy_info reports it. Fail if it does not exist."""
+    members = [server_summary(row) for row in servers(rows, name)]
+    backend = next(row for row in backends(rows) if row["pxname"] == name)
+    return dict(_totals(backend), servers=members)
 
 
 def _totals(row):
     # type: (Row) -> Dict[str, Any]
-    return {"name": row["pxname"], "status": row["status"], "sessions": row["scur"], "requests": _requests(row)}
+    return {"name": row["pxname"], "status": row["status"], "sessions": row["scur"], "requests": _request_count(row)}
 
 
-def _requests(row):
+def _request_count(row):
     # type: (Row) -> Any
-    """Before 2.0 only frontends count requests; a session of a server or backend in HTTP mode is one request."""
-    return row["stot"] if row.get("req_tot") is None else row["req_tot"]
+    if row.get("req_tot") is not None:
+        return row["req_tot"]
+    # Before 2.0 only frontends count requests; a session of a server or backend in HTTP mode is one request.
+    return row["stot"]
 
 
-def shown(row):
+def server_summary(row):
     # type: (Row) -> Dict[str, Any]
-    """A server as haproxy_info returns it."""
+    """Return a server as haproxy_info and haproxy_server report it."""
+    check_texts = [row[column] for column in ("check_desc", "last_chk") if row.get(column)]
     return {
         "name": row["svname"],
         "address": row.get("addr"),
@@ -235,12 +295,12 @@ def shown(row):
         "up": is_up(row),
         "check_status": row.get("check_status"),
         "check_code": row.get("check_code"),
-        "check_description": ": ".join(row[name] for name in ("check_desc", "last_chk") if row.get(name)) or None,
+        "check_description": ": ".join(check_texts) or None,
         "weight": row["weight"],
         "active": row["act"] == 1,
         "backup": row["bck"] == 1,
         "sessions": row["scur"],
-        "requests": _requests(row),
+        "requests": _request_count(row),
         "downtime": row["downtime"],
         "last_change": row["lastchg"],
     }
@@ -255,7 +315,7 @@ def query_socket(params, command):
     try:
         connection.connect(path)
         connection.sendall(to_bytes(command + "\n"))
-        return to_native(b"".join(iter(lambda: connection.recv(65536), b"")), errors="surrogate_or_replace")
+        return to_native(_receive_until_closed(connection), errors="surrogate_or_replace")
     except EnvironmentError as error:
         raise FleetError(
             "The socket {0} does not respond: {1}".format(path, error),
@@ -267,13 +327,21 @@ def query_socket(params, command):
         connection.close()
 
 
+def _receive_until_closed(connection):
+    # type: (socket.socket) -> bytes
+    chunks = []  # type: List[bytes]
+    while True:
+        chunk = connection.recv(RECEIVE_BYTES)
+        if not chunk:
+            return b"".join(chunks)
+        chunks.append(chunk)
+
+
 def request_page(params, ending="", fields=None):
     # type: (Dict[str, Any], str, Optional[Dict[str, str]]) -> Any
-    """Request the page (as CSV with the ending ";csv"), or submit its form and return the redirect.
-
-    It is named in messages as it was given; a user or password can be no part of it.
-    """
+    """Request the page (as CSV with the ending ";csv"), or submit fields to its form and return the redirect."""
     url = params["url"]
+    # Messages name the URL as it was given, so it must not hold a user or password.
     if not re.match(r"https?://[^/@]+(/|$)", url):
         raise FleetError(
             "The url is not an HTTP URL, or contains credentials",
@@ -281,29 +349,30 @@ def request_page(params, ending="", fields=None):
             "correct url; use the options username and password",
             reason="server",
         )
-    with contextlib.closing(http_session.new_session()) as session, http_session.request_errors(
-        url, "the statistics page of HAProxy"
-    ):
-        if params["username"]:  # as bytes, for requests would send text as Latin-1
-            session.auth = (to_bytes(params["username"]), to_bytes(params["password"] or ""))
-        response = session.request(
-            "POST" if fields else "GET",
-            re.sub(";csv$", "", url) + ending,
-            data=fields,
-            timeout=params["timeout"],
-            verify=http_session.verification(dict(params, ssl=url.startswith("https:"))),
-            allow_redirects=False,
-        )
-    if response.status_code != (303 if fields else 200):
-        raise _rejected(url, response.status_code, bool(params["username"]))
+    with contextlib.closing(http_session.new_session()) as session:
+        with http_session.request_errors(url, "the statistics page of HAProxy"):
+            if params["username"]:  # as bytes, for requests would send text as Latin-1
+                session.auth = (to_bytes(params["username"]), to_bytes(params["password"] or ""))
+            response = session.request(
+                "POST" if fields else "GET",
+                re.sub(";csv$", "", url) + ending,
+                data=fields,
+                timeout=params["timeout"],
+                verify=http_session.verification(dict(params, ssl=url.startswith("https:"))),
+                allow_redirects=False,
+            )
+    expected_status = 303 if fields else 200
+    if response.status_code != expected_status:
+        raise _status_error(url, response.status_code, has_user=bool(params["username"]))
     return response
 
 
-def _rejected(url, status, with_user):
+def _status_error(url, status, has_user):
     # type: (str, int, bool) -> FleetError
     if status in (401, 403):
+        problem = "refuses the user or password" if has_user else "requires a user and password"
         return FleetError(
-            "{0} {1}".format(url, "refuses the user or password" if with_user else "requires a user and password"),
+            "{0} {1}".format(url, problem),
             "those of 'stats auth' in haproxy.cfg",
             "set username and password",
             reason="credentials",
