@@ -2,13 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Sends the same few reads through a server's ordinary API before the stop and after the start, and compares the answers.
+"""Sends the same few reads through a server's API before the stop and after the start, and compares the answers.
 
-This is the one check that consults no model of the server. A product's Source chooses the reads: the list of databases, and
-closed ranges or known documents in them. An answer is a dictionary from items, such as timestamps or document ids, to text.
+This is the one check that consults no model of the server. A product's Source chooses the reads: the list of
+databases, and closed ranges or known documents in them. An answer is a dictionary from items, such as timestamps or
+document ids, to text.
 
-It guarantees that every item of an earlier answer is served again with the same text, unless the Source has evidence that a
-client removed or changed it. Further items do not matter, because clients keep writing. Without evidence, a difference stands.
+It guarantees that every item of an earlier answer is served again with the same text, unless the Source has evidence
+that a client removed or changed it, or gives one of the UNKNOWN causes, which makes the read unchecked. Further items
+do not matter, because clients keep writing. Without evidence, a difference stands.
 
 It cannot see data outside its sample, nor what other logins than the collection's are served.
 """
@@ -25,7 +27,7 @@ from .._host.store import native
 from .._text import plural
 
 try:
-    from typing import Any, Dict, Iterator, List, Sequence, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Sequence, Tuple  # noqa: F401 (read by type comments)
 
     Answer = Dict[str, str]
     Request = Dict[str, Any]
@@ -38,17 +40,19 @@ DATABASES = "database list"
 SECONDS = 3.0
 """No further read is chosen after this time, once one has returned stored data."""
 
-BY_CLIENT, UNEXPLAINED = "by a client", "unexplained"
+# The causes for which an answer differs.
+BY_CLIENT = "by a client"
+UNEXPLAINED = "unexplained"
 NO_TRACE = "a client may have changed that data, and the server has since rewritten it"
 MIXED_VERSIONS = "it needs other nodes, which run another version"
-"""Why an answer differs. With the last two, the read's result is unknown."""
 UNKNOWN = (NO_TRACE, MIXED_VERSIONS)
+"""With these causes, the read's result is unknown."""
 
 Read = collections.namedtuple("Read", ["name", "noun", "request"])
-"""name and noun describe the read and one of its items in messages. request is the Source's own, and is stored as JSON."""
+"""name and noun describe the read and one of its items in messages. request is the Source's own, stored as JSON."""
 
 Loss = collections.namedtuple("Loss", ["missing", "changed", "answer", "error"])
-"""The items of an earlier answer that a later answer lacks, and those with another text. After an error, all are missing."""
+"""The items of an earlier answer that a later one lacks, and those with another text. After an error, it lacks all."""
 
 
 class Source(object):
@@ -61,11 +65,12 @@ class Source(object):
 
     def ask(self, request):
         # type: (Request) -> Answer
+        """Send a read's request, and return the answer."""
         raise NotImplementedError
 
     def mark(self, request):
         # type: (Request) -> Any
-        """Return the state from which explain() can later tell what clients did. It is taken before the first answer."""
+        """Return the state from which explain() can later tell what clients did. It is taken before the answer."""
 
     def explain(self, recorded, loss):
         # type: (Dict[str, Any], Loss) -> str
@@ -88,10 +93,11 @@ def spread(items, count):
 
 
 def record(source, clock=time.time):
-    # type: (Source, Any) -> Dict[str, Any]
-    """Return the reads with their answers, and the errors of those that got none."""
+    # type: (Source, Callable[[], float]) -> Dict[str, Any]
+    """Return the reads with their answers, and the errors of those that got none. An empty answer is left out."""
     deadline = clock() + SECONDS
-    reads, errors = [], []
+    reads = []
+    errors = []
     try:
         for read in source.choose():
             try:
@@ -116,11 +122,15 @@ def has_data(reads):
 
 
 class Comparison(object):
-    """Repeats the recorded reads. A read that has held once is not sent again: a cluster can answer incompletely by chance."""
+    """Repeats the recorded reads.
+
+    A read that has held once is not sent again, because a cluster can answer incompletely by chance.
+    """
 
     def __init__(self, reads):
         # type: (List[Dict[str, Any]]) -> None
         self._reads = reads
+        # By name, the latest result of each read that was sent, and the cause of each that differs.
         self._results = {}  # type: Dict[str, str]
         self._causes = {}  # type: Dict[str, str]
 
@@ -133,7 +143,7 @@ class Comparison(object):
                 continue
             loss = _loss(source, read)
             if loss.missing or loss.changed:
-                self._results[name] = _describe(loss)
+                self._results[name] = _describe_loss(loss)
                 self._causes[name] = _cause(source, read, loss)
             else:
                 self._results[name] = _amount(read)
@@ -146,7 +156,7 @@ class Comparison(object):
 
     def sides(self):
         # type: () -> Tuple[Dict[str, str], Dict[str, str]]
-        """Return the kind for the observations before and after the change, without the reads whose result is unknown."""
+        """Return the kind for the observations before and after the change, without the reads of unknown result."""
         known = [read for read in self._reads if self._causes.get(read["name"]) not in UNKNOWN]
         before = {read["name"]: _amount(read) for read in known}
         after = {read["name"]: self._results[read["name"]] for read in known}
@@ -154,6 +164,7 @@ class Comparison(object):
 
     def is_edit(self, name):
         # type: (str) -> bool
+        """Return whether there is evidence that a client made a read's answer differ."""
         return self._causes.get(name) == BY_CLIENT
 
     def unchecked(self):
@@ -171,20 +182,25 @@ class Comparison(object):
     def announced(self, source, accepted):
         # type: (Source, Sequence[str]) -> List[Dict[str, str]]
         """Return the announcements of the reads whose loss the operator has accepted through another finding."""
-        reads = [read for read in self._reads if set(source.accepted_by(read["request"])).intersection(accepted)]
-        return [{"kind": KIND, "name": read["name"]} for read in reads]
+        announcements = []
+        for read in self._reads:
+            finding_ids = source.accepted_by(read["request"])
+            if set(finding_ids).intersection(accepted):
+                announcements.append({"kind": KIND, "name": read["name"]})
+        return announcements
 
 
 def _loss(source, read):
     # type: (Source, Dict[str, Any]) -> Loss
+    """Send a recorded read again, and return what its answer has lost."""
     earlier = read["answer"]
     try:
         answer = native(source.ask(read["request"]))
     except FleetError as error:
-        return Loss(sorted(earlier), [], {}, problem_of(error))
+        return Loss(missing=sorted(earlier), changed=[], answer={}, error=problem_of(error))
     missing = [item for item in sorted(earlier) if item not in answer]
     changed = [item for item in sorted(earlier) if item in answer and answer[item] != earlier[item]]
-    return Loss(missing, changed, answer, "")
+    return Loss(missing, changed, answer, error="")
 
 
 def _cause(source, read, loss):
@@ -197,10 +213,11 @@ def _cause(source, read, loss):
 
 def _amount(read):
     # type: (Dict[str, Any]) -> str
+    """Return the size of a recorded answer as text, such as "3 points"."""
     return plural(len(read["answer"]), read["noun"])
 
 
-def _describe(loss):
+def _describe_loss(loss):
     # type: (Loss) -> str
     if loss.error:
         return "fails: " + loss.error

@@ -4,8 +4,18 @@
 
 """Predicts, records and compares a service for node_service.
 
-BACKUP_DIR/service.json holds format, observation (from before the change), announced, verified (a comparison has passed),
-usage (the clients before the change) and answers (the reads of answers.py). Older baselines may lack the last two.
+The baseline is recorded before a change, and the service is compared with it afterwards by rule.py. Once a swap has
+restarted the server, the baseline's observation is kept until a comparison has passed, so that a second run cannot
+hide what the first one changed. If the server may have changed and has no baseline, the operator must decide.
+
+BACKUP_DIR/service.json holds the baseline. Older ones may lack the last two members.
+
+    format       FORMAT
+    observation  the service before the change
+    announced    the differences that preflight has named
+    verified     whether a comparison has passed
+    usage        the clients before the change
+    answers      the reads of answers.py
 """
 
 from __future__ import absolute_import, division, print_function
@@ -26,15 +36,17 @@ from . import answers, rule
 from .observer import concealed, digest
 
 try:
-    from typing import Any, Dict, Type  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Type  # noqa: F401 (read by type comments)
 
     from .observer import Observer  # noqa: F401
+    from .rule import Announcement, Observation  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 NAME = "service.json"
 FORMAT = 1
 PAUSE = 0.5
+"""Seconds between two observations while a difference persists."""
 
 
 def predict(observer_class, params, _check_mode):
@@ -42,7 +54,8 @@ def predict(observer_class, params, _check_mode):
     """Return the findings for a change to params["target"], and what they announce."""
     observer = observer_class(params, {})
     now = observer.observe()
-    result = rule.forecast(now, concealed(observer.predict(now)), params["announced"], observer.same)
+    predicted = concealed(observer.predict(now))
+    result = rule.forecast(now, predicted, params["announced"], observer.same)
     return dict(result, changed=False, usage=_usage(observer, now))
 
 
@@ -66,6 +79,7 @@ def _client_reader(observer, observation):
 
 def _usage(observer, observation, for_plan=True):
     # type: (Observer, Dict[str, Any], bool) -> Dict[str, Any]
+    """Return how clients use the service, or {} if the option clients is not set."""
     options = observer.params.get("clients")
     if not options:
         return {}
@@ -88,12 +102,14 @@ def _before_upgrade(path):
     except (FleetError, OSError):
         return {}
     # An earlier attempt of the rollback has replaced the baseline, and carried this over.
-    return dict(usage.get("before_upgrade", {"time": verified, "uses": usage.get("uses", [])}))
+    if "before_upgrade" in usage:
+        return dict(usage["before_upgrade"])
+    return {"time": verified, "uses": usage.get("uses", [])}
 
 
 def record(observer_class, params, check_mode):
     # type: (Type[Observer], Dict[str, Any], bool) -> Dict[str, Any]
-    """Save the baseline. That of a restart that was never verified stays, because a new one would hide what it changed."""
+    """Save the baseline."""
     earlier = _read(params)
     observer = observer_class(params, {})
     container = _container_observer(observer)
@@ -108,13 +124,14 @@ def record(observer_class, params, check_mode):
     if os.path.exists(run_lock):  # an earlier edit is the subject of preflight, not of this run
         observation["pending"] = observer.pending_edits(observation, os.path.getmtime(run_lock))
     awaits_verification = _awaits_verification(earlier, observation, params)
-    if awaits_verification:
+    if awaits_verification:  # a new observation would hide what that restart changed
         was_edited = observer_class(params, earlier["observation"]).files_were_edited(observation)
         observation = dict(earlier["observation"], pending=was_edited)  # a file that is staged now includes that edit
         usage = earlier.get("usage", usage)
         announced = announced + [announcement for announcement in earlier["announced"] if announcement not in announced]
-    if (params["target"] or {}).get("config"):
-        observation["staged"] = digest(procfs.read_text(params["target"]["config"]))
+    staged_config = (params["target"] or {}).get("config")
+    if staged_config:
+        observation["staged"] = digest(procfs.read_text(staged_config))
     baseline = {"format": FORMAT, "observation": observation, "announced": announced, "verified": False, "usage": usage}
     if awaits_verification or params.get("keep_answers"):
         baseline["answers"] = earlier.get("answers")
@@ -137,6 +154,7 @@ def _container_observer(observer):
 
 def _observe(observer, container):
     # type: (Observer, Any) -> Dict[str, Any]
+    """Return the product's observation, with the container's kinds if there is an observer for them."""
     observation = observer.observe()
     if container:
         container.add_to(observation)
@@ -150,9 +168,10 @@ def _record_container(container, baseline, params, check_mode):
         return {"changed": False}
     observation = dict(baseline["observation"], errors=list(baseline["observation"]["errors"]))
     container.add_to(observation)
-    announced = [
-        announcement for announcement in baseline["announced"] if announcement["kind"] not in rule.CONTAINER_KINDS
-    ]
+    announced = []
+    for announcement in baseline["announced"]:
+        if announcement["kind"] not in rule.CONTAINER_KINDS:
+            announced.append(announcement)
     if not check_mode:
         _write(params, dict(baseline, observation=observation, announced=announced + container.announcements()))
     return {"changed": True}
@@ -160,7 +179,7 @@ def _record_container(container, baseline, params, check_mode):
 
 def _record_answers(observer, observation):
     # type: (Observer, Dict[str, Any]) -> Any
-    """Return None if the product has no reads, or the node is out of service."""
+    """Return the result of answers.record(), or None if the product has no reads or the node is out of service."""
     if observation.get("deferred"):
         return None
     source = observer.answer_source(observation)
@@ -186,9 +205,10 @@ def reopen(_observer_class, params, check_mode):
     # type: (Type[Observer], Dict[str, Any], bool) -> Dict[str, Any]
     """Make another comparison with the same baseline due, without observing the service."""
     baseline = _read(params)
-    if baseline.get("verified") and not check_mode:
+    was_verified = bool(baseline.get("verified"))
+    if was_verified and not check_mode:
         _write(params, dict(baseline, verified=False))
-    return {"changed": bool(baseline.get("verified"))}
+    return {"changed": was_verified}
 
 
 def compare(observer_class, params, check_mode):
@@ -202,8 +222,8 @@ def compare(observer_class, params, check_mode):
     begun = time.time()
     deadline = begun + observer.patience
     container = _container_observer(observer)
-    after = _observe(observer, container)
-    result = _judge(observer, container, baseline, after, reads)
+    first_observation = _observe(observer, container)
+    result = _judge(observer, container, baseline, first_observation, reads)
     while result["objection"] and time.time() < deadline:
         time.sleep(PAUSE)
         result = _judge(observer, container, baseline, _observe(observer, container), reads)
@@ -211,16 +231,18 @@ def compare(observer_class, params, check_mode):
     finding_ids = [finding["id"] for finding in result["findings"]]
     if finding_ids == [rule.HEALTH_FAILED] and container.await_health():
         result = _judge(observer, container, baseline, _observe(observer, container), reads)
-    is_verified = not result["objection"] and not after.get("deferred")
+    is_verified = not result["objection"] and not first_observation.get("deferred")
     if not check_mode and baseline["verified"] != is_verified:
         _write(params, dict(baseline, verified=is_verified))
     if params.get("clients"):
-        _compare_clients(result, _client_reader(observer, after), _latest_usage(baseline, params), begun)
+        reader = _client_reader(observer, first_observation)
+        _compare_clients(result, reader, _latest_usage(baseline, params), begun)
     return dict(result, changed=False)
 
 
 def _compare_without_baseline(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Return the comparison record if there is no baseline. It objects if the server may have been changed."""
     is_unreadable = os.path.exists(os.path.join(params["backup_dir"], NAME))
     may_have_changed = params.get("restarted") or _swap_has_begun(params) or is_unreadable
     result = rule.without_baseline(may_have_changed, params["accept"])
@@ -234,12 +256,12 @@ def _compare_clients(result, reader, usage, since):
     # type: (Dict[str, Any], Any, Dict[str, Any], float) -> None
     """Add to a comparison record what became of the clients in an earlier usage."""
     if not reader or not usage:
-        result["not_checked"].append(
-            "Could not check whether clients are served after the change: their requests were not read"
-        )
+        gap = "Could not check whether clients are served after the change: their requests were not read"
+        result["not_checked"].append(gap)
         return
     # A node that is about to be rolled back does not wait for writers.
-    clients = look_again(usage, reader.since_start, since, reader.has_traffic and not result["objection"])
+    waits_for_writers = reader.has_traffic and not result["objection"]
+    clients = look_again(usage, reader.since_start, since, waits_for_writers)
     result["clients"] = {"problems": clients["problems"], "notes": clients["notes"]}
     result["not_checked"] += [finding["message"] for finding in clients["findings"]]
 
@@ -266,7 +288,6 @@ def _judge(observer, container, baseline, after, reads):
             return False
         return observer.is_edit(difference, after)
 
-    accept = observer.params["accept"]
     before, announced = observer.expected(after, baseline["announced"])
     # A rollback cannot record a server that is down, and its owner may have changed the container since the upgrade.
     is_outdated = baseline["verified"] and runtime().selection.get("was_down")
@@ -274,21 +295,31 @@ def _judge(observer, container, baseline, after, reads):
         before = {key: value for key, value in before.items() if key not in rule.CONTAINER_KINDS}
     if container:
         before, after, announced = container.comparable(before, after, announced)
-    before, after = dict(before), dict(after)
-    recorded = _recorded_answers(baseline)
-    source = None if after.get("deferred") else observer.answer_source(after)
-    if recorded and source:
-        reads.ask(source)
-        before[answers.KIND], after[answers.KIND] = reads.sides()
-        announced = announced + reads.announced(source, accepted_ids(accept))
-        after["unchecked"] = after.get("unchecked", []) + reads.unchecked()
-    elif recorded:  # the rule reports a kind that only one side has
+    before = dict(before)
+    after = dict(after)
+    announced = announced + _add_answers(observer, _recorded_answers(baseline), reads, before, after)
+    return rule.judge(before, after, announced, is_edit, observer.params["accept"], observer.same)
+
+
+def _add_answers(observer, recorded, reads, before, after):
+    # type: (Observer, Dict[str, Any], answers.Comparison, Observation, Observation) -> List[Announcement]
+    """Repeat the recorded reads, and add the kind answers to the observations. Return the announced losses."""
+    source = None
+    if not after.get("deferred"):
+        source = observer.answer_source(after)
+    # The rule reports a kind that only one side has, so that side gets an empty one.
+    if not recorded:
+        if source:
+            after[answers.KIND] = {}
+        return []
+    _add_failed_reads(before, recorded)
+    if not source:
         before[answers.KIND] = {}
-    elif source:
-        after[answers.KIND] = {}
-    if recorded:
-        _add_failed_reads(before, recorded)
-    return rule.judge(before, after, announced, is_edit, accept, observer.same)
+        return []
+    reads.ask(source)
+    before[answers.KIND], after[answers.KIND] = reads.sides()
+    after["unchecked"] = after.get("unchecked", []) + reads.unchecked()
+    return reads.announced(source, accepted_ids(observer.params["accept"]))
 
 
 def _recorded_answers(baseline):
@@ -302,8 +333,9 @@ def _recorded_answers(baseline):
 
 def _add_failed_reads(before, recorded):
     # type: (Dict[str, Any], Dict[str, Any]) -> None
-    """Add the reads that failed before the change. Clients got no answer to them either, but without any answer nothing is known."""
+    """Add the reads that failed before the change to its observation."""
     sentences = ["Could not check a read that failed before the change: " + error for error in recorded["errors"]]
+    # Clients got no answer to them either, but without any answer nothing is known.
     if recorded["reads"]:
         before["unchecked"] = before.get("unchecked", []) + sentences
     else:
@@ -312,6 +344,7 @@ def _add_failed_reads(before, recorded):
 
 def _read(params):
     # type: (Dict[str, Any]) -> Dict[str, Any]
+    """Return the baseline, or {} if there is none with an observation."""
     path = os.path.join(params["backup_dir"], NAME)
     baseline = read_json(path)
     if baseline.get("format", FORMAT) != FORMAT:
@@ -328,3 +361,4 @@ def _write(params, content):
 
 
 STATES = {"surveyed": survey, "predicted": predict, "recorded": record, "reopened": reopen, "compared": compare}
+"""The function for each state of node_service."""

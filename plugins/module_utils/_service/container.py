@@ -4,8 +4,9 @@
 
 """Observes a server's container from outside, for the kinds container, published, reachable and health of rule.py.
 
-The product's observer sees the server from within its network namespace, where it can look the same although no client reaches it.
-This part adds what the engine shows and does. No edit of a configuration file excuses a difference in these kinds.
+The product's observer sees the server from within its network namespace, where it can look the same although no client
+reaches it. This part adds what the engine shows and does. No edit of a configuration file excuses a difference in
+these kinds.
 
 An observation also gets two pieces of evidence:
 
@@ -31,30 +32,35 @@ from . import reachability, rule
 from .observer import digest
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+
+    from .observer import Observer  # noqa: F401
+    from .rule import Announcement, Observation  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 PING_PATHS = {"influxd": "/ping", "beam.smp": "/"}
+"""By the server's program, the path of a cheap GET."""
 LONGEST_HEALTH_WAIT = 120.0
 """The most seconds after the server's start in which a failing health check is repeated."""
 HEALTH_PAUSE = 2.0
 ADDRESS = "the IP address on "
+"""Followed by a network, the name of an item of the kind container."""
 EXIT_CODES = {TIMED_OUT: "it times out", 126: "its command cannot be executed", 127: "its command is not found"}
 
 
 class ContainerObserver(object):
-    """container: the runtime. observer: the product's Observer."""
+    """Adds a container's kinds to the observations of a product's Observer. container is the runtime."""
 
     def __init__(self, container, observer):
-        # type: (Any, Any) -> None
+        # type: (Any, Observer) -> None
         self._container = container
         self._observer = observer
         self._check = None  # type: Optional[health.Check]
         self._has_passed = False
 
     def add_to(self, observation):
-        # type: (Dict[str, Any]) -> None
+        # type: (Observation) -> None
         """Add the container's kinds to the product's observation. Those that cannot be observed add an error."""
         try:
             described, image = self._container.described()
@@ -80,7 +86,9 @@ class ContainerObserver(object):
 
     def _network(self, described):
         # type: (Dict[str, Any]) -> Dict[str, Any]
-        engine, selection = self._container.engine, self._container.selection
+        """Return the kinds published and reachable, and the evidence stable_ports."""
+        engine = self._container.engine
+        selection = self._container.selection
         owner = published.network_owner(engine, described)
         bindings = published.bindings(engine, owner, selection.get("files", ()))
         observed = {"published": _by_port(bindings), "stable_ports": _by_port(bindings, without_chosen=True)}
@@ -88,15 +96,15 @@ class ContainerObserver(object):
             observed["published"] = {"every port": rule.HOST_NETWORK}
         probe = self._observer.probe
         if probe:
-            api = reachability.Api(
-                probe.port, PING_PATHS[selection["program"]], uses_tls=probe.url.startswith("https:")
-            )
+            uses_tls = probe.url.startswith("https:")
+            api = reachability.Api(probe.port, PING_PATHS[selection["program"]], uses_tls)
             observed["reachable"] = reachability.through_host(api, bindings)
             observed["reachable"].update(reachability.on_networks(api, engine.name, owner))
         return observed
 
     def _health(self, described):
         # type: (Dict[str, Any]) -> Dict[str, str]
+        """Return the kind health. Fail if a check that passed before the change can no longer be run."""
         self._check = health.check_of(described)
         if not self._check:
             return {}
@@ -105,39 +113,43 @@ class ContainerObserver(object):
         # A check that fails by chance before the change would excuse every failure after it.
         if result != rule.PASSES and status == health.HEALTHY:
             result = self._run_check(status)
-        if result == rule.UNKNOWN and self._observer.baseline.get("health", {}).get(rule.HEALTH_CHECK) == rule.PASSES:
+        if result == rule.UNKNOWN and self._passed_in_baseline():
             raise FleetError("{0} cannot run the health check in the container".format(self._container.engine.name))
         return {rule.HEALTH_CHECK: result}
 
+    def _passed_in_baseline(self):
+        # type: () -> bool
+        return self._observer.baseline.get("health", {}).get(rule.HEALTH_CHECK) == rule.PASSES
+
     def _run_check(self, engine_status):
         # type: (str) -> str
-        """Return the check's result. The engine's own verdict counts if it cannot run a command in the container."""
+        """Return the check's result. A check that has passed once is not run again."""
         if self._has_passed:
             return rule.PASSES
-        code = run_check(self._container.engine, self._container.name, self._check)
-        if code == 0 or (code is None and engine_status == health.HEALTHY):
-            self._has_passed = True
-            return rule.PASSES
-        if code is not None:
-            return rule.CHECK_FAILS + EXIT_CODES.get(code, "exit code {0}".format(code))
-        if engine_status == health.UNHEALTHY:
-            return rule.CHECK_FAILS + "the engine reports the container as unhealthy"
-        return rule.UNKNOWN
+        exit_code = run_check(self._container.engine, self._container.name, self._check)
+        if exit_code is None:  # the engine cannot run a command in the container, so its own verdict counts
+            result = _engines_verdict(engine_status)
+        elif exit_code == 0:
+            result = rule.PASSES
+        else:
+            result = rule.CHECK_FAILS + EXIT_CODES.get(exit_code, "exit code {0}".format(exit_code))
+        self._has_passed = result == rule.PASSES
+        return result
 
     def await_health(self, clock=time.time, sleep=time.sleep):
-        # type: (Any, Any) -> bool
-        """Repeat a failing check for as long as the engine would tolerate it after the start, and return whether it has passed."""
+        # type: (Callable[[], float], Callable[[float], Any]) -> bool
+        """Repeat a failing check while the engine would tolerate it after the start. Return whether it has passed."""
         server = self._container.server()
         if not (self._check and server):
             return False
         deadline = server.started + health.patience(self._check, LONGEST_HEALTH_WAIT)
         while not self._has_passed and clock() < deadline:
             sleep(HEALTH_PAUSE)
-            self._run_check("")
+            self._run_check(engine_status="")
         return self._has_passed
 
     def announcements(self):
-        # type: () -> List[Dict[str, str]]
+        # type: () -> List[Announcement]
         """Return the announcements for the settings that preflight has named."""
         announced = []
         for name in self._container.selection.get("expected", ()):
@@ -146,19 +158,17 @@ class ContainerObserver(object):
         return announced
 
     def comparable(self, before, after, announced):
-        # type: (Dict[str, Any], Dict[str, Any], List[Dict[str, Any]]) -> Tuple[Dict[str, Any], Dict[str, Any], List[Dict[str, Any]]]
-        """Return both observations without the differences that a new container has by nature, and all that is announced."""
-        before, after = dict(before), dict(after)
+        # type: (Observation, Observation, List[Announcement]) -> Tuple[Observation, Observation, List[Announcement]]
+        """Return both observations without the differences that any new container has, and all that is announced."""
+        before = dict(before)
+        after = dict(after)
         announced = announced + self.announcements()
         if "container" in before and "container" in after:
-            names = description.differing(before["container"], after["container"], before["image"], after["image"])
-            announced += [{"kind": "container", "name": name} for name in names if name.startswith(ADDRESS)]
-            # The kind published has the ports, as they were really bound.
-            names = [
-                name for name in names if not description.is_harmless(name) and not name.startswith(description.PORT)
-            ]
-            before["container"] = _only(before["container"], names)
-            after["container"] = _only(after["container"], names)
+            differing = description.differing(before["container"], after["container"], before["image"], after["image"])
+            announced += [{"kind": "container", "name": name} for name in differing if name.startswith(ADDRESS)]
+            relevant = [name for name in differing if _is_relevant(name)]
+            before["container"] = _only(before["container"], relevant)
+            after["container"] = _only(after["container"], relevant)
         if "published" in before and "published" in after:
             announced += _moved_ports(before, after)
         if "reachable" in before and "reachable" in after:
@@ -170,11 +180,30 @@ class ContainerObserver(object):
         return before, after, announced
 
 
+def _engines_verdict(engine_status):
+    # type: (str) -> str
+    """Return the result of the health check according to the engine's status."""
+    if engine_status == health.HEALTHY:
+        return rule.PASSES
+    if engine_status == health.UNHEALTHY:
+        return rule.CHECK_FAILS + "the engine reports the container as unhealthy"
+    return rule.UNKNOWN
+
+
+def _is_relevant(setting):
+    # type: (str) -> bool
+    """Return whether a difference in a setting counts for the kind container."""
+    # The kind published has the ports, as they were really bound.
+    return not description.is_harmless(setting) and not setting.startswith(description.PORT)
+
+
 def _concealed(settings):
     # type: (Dict[str, str]) -> Dict[str, str]
-    return {
-        name: text if description.is_public(name) else rule.SECRET + digest(text) for name, text in settings.items()
-    }
+    """Return the settings with a digest in place of each text that is not known to be public."""
+    concealed = {}
+    for name, text in settings.items():
+        concealed[name] = text if description.is_public(name) else rule.SECRET + digest(text)
+    return concealed
 
 
 def _only(items, names):
@@ -184,7 +213,10 @@ def _only(items, names):
 
 def _by_port(bindings, without_chosen=False):
     # type: (List[published.Binding], bool) -> Dict[str, str]
-    """Return the host's addresses for each of the container's ports."""
+    """Return the host's addresses for each of the container's ports.
+
+    without_chosen leaves out the numbers of the host ports that the engine chose.
+    """
     addresses = collections.defaultdict(list)
     for binding in bindings:
         host_port = description.ANY_PORT if without_chosen and binding.is_chosen else binding.host_port
@@ -194,7 +226,7 @@ def _by_port(bindings, without_chosen=False):
 
 
 def _moved_ports(before, after):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[Dict[str, str]]
+    # type: (Observation, Observation) -> List[Announcement]
     """Return the announcements for the ports that differ only in the engine's choice. Preflight warns of these."""
     names = [name for name, addresses in before["stable_ports"].items() if addresses == after["stable_ports"].get(name)]
     return [{"kind": "published", "name": name} for name in names]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Asks one DNS server for the addresses of a name. The host's resolver knows nothing of a container's network."""
+"""Queries one DNS server for the addresses of a name. The host's resolver knows nothing of a container's network."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -33,6 +33,7 @@ QUESTION = struct.Struct(">HH")
 RECORD = struct.Struct(">HHIH")
 """After the name: the type, the class, the time to live, and the length of the data."""
 LONGEST_LABEL = 63
+LONGEST_RESPONSE = 65535
 
 
 def family_of(address):
@@ -42,7 +43,10 @@ def family_of(address):
 
 def resolve(server, name, family):
     # type: (str, str, socket.AddressFamily) -> List[str]
-    """Return the addresses of a name, asked from within the server's network. Raise EnvironmentError without a valid response."""
+    """Return the addresses of a name. The query is sent from within the database server's network namespace.
+
+    Raise EnvironmentError without a valid response.
+    """
     labels = to_bytes(name).split(b".")
     if not all(0 < len(label) <= LONGEST_LABEL for label in labels):
         return []
@@ -56,7 +60,7 @@ def resolve(server, name, family):
         connection.settimeout(SECONDS)
         connection.connect((server, PORT))
         connection.send(query)
-        response = connection.recv(65535)
+        response = connection.recv(LONGEST_RESPONSE)
     try:
         return _addresses(response, family)
     except (struct.error, IndexError, ValueError):
@@ -65,6 +69,7 @@ def resolve(server, name, family):
 
 def _addresses(response, family):
     # type: (bytes, socket.AddressFamily) -> List[str]
+    """Return the addresses of one family among the answers of a response."""
     _id, _flags, questions, answers, _authorities, _additional = HEADER.unpack_from(response)
     position = HEADER.size
     for _question in range(questions):
@@ -86,4 +91,5 @@ def _after_name(response, position):
     octets = bytearray(response)
     while 0 < octets[position] <= LONGEST_LABEL:
         position += 1 + octets[position]
-    return position + (2 if octets[position] else 1)
+    is_pointer = octets[position] != 0
+    return position + (2 if is_pointer else 1)

@@ -25,8 +25,17 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Socket = collections.namedtuple("Socket", ["protocol", "address", "port"])
-TABLES = (("tcp", "TCP", procfs.LISTEN), ("tcp6", "TCP", procfs.LISTEN), ("udp", "UDP", "07"), ("udp6", "UDP", "07"))
+UNCONNECTED = "07"
+"""The state of a UDP socket that has no fixed peer."""
+TABLES = (
+    ("tcp", "TCP", procfs.LISTEN),
+    ("tcp6", "TCP", procfs.LISTEN),
+    ("udp", "UDP", UNCONNECTED),
+    ("udp6", "UDP", UNCONNECTED),
+)
 """The file in /proc/net, its protocol, and the state of a socket that waits for clients."""
+DEFAULT_EPHEMERAL_PORTS = (32768, 60999)
+"""The first and the last port that the kernel chooses from, if /proc does not say."""
 HANDSHAKE_SECONDS = 5.0
 HANDSHAKE_ERRORS = (
     (None, ("timed out",)),
@@ -34,27 +43,33 @@ HANDSHAKE_ERRORS = (
     (OFF, ("wrong version", "unknown protocol", "record layer", "packet length")),
     (ALERT, ("alert",)),
 )  # type: Any
+"""The result of a handshake whose error has one of these phrases. The first match counts."""
 
 
 def sockets_of(pid, proc="/proc"):
     # type: (int, str) -> Set[Socket]
     """Return the listening sockets of a process; none if it has exited."""
-    targets = set((procfs.try_inspect(pid, "fd", procfs.descriptors, proc) or {}).values())
-    found = set()  # type: Set[Socket]
+    descriptors = procfs.try_inspect(pid, "fd", procfs.descriptors, proc) or {}
+    open_files = set(descriptors.values())
+    sockets = set()
     for table, protocol, state in TABLES:
-        sockets = procfs.sockets(procfs.read_text("{0}/{1}/net/{2}".format(proc, pid, table)), state)
-        found.update(
-            Socket(protocol, _address(address), port) for name, (address, port) in sockets.items() if name in targets
-        )
-    return found
+        # A table has the sockets of the whole network namespace.
+        text = procfs.read_text("{0}/{1}/net/{2}".format(proc, pid, table))
+        for name, (address, port) in procfs.sockets(text, state).items():
+            if name in open_files:
+                sockets.add(Socket(protocol, _parse_address(address), port))
+    return sockets
 
 
-def _address(text):
+def _parse_address(hexadecimal):
     # type: (str) -> str
-    """The kernel prints an address as 32-bit words in the host's byte order."""
-    count = len(text) // 8
-    packed = struct.pack("={0}I".format(count), *struct.unpack(">{0}I".format(count), binascii.unhexlify(text)))
-    return socket.inet_ntop(socket.AF_INET if count == 1 else socket.AF_INET6, packed).replace("::ffff:", "")
+    """Return an address of /proc/net in its usual form. An IPv4-mapped one becomes IPv4."""
+    # The kernel prints an address as 32-bit words in the host's byte order.
+    word_count = len(hexadecimal) // 8
+    words = struct.unpack(">{0}I".format(word_count), binascii.unhexlify(hexadecimal))
+    packed = struct.pack("={0}I".format(word_count), *words)
+    family = socket.AF_INET if word_count == 1 else socket.AF_INET6
+    return socket.inet_ntop(family, packed).replace("::ffff:", "")
 
 
 def name_of(protocol, port):
@@ -66,25 +81,31 @@ def by_name(sockets, configured, proc="/proc"):
     # type: (Set[Socket], Set[int], str) -> Dict[str, str]
     """Return the addresses of each port. configured: the numbers in the settings.
 
-    A port that the kernel chose differs after each start. Such TCP ports share one name, and count only if other hosts can reach
-    them. Such UDP sockets are clients.
+    A port that the kernel chose differs after each start. Such TCP ports share one name, and count only if other hosts
+    can reach them. Such UDP sockets are clients.
     """
-    first, last = map(int, procfs.read_text(proc + "/sys/net/ipv4/ip_local_port_range").split() or (32768, 60999))
-    found = collections.defaultdict(set)
+    port_range = procfs.read_text(proc + "/sys/net/ipv4/ip_local_port_range").split()
+    first, last = [int(port) for port in port_range] or DEFAULT_EPHEMERAL_PORTS
+    addresses_by_name = collections.defaultdict(set)
     for protocol, address, port in sockets:
-        is_fixed = port in configured or not first <= port <= last
-        if is_fixed or (protocol == "TCP" and not is_loopback(address)):
-            found[name_of(protocol, port if is_fixed else "chosen at startup")].add(address)
-    return {name: ", ".join(sorted(addresses)) for name, addresses in found.items()}
+        is_chosen_by_kernel = first <= port <= last and port not in configured
+        if not is_chosen_by_kernel:
+            addresses_by_name[name_of(protocol, port)].add(address)
+        elif protocol == "TCP" and not is_loopback(address):
+            addresses_by_name[name_of(protocol, "chosen at startup")].add(address)
+    return {name: ", ".join(sorted(addresses)) for name, addresses in addresses_by_name.items()}
 
 
 def handshake(listener):
     # type: (Socket) -> Optional[str]
-    """Return ON if a port completes a TLS handshake, OFF if it responds otherwise, ALERT or FAILS if it breaks off, and None for silence.
+    """Try a TLS handshake with a port.
 
-    No request follows the handshake, so the certificate is not verified.
+    Return ON if it completes, OFF if the port responds otherwise, ALERT or FAILS if it breaks off, and None if the port
+    stays silent or accepts no connection.
     """
-    host = {"0.0.0.0": "127.0.0.1", "::": "127.0.0.1"}.get(listener.address, listener.address)
+    host = listener.address
+    if host in ("0.0.0.0", "::"):
+        host = "127.0.0.1"
     try:
         with runtime().network():
             connection = socket.create_connection((host, listener.port), HANDSHAKE_SECONDS)
@@ -97,11 +118,24 @@ def handshake_on(connection):
     # type: (Any) -> Optional[str]
     """Return the result of handshake() for a connected socket, and close it."""
     try:
+        # No request follows the handshake, so the certificate is not verified.
         context = tls_context(False)
-        (context.wrap_socket(connection) if context else ssl.wrap_socket(connection)).close()
+        if context:
+            context.wrap_socket(connection).close()
+        else:
+            ssl.wrap_socket(connection).close()
     except EnvironmentError as error:
-        text = str(error).lower().replace("_", " ")
-        return next((result for result, signs in HANDSHAKE_ERRORS if any(sign in text for sign in signs)), FAILS)
+        return _failed_handshake(error)
     finally:
         connection.close()
     return ON
+
+
+def _failed_handshake(error):
+    # type: (EnvironmentError) -> Optional[str]
+    """Return the result of handshake() that an error stands for."""
+    text = str(error).lower().replace("_", " ")
+    for result, phrases in HANDSHAKE_ERRORS:
+        if any(phrase in text for phrase in phrases):
+            return result
+    return FAILS

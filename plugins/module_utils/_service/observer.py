@@ -33,7 +33,9 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SECRET_NAME = re.compile(r"secret|password|passphrase|token|cookie|credential|license-key", re.IGNORECASE)
-ATTEMPTS, PAUSE = 4, 0.25
+ATTEMPTS = 4
+"""How often a request without credentials is sent while it gets a server error."""
+PAUSE = 0.25
 CONFIGURED = ("settings", "listeners", "tls", "anonymous")
 """The kinds that an edit of the configuration can change."""
 
@@ -50,12 +52,14 @@ NO_SETTINGS = digest("")
 def conceal(value):
     # type: (str) -> str
     """Return a text that can be compared in place of a secret, and that reports mask."""
-    return value if not value or value.startswith(rule.SECRET) else rule.SECRET + digest(value)
+    if not value or value.startswith(rule.SECRET):
+        return value
+    return rule.SECRET + digest(value)
 
 
 def concealed(observation):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    """Conceal the settings whose name or value suggests a secret."""
+    """Conceal the settings whose name or value suggests a secret, in place, and return the observation."""
     for part in ("settings", "defaults"):
         settings = observation.get(part, {})
         for name, value in list(settings.items()):
@@ -66,9 +70,19 @@ def concealed(observation):
 
 def _is_secret(name, value):
     # type: (str, str) -> bool
-    if procfs.mask_logins(value) != value:
+    holds_login = procfs.mask_logins(value) != value
+    if holds_login:
         return True
     return bool(SECRET_NAME.search(name)) and value not in ("true", "false")
+
+
+def _path_of(url):
+    # type: (str) -> str
+    """Return what follows the host and port in a URL, or "/"."""
+    parts = url.split("/", 3)  # the scheme, "", the host, and the rest
+    if len(parts) <= 3:
+        return "/"
+    return "/" + parts[3]
 
 
 class Observer(object):
@@ -90,7 +104,9 @@ class Observer(object):
         # type: (Dict[str, Any], Dict[str, Any]) -> None
         self.params = params
         self.baseline = baseline
-        self.probe = Probe(params["url"], certificate=params["certificate"]) if params["url"] else None  # type: Any
+        self.probe = None  # type: Any
+        if params["url"]:
+            self.probe = Probe(params["url"], certificate=params["certificate"])
         self.processes = []  # type: List[Dict[str, Any]]
         self.service = runtime().service(params["service"])
 
@@ -108,7 +124,7 @@ class Observer(object):
 
     def expected(self, after, announced):
         # type: (Dict[str, Any], List[Dict[str, Any]]) -> Tuple[Dict[str, Any], List[Dict[str, Any]]]
-        """Return the baseline and its announcements in the terms of the version that runs now, given its observation."""
+        """Return the baseline and its announcements in the terms of the running version, given its observation."""
         return self.baseline, announced
 
     def client_reader(self, observation):
@@ -149,7 +165,7 @@ class Observer(object):
 
     def files_were_edited(self, after):
         # type: (Dict[str, Any]) -> bool
-        """Return whether somebody other than the run has edited the configuration or the unit since the server read them."""
+        """Return whether anyone but the run has edited the configuration or the unit since the server read them."""
         if self.baseline.get("pending"):
             return True
         for path in self._changed_files(after):
@@ -164,11 +180,17 @@ class Observer(object):
     def _changed_files(self, after):
         # type: (Dict[str, Any]) -> List[str]
         """Return the files whose settings differ from the baseline, except for the one that the swap placed."""
-        known = self.baseline["files"]
-        unedited = (NO_SETTINGS, self.baseline.get("staged"))
-        changed = [path for path, now in after["files"].items() if now != known.get(path) and now not in unedited]
-        emptied = [path for path in known if known[path] != NO_SETTINGS and self._digest(path) == NO_SETTINGS]
-        return changed + emptied
+        earlier_digests = self.baseline["files"]
+        unedited_digests = (NO_SETTINGS, self.baseline.get("staged"))
+        changed = []
+        for path, file_digest in after["files"].items():
+            if file_digest != earlier_digests.get(path) and file_digest not in unedited_digests:
+                changed.append(path)
+        for path, earlier_digest in earlier_digests.items():
+            has_lost_its_settings = earlier_digest != NO_SETTINGS and self._digest(path) == NO_SETTINGS
+            if has_lost_its_settings:
+                changed.append(path)
+        return changed
 
     def pending_edits(self, observation, since):
         # type: (Dict[str, Any], float) -> List[str]
@@ -185,8 +207,13 @@ class Observer(object):
         observation = {"errors": [], "unchecked": [], "time": time.time()}  # type: Dict[str, Any]
         observation["files"] = {path: self._digest(path) for path in paths}
         sockets = self._find_processes()
-        observation["process"] = [[process["pid"], process["started"]] for process in self.processes[:1]]
-        for part in self.parts() + [lambda: self._listeners(sockets, observation)]:
+        observation["process"] = []
+        if self.processes:
+            first = self.processes[0]
+            observation["process"].append([first["pid"], first["started"]])
+        # The listeners come last, because they depend on the settings that the other parts observe.
+        parts = self.parts() + [lambda: self._listeners(sockets, observation)]
+        for part in parts:
             try:
                 observed = part()
             except FleetError as error:
@@ -209,7 +236,7 @@ class Observer(object):
 
     def _digest(self, path):
         # type: (str) -> str
-        """Return the digest of a configuration file, or of the lines of a unit or environment file that change settings."""
+        """Return the digest of a configuration file. In a unit or environment file, only lines with settings count."""
         text = procfs.read_text(path)
         if path in self.config_files():
             return digest(text)
@@ -218,9 +245,10 @@ class Observer(object):
 
     def _find_processes(self):
         # type: () -> Set[listeners.Socket]
-        """Set processes, and return the service's sockets. Of several servers on a host, the one that serves the URL counts."""
+        """Set processes, and return the service's sockets."""
         self.processes = list(runtime().processes(os.path.basename(self.params["program"])))
         sockets_by_pid = {process["pid"]: listeners.sockets_of(process["pid"]) for process in self.processes}
+        # Of several servers on a host, the one that serves the URL counts.
         serving = [process for process in self.processes if self._serves_url(sockets_by_pid[process["pid"]])]
         if serving:
             self.processes = serving
@@ -250,17 +278,18 @@ class Observer(object):
 
     def _listeners(self, sockets, observation):
         # type: (Set[listeners.Socket], Dict[str, Any]) -> Dict[str, Any]
+        """Observe the kinds listeners and tls."""
         if not sockets:
-            raise FleetError(
-                "No process {0} with a listening socket was found".format(os.path.basename(self.params["program"]))
-            )
+            program = os.path.basename(self.params["program"])
+            raise FleetError("No process {0} with a listening socket was found".format(program))
         tls_ports = self.tls_ports(observation)
         handshakes = {}
         for listener in sorted(sockets):
             if listener.protocol == "TCP" and listener.port in tls_ports:
                 handshakes[listeners.name_of("TCP", listener.port)] = listeners.handshake(listener)
+        fixed_ports = self._configured_ports(observation).union(tls_ports)
         return {
-            "listeners": listeners.by_name(sockets, self._configured_ports(observation).union(tls_ports)),
+            "listeners": listeners.by_name(sockets, fixed_ports),
             "tls": {name: result for name, result in handshakes.items() if result},
         }
 
@@ -273,28 +302,28 @@ class Observer(object):
 
     def _anonymous(self):
         # type: () -> Dict[str, Any]
-        path = "/" + "".join(self.params["url"].split("/", 3)[3:])
+        """Observe the kind anonymous, with a GET of the URL."""
+        path = _path_of(self.params["url"])
         is_refused = self.status("GET", path) in (401, 403)
         return {"anonymous": {"GET " + path: rule.REFUSED if is_refused else rule.ALLOWED}}
 
     def status(self, method, path):
         # type: (str, str) -> int
-        """Return the HTTP status of a request without credentials or body. A server error says nothing about access."""
+        """Return the HTTP status of a request without credentials or body."""
         for _attempt in range(ATTEMPTS):
             status = self._send(method, path)
-            if status < 500:
+            if status < 500:  # a server error says nothing about access
                 return status
             time.sleep(PAUSE)  # a busy server throttles requests with 503
         raise FleetError("{0} {1} without credentials fails with HTTP {2}".format(method, path, status))
 
     def _send(self, method, path):
         # type: (str, str) -> int
+        headers = {"Connection": "close", "Content-Length": "0", "User-Agent": USER_AGENT}
         try:
             connection = self.probe.connection(self.params["timeout"])
             try:
-                connection.request(
-                    method, path, headers={"Connection": "close", "Content-Length": "0", "User-Agent": USER_AGENT}
-                )
+                connection.request(method, path, headers=headers)
                 return int(connection.getresponse().status)
             finally:
                 connection.close()

@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whether a server in a container answers where its clients look for it: at the host's published addresses, and under its names.
+"""Checks that a server in a container responds at the host's published addresses, and under its names.
 
-Only the API's port is tried, with a request that needs no login. An accepted connection is not enough, because an engine's proxy
-accepts before the server does. A name is looked up in the engine's DNS from within the container's network namespace, so no image
-needs a tool, and no container is started.
+Only the API's port is tried, with a request that needs no login. An accepted connection is not enough, because an
+engine's proxy accepts before the server does. A name is looked up in the engine's DNS from within the container's
+network namespace, so no image needs a tool, and no container is started.
 
 Nothing is contacted but the container's own addresses, those at which the host publishes it, and the engine's DNS.
 It cannot see a firewall between the server and another container or host.
@@ -31,11 +31,12 @@ from . import dns, listeners
 from .rule import ALERT, ANSWERS, ON
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SECONDS = 2.0
+SHORT_ID_LENGTH = 12
 DOCKER_DNS = "127.0.0.11"
 DOCKER_DEFAULT_NETWORK = "bridge"
 """It has no DNS."""
@@ -82,11 +83,12 @@ def on_networks(api, engine_name, owner):
 
 def _names(owner, endpoint):
     # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
-    """Return the names under which clients can know a container. Its id is not among them, because each new one has another."""
+    """Return the names under which clients can know a container."""
     names = set(endpoint.get("Aliases") or ()).union(endpoint.get("DNSNames") or ())
     if not owner.get("IsInfra"):  # a pod has its own name as an alias
         names.add(name_of(owner))
-    names.discard(owner["Id"][:12])
+    # Each new container has another id.
+    names.discard(owner["Id"][:SHORT_ID_LENGTH])
     return sorted(names)
 
 
@@ -97,7 +99,8 @@ def _resolver(engine_name, owner, network):
         return "" if network == DOCKER_DEFAULT_NETWORK else DOCKER_DNS
     endpoint = owner["NetworkSettings"]["Networks"][network]
     gateway = endpoint.get("Gateway") or endpoint.get("IPv6Gateway") or ""
-    if gateway not in procfs.read_text(owner.get("ResolvConfPath") or "").split():
+    resolv_conf = procfs.read_text(owner.get("ResolvConfPath") or "")
+    if gateway not in resolv_conf.split():
         return ""
     # The gateway of a macvlan network is a router, which may also be the site's resolver.
     if bind_error(gateway):
@@ -130,7 +133,7 @@ def _socket_in_container(family):
 
 
 def _request(api, new_socket, address, port):
-    # type: (Api, Any, str, int) -> str
+    # type: (Api, Callable[[socket.AddressFamily], socket.socket], str, int) -> str
     """Return ANSWERS, or why the server does not. Any HTTP status is an answer, and with TLS the handshake is."""
     try:
         with contextlib.closing(new_socket(dns.family_of(address))) as connection:
@@ -146,11 +149,10 @@ def _request(api, new_socket, address, port):
 
 
 def _speaks_http(connection, path):
-    # type: (Any, str) -> bool
-    connection.sendall(
-        to_bytes("GET {0} HTTP/1.0\r\nHost: localhost\r\nUser-Agent: {1}\r\n\r\n".format(path, USER_AGENT))
-    )
-    return bool(connection.recv(65535).startswith(b"HTTP/"))
+    # type: (socket.socket, str) -> bool
+    request = "GET {0} HTTP/1.0\r\nHost: localhost\r\nUser-Agent: {1}\r\n\r\n".format(path, USER_AGENT)
+    connection.sendall(to_bytes(request))
+    return connection.recv(65535).startswith(b"HTTP/")
 
 
 def _reason(error):

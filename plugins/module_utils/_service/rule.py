@@ -4,6 +4,10 @@
 
 """The rule that decides, for every product, whether a service is the same after a change.
 
+Two observations are compared item by item. A difference that a client can notice is a blocker, unless preflight has
+announced it, the operator has accepted its finding, or there is evidence that an operator or a client made it. An
+announcement never excuses wider access. The rule does no I/O, and cannot see what an observer does not report.
+
 An observation holds, for each kind that could be observed, a dictionary from names to text:
 
     settings         the effective values; "defaults" holds those of the version
@@ -23,9 +27,9 @@ A server in a container has four more, from container.py:
     reachable        an address or a name at which clients look for the API: ANSWERS, or why it does not
     health           HEALTH_CHECK, if the container has one: PASSES, CHECK_FAILS with a reason, UNKNOWN or POSTPONED
 
-It may also have errors, for the kinds that could not be observed; unchecked, with a sentence for each single item whose state is
-unknown; and deferred, if the node is out of service and a later comparison observes the rest. A kind that is unknown on either
-side is never the same: it is listed as not compared, and after an error the operator must decide.
+It may also have errors, for the kinds that could not be observed; unchecked, with a sentence for each single item whose
+state is unknown; and deferred, if the node is out of service and a later comparison observes the rest. A kind that is
+unknown on either side is never the same: it is listed as not compared, and after an error the operator must decide.
 
 A predicted observation may also have findings, and effects: by setting, which requests its new default refuses.
 """
@@ -44,6 +48,12 @@ from .._verdict import ACCEPT_PARTIAL, accepted_ids
 
 try:
     from typing import Any, Callable, Dict, Iterable, List, Optional, Set  # noqa: F401 (read by type comments)
+
+    Observation = Dict[str, Any]
+    Announcement = Dict[str, Any]
+    """The kind and name of a difference that a finding has named. With "after", it covers only that value."""
+    Same = Callable[[str, str], bool]
+    """Returns whether two values of a setting have the same effect."""
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -59,21 +69,40 @@ KINDS = (
     "features",
     "answers",
 ) + CONTAINER_KINDS
-ALLOWED, REFUSED, ADMINISTRATOR, RUNS = "allowed", "refused", "an administrator", "runs"
-ON, OFF, FAILS = "on", "off", "handshake fails"
+
+# The texts of items. They are stored in baselines.
+ALLOWED = "allowed"
+REFUSED = "refused"
+ADMINISTRATOR = "an administrator"
+RUNS = "runs"
+ON = "on"
+OFF = "off"
+FAILS = "handshake fails"
 ALERT = FAILS + ": the server sends a TLS alert"
-"""The port uses TLS, and may require a client certificate. A port that only closes the connection may not use it at all."""
+"""The port uses TLS, and may require a client certificate. A port that only closes the connection may not use TLS."""
 ANSWERS = "answers"
 HOST_NETWORK = "open on the host's network"
-HEALTH_CHECK, PASSES, CHECK_FAILS, UNKNOWN = "the container's health check", "passes", "fails: ", "unknown"
+PASSES = "passes"
+CHECK_FAILS = "fails: "
+UNKNOWN = "unknown"
 POSTPONED = "postponed"
 """The node is out of service, which a health check may rightly report."""
-HEALTH_FAILED = "health-failed"
 SECRET = "secret "
 """Precedes the digest that stands for a secret value."""
+
+HEALTH_CHECK = "the container's health check"
+"""The name of the only item of the kind health."""
+
+# The ids of two findings.
+HEALTH_FAILED = "health-failed"
 UNOBSERVED = "service-unchecked"
-UNEXPECTED, ANNOUNCED, ACCEPTED, EDITED = "unexpected", "announced", "accepted", "edited"
-"""The status of a difference. EDITED: an operator or a client made it."""
+
+# The status of a difference.
+UNEXPECTED = "unexpected"
+ANNOUNCED = "announced"
+ACCEPTED = "accepted"
+EDITED = "edited"
+"""An operator or a client made it."""
 
 Difference = collections.namedtuple("Difference", ["kind", "name", "before", "after"])
 """before and after are None if the item is absent."""
@@ -94,9 +123,12 @@ _WORDING = {
     "health": ("{0}", "absent"),
 }
 """For each kind, how messages name an item, and its absence."""
-_EMPTY = ("", "0", "0s", "false", "[]")
-_LISTED, _LISTED_ANSWERS = 20, 3
-"""The most differences that a finding names. The reads are a sample, and usually share one cause."""
+_TURNED_OFF = ("", "0", "0s", "false", "[]")
+"""The values with which a setting turns something off."""
+_LISTED = 20
+"""The most differences that a finding names."""
+_LISTED_ANSWERS = 3
+"""The same for answers. The reads are a sample, and usually share one cause."""
 _RESTRICT = "restrict it in the configuration"
 _RESTRICT_PUBLISHED = "restrict it in the container's definition"
 _FINDINGS = collections.OrderedDict(
@@ -128,8 +160,8 @@ _FINDINGS = collections.OrderedDict(
 
 
 def differences(before, after, same=operator.eq):
-    # type: (Dict[str, Any], Dict[str, Any], Callable[[str, str], bool]) -> List[Difference]
-    """Return the differences in the kinds that both observations have. same compares two values of a setting."""
+    # type: (Observation, Observation, Same) -> List[Difference]
+    """Return the differences that a client can notice, in the kinds that both observations have."""
     relevant = []
     for kind in _common_kinds(before, after):
         for name in sorted(_names(before, kind) | _names(after, kind)):
@@ -140,12 +172,12 @@ def differences(before, after, same=operator.eq):
 
 
 def _common_kinds(before, after):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
+    # type: (Observation, Observation) -> List[str]
     return [kind for kind in KINDS if kind in before and kind in after]
 
 
 def _names(observation, kind):
-    # type: (Dict[str, Any], str) -> Set[str]
+    # type: (Observation, str) -> Set[str]
     names = set(observation[kind])
     if kind == "settings":
         names.update(observation.get("defaults", ()))
@@ -153,7 +185,7 @@ def _names(observation, kind):
 
 
 def _value(observation, kind, name):
-    # type: (Dict[str, Any], str, str) -> Optional[str]
+    # type: (Observation, str, str) -> Optional[str]
     """Return an item's text. A setting that is not stated has its default."""
     if kind == "settings" and name not in observation[kind]:
         return observation.get("defaults", {}).get(name)
@@ -161,7 +193,7 @@ def _value(observation, kind, name):
 
 
 def _matters(difference, before, after, same):
-    # type: (Difference, Dict[str, Any], Dict[str, Any], Callable[[str, str], bool]) -> bool
+    # type: (Difference, Observation, Observation, Same) -> bool
     """Return whether a client can notice a difference."""
     kind, name, old, new = difference
     if kind == "settings":
@@ -170,7 +202,7 @@ def _matters(difference, before, after, same):
         if new is None:
             return _has_effect(before, name)
         return not same(old, new)
-    if kind == "anonymous":  # see _one_sided()
+    if kind == "anonymous":  # see _one_sided_requests()
         return None not in (old, new)
     if kind == "tls":
         return _tls_differs(old, new, is_open=name in after.get("listeners", ()))
@@ -188,16 +220,17 @@ def _matters(difference, before, after, same):
 
 
 def _has_effect(observation, name):
-    # type: (Dict[str, Any], str) -> bool
-    """Return whether a setting that only one of the versions has was customized, other than to turn off what is off anyway."""
+    # type: (Observation, str) -> bool
+    """Return whether a setting that only one version has was customized, other than to turn off what is off anyway."""
     if _is_default(observation, name):
         return False
     is_on_by_default = observation.get("defaults", {}).get(name) == "true"
-    return is_on_by_default or _value(observation, "settings", name) not in _EMPTY
+    return is_on_by_default or _value(observation, "settings", name) not in _TURNED_OFF
 
 
 def _tls_differs(old, new, is_open):
     # type: (Optional[str], Optional[str], bool) -> bool
+    """Return whether two unequal results of a handshake show a change. is_open: the port listens after the change."""
     # Some plain ports meet a handshake with silence.
     if new is None and is_open:
         return old == ON
@@ -210,44 +243,52 @@ def _tls_differs(old, new, is_open):
 
 def _job_differs(old, new):
     # type: (Optional[str], Optional[str]) -> bool
-    """A job that did not run before may recover, disappear, or give another reason for the same state."""
+    """Return whether two unequal texts of a job show a change."""
     if old is None or old == RUNS:
         return True
+    # A job that did not run before may recover, disappear, or give another reason for the same state.
     if new is None or new == RUNS:
         return False
-    return old.partition(":")[0] != new.partition(":")[0]
+    old_state = old.partition(":")[0]
+    new_state = new.partition(":")[0]
+    return old_state != new_state
 
 
-def _one_sided(before, after):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
-    """Return the requests that only one observation has, as after an update of the collection. They are neither the same nor different."""
+def _one_sided_requests(before, after):
+    # type: (Observation, Observation) -> List[str]
+    """Describe the requests without credentials that only one observation has, as after an update of the collection.
+
+    They are neither the same nor different.
+    """
     if "anonymous" not in before or "anonymous" not in after:
         return []
-    old, new = before["anonymous"], after["anonymous"]
-    return [
-        "{0} without credentials ({1} -> {2})".format(
-            name, old.get(name, "not requested"), new.get(name, "not requested")
-        )
-        for name in sorted(set(old).symmetric_difference(new))
-    ]
+    texts = []
+    for name in sorted(set(before["anonymous"]).symmetric_difference(after["anonymous"])):
+        old = before["anonymous"].get(name, "not requested")
+        new = after["anonymous"].get(name, "not requested")
+        texts.append("{0} without credentials ({1} -> {2})".format(name, old, new))
+    return texts
 
 
 def _unanswered_handshakes(before, after):
-    # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
-    """Return a sentence for each port that is open on both sides, and answered a handshake on only one. _tls_differs() covers ON before."""
+    # type: (Observation, Observation) -> List[str]
+    """Return a sentence for each port that is open on both sides, and answered a handshake on only one."""
     if "tls" not in before or "tls" not in after:
         return []
-    old, new = before["tls"], after["tls"]
+    sentence = "Could not check whether TLS on {0} has changed: one of two handshakes got no response"
+    sentences = []
     open_ports = set(before.get("listeners", ())).intersection(after.get("listeners", ()))
-    ports = [port for port in sorted(open_ports) if (port in old) != (port in new) and old.get(port) != ON]
-    return [
-        "Could not check whether TLS on {0} has changed: one of two handshakes got no response".format(port)
-        for port in ports
-    ]
+    for port in sorted(open_ports):
+        has_answered_once = (port in before["tls"]) != (port in after["tls"])
+        # If the port used TLS before, _tls_differs() makes its silence a difference.
+        if has_answered_once and before["tls"].get(port) != ON:
+            sentences.append(sentence.format(port))
+    return sentences
 
 
 def _is_default(observation, name):
-    # type: (Dict[str, Any], str) -> bool
+    # type: (Observation, str) -> bool
+    """Return whether a setting has a known default, and that is its value."""
     defaults = observation.get("defaults", {})
     return name in defaults and defaults[name] == _value(observation, "settings", name)
 
@@ -290,6 +331,7 @@ def is_loopback(address):
 
 def _listens_wider(old, new):
     # type: (str, str) -> bool
+    """Return whether a port has gained an address that other hosts can reach."""
     old_addresses = old.split(", ")
     if "0.0.0.0" in old_addresses or "::" in old_addresses:
         return False
@@ -299,11 +341,12 @@ def _listens_wider(old, new):
 
 def _is_published_wider(old, new):
     # type: (str, str) -> bool
-    """Unlike a server's socket, an engine's binding to all addresses covers only one of IPv4 and IPv6."""
+    """Return whether a published port has gained an address that other hosts can reach."""
     if new == HOST_NETWORK:
         return True
     old_addresses = _published_addresses(old)
     for address in _published_addresses(new) - old_addresses:
+        # Unlike a server's socket, an engine's binding to all addresses covers only one of IPv4 and IPv6.
         every_address = "::" if ":" in address else "0.0.0.0"
         if not is_loopback(address) and every_address not in old_addresses:
             return True
@@ -312,6 +355,7 @@ def _is_published_wider(old, new):
 
 def _published_addresses(text):
     # type: (str) -> Set[str]
+    """Return the addresses in a text such as "0.0.0.0:8086, [::]:8086"."""
     return {binding.rpartition(":")[0].strip("[]") for binding in text.split(", ") if binding}
 
 
@@ -319,12 +363,14 @@ def describe(difference):
     # type: (Difference) -> str
     """Return a difference as text, without secrets."""
     subject, absent = _WORDING[difference.kind]
-    old, new = _shown(difference.before, absent), _shown(difference.after, absent)
+    old = _shown(difference.before, absent)
+    new = _shown(difference.after, absent)
     return mask_logins("{0}: {1} -> {2}".format(subject.format(difference.name), old, new))
 
 
 def _shown(value, absent):
     # type: (Optional[str], str) -> str
+    """Return an item's text for a message. absent is the wording for an item that is not there."""
     if value is None:
         return absent
     if value.startswith(SECRET):
@@ -332,11 +378,11 @@ def _shown(value, absent):
     return value or '""'
 
 
-def blockers(found):
+def blockers(blocking):
     # type: (Iterable[Difference]) -> List[Dict[str, str]]
     """Return one finding for each id among the differences."""
     by_id = collections.defaultdict(list)
-    for difference in found:
+    for difference in blocking:
         by_id[finding_id(difference)].append(difference)
     findings = []
     for id_, (problem, remedy) in _FINDINGS.items():
@@ -351,6 +397,7 @@ def blockers(found):
 
 def _finding(id_, severity, problem, texts, remedy):
     # type: (str, str, str, List[str], str) -> Dict[str, str]
+    """Return a finding whose message is the problem, followed by the first texts."""
     most = _LISTED_ANSWERS if id_ == "answers-differ" else _LISTED
     message = "{0}: {1}".format(problem, "; ".join(texts[:most]))
     if len(texts) > most:
@@ -359,23 +406,22 @@ def _finding(id_, severity, problem, texts, remedy):
 
 
 def forecast(now, predicted, announced=(), same=operator.eq):
-    # type: (Dict[str, Any], Dict[str, Any], Iterable[Dict[str, Any]], Callable[[str, str], bool]) -> Dict[str, Any]
+    # type: (Observation, Observation, Iterable[Announcement], Same) -> Dict[str, Any]
     """Return the findings for a predicted observation, and all that is then announced.
 
-    announced: {kind, name} of the differences that other findings already name. A changed default is a warning, and so is a port or a
-    request that closes, because the setting that closes it is reported too.
+    announced has the differences that other findings already name. A changed default is a warning, and so is a port or
+    a request that closes, because the setting that closes it is reported too. Every other difference is a blocker.
     """
     announced = list(announced)
-    unannounced = [
-        difference for difference in differences(now, predicted, same) if not _is_announced(difference, announced)
-    ]
-    defaults, consequences, blocking = [], [], []
-    for difference in unannounced:
-        if (
-            difference.kind == "settings"
-            and _is_default(now, difference.name)
-            and _is_default(predicted, difference.name)
-        ):
+    new_announcements = []
+    defaults = []
+    consequences = []
+    blocking = []
+    for difference in differences(now, predicted, same):
+        if _is_announced(difference, announced):
+            continue
+        new_announcements.append(_announcement(difference))
+        if _is_changed_default(difference, now, predicted):
             defaults.append(difference)
         elif _follows_from_a_setting(difference):
             consequences.append(difference)
@@ -386,17 +432,22 @@ def forecast(now, predicted, announced=(), same=operator.eq):
         findings.append(_changed_defaults(defaults + consequences, predicted.get("effects", {})))
     findings += predicted.get("findings", [])
     if now.get("errors"):
+        subject = "the whole service, so a change of it could go unnoticed"
         remedy = "fix the cause and run again, or add {0} to fleet_accept".format(UNOBSERVED)
-        findings.append(
-            unknown(
-                UNOBSERVED, "the whole service, so a change of it could go unnoticed", "; ".join(now["errors"]), remedy
-            )
-        )
-    return {"findings": findings, "announced": announced + [_announcement(difference) for difference in unannounced]}
+        findings.append(unknown(UNOBSERVED, subject, "; ".join(now["errors"]), remedy))
+    return {"findings": findings, "announced": announced + new_announcements}
+
+
+def _is_changed_default(difference, now, predicted):
+    # type: (Difference, Observation, Observation) -> bool
+    if difference.kind != "settings":
+        return False
+    return _is_default(now, difference.name) and _is_default(predicted, difference.name)
 
 
 def _follows_from_a_setting(difference):
     # type: (Difference) -> bool
+    """Return whether a port or a request changes in a way that neither widens access nor breaks the handshake."""
     if difference.kind not in ("listeners", "tls", "anonymous"):
         return False
     if (difference.after or "").startswith(FAILS):
@@ -407,24 +458,29 @@ def _follows_from_a_setting(difference):
 def _changed_defaults(changes, effects):
     # type: (List[Difference], Dict[str, str]) -> Dict[str, str]
     """Return the warning. The defaults that refuse requests come first, with their effect."""
-    refusing = [
-        "{0} ({1})".format(describe(change), effects[change.name]) for change in changes if change.name in effects
-    ]
-    others = [describe(change) for change in changes if change.name not in effects]
+    refusing = []
+    others = []
+    for change in changes:
+        if change.name in effects:
+            refusing.append("{0} ({1})".format(describe(change), effects[change.name]))
+        else:
+            others.append(describe(change))
     lead = "New defaults can refuse requests that work today"
     if refusing and others:
-        problem, texts = "{0}: {1}. Other changes".format(lead, "; ".join(refusing)), others
+        problem = "{0}: {1}. Other changes".format(lead, "; ".join(refusing))
+        texts = others
     elif refusing:
-        problem, texts = lead, refusing
+        problem = lead
+        texts = refusing
     else:
-        problem, texts = "Defaults change", others
-    return _finding(
-        "defaults-differ", "warning", problem, texts, "to keep the old values, set them in the configuration"
-    )
+        problem = "Defaults change"
+        texts = others
+    remedy = "to keep the old values, set them in the configuration"
+    return _finding("defaults-differ", "warning", problem, texts, remedy)
 
 
 def _announcement(difference):
-    # type: (Difference) -> Dict[str, Any]
+    # type: (Difference) -> Announcement
     announcement = {"kind": difference.kind, "name": difference.name}
     # Only a setting's value can be predicted exactly.
     if difference.kind == "settings" and not (difference.after or "").startswith(SECRET):
@@ -433,8 +489,8 @@ def _announcement(difference):
 
 
 def _is_announced(difference, announced):
-    # type: (Difference, List[Dict[str, Any]]) -> bool
-    """An announcement does not accept wider access."""
+    # type: (Difference, List[Announcement]) -> bool
+    """Return whether an announcement covers a difference. None covers wider access."""
     if finding_id(difference).startswith("access-"):
         return False
     for announcement in announced:
@@ -446,13 +502,14 @@ def _is_announced(difference, announced):
 
 
 def judge(before, after, announced, is_edit, accept, same=operator.eq):
-    # type: (Dict[str, Any], Dict[str, Any], List[Dict[str, Any]], Callable[[Difference], bool], Any, Callable[[str, str], bool]) -> Dict[str, Any]
+    # type: (Observation, Observation, List[Announcement], Callable[[Difference], bool], Any, Same) -> Dict[str, Any]
     """Return the comparison record: compared, not_compared, not_checked, changes, findings and objection.
 
     is_edit returns whether there is evidence that an operator or a client made a difference. accept is fleet_accept.
     """
     accepted = accepted_ids(accept)
-    changes, unexpected = [], []
+    changes = []
+    unexpected = []
     for difference in differences(before, after, same):
         if _is_announced(difference, announced):
             status = ANNOUNCED
@@ -469,7 +526,7 @@ def judge(before, after, announced, is_edit, accept, same=operator.eq):
     unchecked = before.get("unchecked", []) + after.get("unchecked", []) + _unanswered_handshakes(before, after)
     return {
         "compared": _common_kinds(before, after),
-        "not_compared": one_sided_kinds + _one_sided(before, after) + before.get("errors", []),
+        "not_compared": one_sided_kinds + _one_sided_requests(before, after) + before.get("errors", []),
         "not_checked": sorted(set(unchecked)),
         "changes": changes,
         "findings": findings,
@@ -479,7 +536,7 @@ def judge(before, after, announced, is_edit, accept, same=operator.eq):
 
 def without_baseline(is_needed, accept):
     # type: (bool, Any) -> Dict[str, Any]
-    """Return the comparison record if there is nothing to compare with. is_needed: whether the server may have been changed."""
+    """Return the comparison record if there is nothing to compare with. is_needed: the server may have been changed."""
     findings = []
     if is_needed and ACCEPT_PARTIAL not in accepted_ids(accept):
         remedy = "check the service yourself, and add {0} to fleet_accept".format(ACCEPT_PARTIAL)
@@ -496,7 +553,7 @@ def without_baseline(is_needed, accept):
 
 
 def _unobserved(before, after, accepted):
-    # type: (Dict[str, Any], Dict[str, Any], List[str]) -> List[Dict[str, str]]
+    # type: (Observation, Observation, List[str]) -> List[Dict[str, str]]
     """Return the finding for what could not be observed on either side, unless the operator has accepted that."""
     if ACCEPT_PARTIAL in accepted:
         return []
@@ -514,6 +571,7 @@ def _unobserved(before, after, accepted):
 
 def _objection(findings):
     # type: (List[Dict[str, str]]) -> str
+    """Return the findings as one message, or "" if there are none."""
     if not findings:
         return ""
     messages = [finding["message"] for finding in findings]
