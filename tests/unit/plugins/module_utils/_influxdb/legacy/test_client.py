@@ -6,7 +6,9 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import contextlib
 import json
+import socket
 
 import pytest
 
@@ -28,6 +30,14 @@ def running():
         yield found
 
 
+@pytest.fixture
+def closed_port():
+    """Yield a port that refuses connections. It stays bound, so no other program can listen on it."""
+    with contextlib.closing(socket.socket()) as reserved:
+        reserved.bind(("127.0.0.1", 0))
+        yield reserved.getsockname()[1]
+
+
 def failure(function, *arguments):
     with pytest.raises(FleetError) as caught:
         function(*arguments)
@@ -46,8 +56,8 @@ def test_a_server_that_does_not_say_its_version_is_reported(running):
     assert failure(connect(running.params()).version).facts["reason"] == "server"
 
 
-def test_credentials_are_in_the_header(running, monkeypatch):
-    monkeypatch.setenv("http_proxy", "http://127.0.0.1:1")
+def test_credentials_are_in_the_header(running, monkeypatch, closed_port):
+    monkeypatch.setenv("http_proxy", "http://127.0.0.1:{0}".format(closed_port))
     assert connect(running.params()).databases() == ["other", "test"]
     assert running.seen == [("/db", HEADER)]
 
@@ -59,12 +69,12 @@ def test_a_colon_which_these_versions_cannot_read_in_the_header_goes_into_the_qu
     assert header is None and path.endswith("p=with%3Acolon")
 
 
-def test_a_password_in_the_query_is_in_no_error(running):
+def test_a_password_in_the_query_is_in_no_error(running, closed_port):
     params = running.params(password="secret:word")
     error = failure(connect(params).databases)
     assert error.facts["reason"] == "credentials"
     assert "secret" not in str(error) and "secret" not in repr(error.facts)
-    error = failure(connect(dict(params, port=1)).databases)
+    error = failure(connect(dict(params, port=closed_port)).databases)
     assert error.facts["reason"] == "unreachable" and "secret" not in str(error) and "refused. Expected" in str(error)
 
 
