@@ -179,3 +179,17 @@ def test_a_lost_replica_is_restored_only_if_its_owner_confirms_the_loss():
     assert not change(leader, nodes=Nodes(["metrics"]))["changed"]
     refused("unreachable", leader, nodes=Nodes(down=["data3:8088"]))
     assert change(leader, check_mode=True)["changed"]
+
+
+@pytest.mark.parametrize("owners", [[owner("data3")], [owner("data1", error="not found"), owner("data3", 9)], []])
+def test_a_new_replica_stays_if_its_source_is_gone(owners):
+    leader = Leader(shard(owner("data1")))
+    leader.copy_shard = lambda *_arguments: leader._shards[0].update(owners=owners)
+    refused("copy-differs", leader)
+    assert leader.asked == []
+
+
+def test_a_new_replica_stays_if_it_cannot_be_compared():
+    leader = Leader(shard(owner("data1", state=None)))
+    refused("copy-differs", leader, nodes=Nodes(down=["data1:8088"]))
+    assert leader.asked == [(7, "data1:8088", "data3:8088")]

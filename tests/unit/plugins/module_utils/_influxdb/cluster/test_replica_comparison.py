@@ -1,0 +1,110 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Which replica lacks a value, and in which shard. tests/integration/test_replicas.py compares real servers."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster import replicas
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.cluster.routing import (
+    Routing,
+    groups_of,
+    series_key,
+)
+
+SECOND = 10**9
+EVEN, ODD, NOT_UTF8 = u"a", u"b", u"\ufffd"
+"""Measurements. The hash of the first selects the first of two shards, and that of the last is unknown."""
+
+
+def shard(shard_id, owners, group=1, start=0, end=50, truncated=None):
+    """Return a shard. Its times are seconds since 1970."""
+    time_format = "1970-01-01T00:00:{0:02d}Z"
+    return {
+        "id": shard_id,
+        "group": group,
+        "database": "app",
+        "retention_policy": "rp",
+        "start": time_format.format(start),
+        "end": time_format.format(end),
+        "truncated": truncated and time_format.format(truncated),
+        "owners": [{"address": address, "modified": None} for address in owners],
+    }
+
+
+class Reader(object):
+    client = None
+
+    def __init__(self, measurement, seconds):
+        self.measurement, self.times = measurement, [second * SECOND for second in seconds]
+
+    def columns(self, _shard):
+        return {self.measurement: {"v"}}
+
+    def series(self, part, _columns):
+        return [{"values": [[time, 1] for time in self.times if part.start <= time < part.end]}]
+
+
+class Nodes(object):
+    """Data nodes with one series. seconds: the times of its points, by address."""
+
+    def __init__(self, measurement, **seconds):
+        self.measurement, self.seconds = measurement, seconds
+
+    def reader(self, address):
+        return Reader(self.measurement, self.seconds[address])
+
+
+def lacking(nodes, shards, period=None):
+    record = replicas.compare_all(nodes, shards, lambda _seconds: None, period)
+    return [difference.partition(" lacks")[0] for difference in record["differences"]]
+
+
+@pytest.mark.parametrize(
+    "nodes, expected",
+    [
+        (Nodes(EVEN, a=[1], b=[1], c=[]), []),
+        (Nodes(EVEN, a=[1], b=[], c=[]), ["Shard 1 of app: b"]),
+        (Nodes(ODD, a=[1], b=[], c=[]), ["Shard 2 of app: c"]),
+        (Nodes(NOT_UTF8, a=[1], b=[], c=[]), ["Shard 1 of app: b", "Shard 2 of app: c"]),
+    ],
+)
+def test_a_value_is_missed_only_in_its_own_shard(nodes, expected):
+    assert lacking(nodes, [shard(1, "ab"), shard(2, "ac")]) == expected
+
+
+def test_a_value_of_an_unknown_shard_is_not_missed_if_two_nodes_have_it():
+    assert lacking(Nodes(NOT_UTF8, a=[1], b=[], c=[1]), [shard(1, "ab"), shard(2, "ac"), shard(3, "bc")]) == []
+
+
+def test_every_window_is_compared(monkeypatch):
+    monkeypatch.setattr(replicas, "WINDOW", 2)
+    nodes = Nodes(EVEN, a=range(1, 50), b=range(49))
+    assert lacking(nodes, [shard(1, "ab")]) == ["Shard 1 of app: b", "Shard 1 of app: a"]
+
+
+@pytest.mark.parametrize(
+    "start, end, expected", [(0, 9, []), (9, 10, ["Shard 1 of app: b"]), (10, 99, []), (50, 99, [])]
+)
+def test_only_the_period_is_compared(start, end, expected):
+    assert lacking(Nodes(EVEN, a=[9], b=[]), [shard(1, "ab")], (start * SECOND, end * SECOND)) == expected
+
+
+def test_after_a_truncation_the_new_group_comes_first():
+    shards = [shard(1, "a", truncated=20), shard(2, "a", group=2, start=20), shard(3, "a", group=3, start=50, end=59)]
+    spans = Routing(shards[0], groups_of(shards)).spans(EVEN, "a")
+    assert [(start // SECOND, end // SECOND, shard_id) for start, end, shard_id in spans] == [
+        (0, 20, 1),
+        (20, 50, 2),
+        (20, 50, 1),
+        (50, 50, 2),
+    ]
+
+
+def test_a_series_key_is_escaped_and_sorted_and_has_no_empty_tags():
+    assert series_key(u"c p,u=", {u"z": u"a=b", u"a b": u"1,2", u"none": u""}) == u"c\\ p\\,u=,a\\ b=1\\,2,z=a\\=b"
