@@ -2,9 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Makes a full backup of a cluster with influxd-ctl, and verifies that it can be read and has the points of every shard.
+"""Makes a full backup of a cluster with influxd-ctl, and verifies that it can be read and has every written shard.
 
-The manual of InfluxDB Enterprise describes the files, and InfluxDB 1.5 and later reads and writes the same (cmd/influxd/backup_util).
+The marker is written last: once every shard's archive in the manifest was read, and each shard that had points before
+the backup, and still exists, has files in it. A directory with a valid marker is not backed up again.
+
+The values in the archives are not compared with the cluster, and the cluster's own statistics (_internal) may be
+missing. Where the meta nodes report no sizes, a shard that is not in the backup is only listed as unconfirmed.
+
+The manual of InfluxDB Enterprise describes the files. InfluxDB 1.5 and later reads and writes the same ones
+(cmd/influxd/backup_util).
 """
 
 from __future__ import absolute_import, division, print_function
@@ -33,19 +40,26 @@ from .influxd_ctl import InfluxdCtl
 try:
     from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 
-    Found = Dict[str, Any]
+    Marker = Dict[str, Any]
+    Shard = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 KIND = "cluster"
 """The kind recorded in a verified backup's marker."""
 
-SPARE = 64 << 20
+MIB = 1 << 20
+SPARE = 64 * MIB
 """Bytes that have to stay free."""
+
+SHARD_IDS = "numbers"
+"""The marker's key for the ids of the shards with points."""
+WRITTEN_KEYS = ("database", "retention_policy", "start", "expires")
+"""What the marker records of each shard with points."""
 
 
 def backup(params, meta, run_command, clock, check_mode):
-    # type: (Found, Any, Callable[[List[str]], Any], Callable[[], float], bool) -> Found
+    # type: (Dict[str, Any], Any, Callable[[List[str]], Any], Callable[[], float], bool) -> Dict[str, Any]
     """Return the result of influxdb_cluster_backup. meta: the MetaNode to query; clock: seconds since 1970."""
     dest = os_path(params["dest"])
     marker = verify(dest) if params["verify_only"] else read_marker(dest, KIND)
@@ -64,121 +78,146 @@ def backup(params, meta, run_command, clock, check_mode):
 
 
 def _result(changed, dest, marker):
-    # type: (bool, str, Optional[Found]) -> Found
-    """kept is the marker's content, or None in check mode."""
-    found = marker or {"files": {}}
+    # type: (bool, str, Optional[Marker]) -> Dict[str, Any]
+    """Return the module's result. marker is None in check mode, if there is no backup yet."""
+    manifest = None
+    if marker:
+        manifest = path_text(os.path.join(dest, os_path(marker["manifest"])))
+    else:
+        marker = {"files": {}}
     return {
         "changed": changed,
         "path": path_text(dest),
-        "manifest": path_text(os.path.join(dest, os_path(found["manifest"]))) if marker else None,
-        "databases": found.get("databases", []),
-        "shards": found.get("shards", 0),
-        "unconfirmed": found.get("unconfirmed", []),
-        "bytes": sum(file["bytes"] for file in found["files"].values()),
-        "strategy": found.get("strategy"),
-        "taken_at": found.get("taken_at"),
+        "manifest": manifest,
+        "databases": marker.get("databases", []),
+        "shards": marker.get("shards", 0),
+        "unconfirmed": marker.get("unconfirmed", []),
+        "bytes": sum(file["bytes"] for file in marker["files"].values()),
+        "strategy": marker.get("strategy"),
+        "taken_at": marker.get("taken_at"),
     }
 
 
 def _refuse_full_disk(dest, written):
-    # type: (str, List[Found]) -> None
-    """Require space for one replica of each shard. A meta node with a full disk stops serving."""
-    needed = sum(max(owner["size"] or 0 for owner in shard["owners"]) for shard in written)
+    # type: (str, List[Shard]) -> None
+    """Require space for the largest replica of each shard. A meta node with a full disk stops serving."""
+    needed = SPARE
+    for shard in written:
+        needed += max(owner["size"] or 0 for owner in shard["owners"])
     free = free_space(dest)["free"]
-    if free < needed + SPARE:
+    if free < needed:
         raise FleetError(
-            "{0} has {1} MiB free".format(path_text(dest), free >> 20),
-            "{0} MiB for the data of the cluster".format((needed + SPARE) >> 20),
+            "{0} has {1} MiB free".format(path_text(dest), free // MIB),
+            "{0} MiB for the data of the cluster".format(needed // MIB),
             "choose a directory with more disk space, on another disk or another meta node",
             reason="disk",
         )
 
 
-def _take_backup(dest, program, meta, written, now):
-    # type: (str, InfluxdCtl, Any, List[Found], int) -> Found
-    """Take the backup and return the marker's content."""
+def _take_backup(dest, program, meta, written_before, now):
+    # type: (str, InfluxdCtl, Any, List[Shard], int) -> Marker
+    """Take and verify the backup, and return the marker's content. written_before: the shards that must be in it."""
     make_empty(dest)
-    result = program.run(
-        dest,
-        "a backup of the whole cluster",
-        "check that every data node is up and the disk is not full, and run again",
-    )
+    remedy = "check that every data node is up and the disk is not full, and run again"
+    result = program.run(dest, "a backup of the whole cluster", remedy)
     if not any(name.endswith(".manifest") for name in list_dir(dest)):
         raise FleetError(
             "influxd-ctl ended without an error and left no backup: {0}".format(failure_text(result)),
             "a manifest",
             "see the log of the meta node",
         )
-    found = verify(dest)
+    marker = verify(dest)
+    backed_up_ids = marker[SHARD_IDS]
+
     shards = meta.shards()
-    left = {shard["id"] for shard in shards}
-    written = [shard for shard in written if shard["id"] in left]  # Others were dropped or expired meanwhile.
-    missing = ["{id} ({database})".format(**shard) for shard in written if shard["id"] not in found["numbers"]]
+    # A shard may have been dropped or have expired meanwhile.
+    existing_ids = {shard["id"] for shard in shards}
+    written = [shard for shard in written_before if shard["id"] in existing_ids]
+    missing = ["{id} ({database})".format(**shard) for shard in written if shard["id"] not in backed_up_ids]
     if missing:
         raise broken(dest, "it lacks the points of shards that the cluster has: {0}".format(name_list(missing)))
+
     # Early versions of InfluxDB Enterprise report no sizes, so only the backup shows which shards have points.
-    unsized = [
-        one for one in shards if one["database"] != INTERNAL and all(owner["size"] is None for owner in one["owners"])
-    ]
-    written += [shard for shard in unsized if shard["id"] in found["numbers"] and shard not in written]
-    found["unconfirmed"] = [shard["id"] for shard in unsized if shard["id"] not in found["numbers"]]
-    places = [{key: shard[key] for key in ("database", "retention_policy", "start", "expires")} for shard in written]
-    return dict(found, kind=KIND, written=places, strategy=" ".join(program.options), taken_at=now)
+    unconfirmed = []
+    for shard in shards:
+        has_size = any(owner["size"] is not None for owner in shard["owners"])
+        if has_size or shard["database"] == INTERNAL:
+            continue
+        if shard["id"] not in backed_up_ids:
+            unconfirmed.append(shard["id"])
+        elif shard not in written:
+            written.append(shard)
+
+    marker["unconfirmed"] = unconfirmed
+    marker["kind"] = KIND
+    marker["written"] = [{key: shard[key] for key in WRITTEN_KEYS} for shard in written]
+    marker["strategy"] = " ".join(program.options)
+    marker["taken_at"] = now
+    return marker
 
 
 def written_shards(meta):
-    # type: (Any) -> List[Found]
-    """Return the shards that have points. One that was made ahead of time has no size on any data node."""
+    # type: (Any) -> List[Shard]
+    """Return the users' shards that may have points."""
     silent = {member["address"] for member in meta.members() if member["version"] is None}
-    return [shard for shard in meta.shards() if shard["database"] != INTERNAL and _is_written(shard["owners"], silent)]
+    return [shard for shard in meta.shards() if shard["database"] != INTERNAL and _may_have_points(shard, silent)]
 
 
-def _is_written(owners, silent):
-    # type: (List[Found], Set[str]) -> bool
-    """Return whether a shard may have points. A data node that is down reports no size."""
-    return any(owner["size"] for owner in owners) or (
-        bool(owners) and all(owner["address"] in silent for owner in owners)
-    )
+def _may_have_points(shard, silent):
+    # type: (Shard, Set[str]) -> bool
+    """Return whether a shard has a size, or all of its owners are among the silent addresses."""
+    owners = shard["owners"]
+    # A shard that was made ahead of time has no size on any data node.
+    if any(owner["size"] for owner in owners):
+        return True
+    # A data node that is down reports no size either.
+    return bool(owners) and all(owner["address"] in silent for owner in owners)
 
 
 def verify(dest):
-    # type: (str) -> Found
-    """Read every file in the manifest. numbers: ids of the shards with points; files: name -> size and digest."""
+    # type: (str) -> Marker
+    """Read every file in the manifest, and return what the files show of a marker. Fail if one is damaged."""
     names = list_dir(dest)
-    files, shards = read_manifest(dest, names, lambda manifest: _read_files(dest, manifest))
-    [manifest] = [path_text(name) for name in names if name.endswith(".manifest")]
+    file_names, databases_by_shard = read_manifest(dest, names, lambda manifest: _read_files(dest, manifest))
+    [manifest_name] = [path_text(name) for name in names if name.endswith(".manifest")]
     return {
-        "manifest": manifest,
-        "files": {name: digest(os.path.join(dest, os_path(name))) for name in files + [manifest]},
-        "databases": sorted(set(shards.values())),
-        "shards": len(shards),
-        "numbers": sorted(shards),
+        "manifest": manifest_name,
+        "files": {name: digest(os.path.join(dest, os_path(name))) for name in file_names + [manifest_name]},
+        "databases": sorted(set(databases_by_shard.values())),
+        "shards": len(databases_by_shard),
+        SHARD_IDS: sorted(databases_by_shard),
     }
 
 
 def _read_files(dest, manifest):
-    # type: (str, Found) -> Tuple[List[str], Dict[int, str]]
-    """Return the names of the files, and the database of each shard with points."""
+    # type: (str, Dict[str, Any]) -> Tuple[List[str], Dict[int, str]]
+    """Check the files of a manifest. Return their names, and by id the database of each shard with points."""
     if manifest["limited"]:
         raise broken(dest, "it covers only part of the cluster")
-    meta = os.path.join(dest, os_path(manifest["meta"]["fileName"]))
-    if not os.path.isfile(meta) or os.path.getsize(meta) < max(manifest["meta"]["size"], 1):
-        raise broken(meta, "it is missing or truncated")
-    entries = manifest["files"] or []
-    shards = {int(entry["shardID"]): entry["database"] for entry in entries if _members(dest, entry)}
-    return [manifest["meta"]["fileName"]] + [entry["fileName"] for entry in entries], shards
+    meta_name = manifest["meta"]["fileName"]
+    meta_path = os.path.join(dest, os_path(meta_name))
+    if not os.path.isfile(meta_path) or os.path.getsize(meta_path) < max(manifest["meta"]["size"], 1):
+        raise broken(meta_path, "it is missing or truncated")
+
+    file_names = [meta_name]
+    databases_by_shard = {}
+    for entry in manifest["files"] or []:
+        if _read_archive(dest, entry):
+            databases_by_shard[int(entry["shardID"])] = entry["database"]
+        file_names.append(entry["fileName"])
+    return file_names, databases_by_shard
 
 
-def _members(dest, entry):
-    # type: (str, Found) -> List[str]
-    """Return the files in the archive of a shard.
-
-    One that was never written may be sent as nothing at all (InfluxDB Enterprise 1.0, manual).
-    """
+def _read_archive(dest, entry):
+    # type: (str, Dict[str, Any]) -> List[str]
+    """Return the names of the files in a shard's archive. Fail if it is missing, or has files of another shard."""
     path = os.path.join(dest, os_path(entry["fileName"]))
     if not os.path.isfile(path):
         raise broken(path, "it is missing")
-    members = read_tar(path, gzip.open)[0] if entry["size"] else []
+    members = []  # type: List[str]
+    # A shard that was never written may be sent as nothing at all (InfluxDB Enterprise 1.0, manual).
+    if entry["size"]:
+        members = read_tar(path, gzip.open)[0]
     prefix = "{0}/{1}/{2}/".format(entry["database"], entry["policy"], entry["shardID"])
     for name in members:
         if not name.startswith(prefix):

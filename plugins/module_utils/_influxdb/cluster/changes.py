@@ -4,8 +4,8 @@
 
 """Sends membership and shard changes to a meta node.
 
-The HTTP calls are known from the source of InfluxDB Cluster only. InfluxDB Enterprise documents influxd-ctl, so it gets that.
-Neither response shows that a change was made: callers read the metadata afterwards.
+The HTTP calls are known from the source of InfluxDB Cluster only. InfluxDB Enterprise documents influxd-ctl, so it gets
+that. Neither response shows that a change was made: callers read the metadata afterwards.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -23,14 +23,14 @@ from .influxd_ctl import PROGRAM, command_line
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
-
-    Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+ADD_PATHS = {"meta": "/join", "data": "/add-data"}
+
 
 def spec(**options):
-    # type: (Any) -> Found
+    # type: (Any) -> Dict[str, Any]
     """Return the arguments of AnsibleModule for a module that changes a cluster. options are its own."""
     method = {"type": "str", "choices": ["auto", "http", "influxd-ctl"], "default": "auto"}
     return meta.spec(method=method, program=PROGRAM, **dict(data_nodes.ARGUMENTS, **options))
@@ -41,33 +41,30 @@ class AdminMetaNode(meta.MetaNode):
 
     def add(self, kind, address):
         # type: (str, str) -> None
-        self._change(["add-" + kind, address], {"meta": "/join", "data": "/add-data"}[kind], addr=address)
+        """Add a member of the kind "meta" or "data"."""
+        self._change(["add-" + kind, address], ADD_PATHS[kind], addr=address)
 
     def remove(self, member, force):
-        # type: (Found, bool) -> None
+        # type: (Dict[str, Any], bool) -> None
         """Remove a member. force: although it is down. Without force, a meta node can only remove itself."""
-        address, raft = member["address"], member["tcp_address"]
-        if member["kind"] == "data":
-            self._change(
-                ["remove-data"] + ["-force"] * force + [address], "/remove-data", addr=address, force=str(force).lower()
-            )
+        address = member["address"]
+        if member["kind"] == "data" and force:
+            self._change(["remove-data", "-force", address], "/remove-data", addr=address, force="true")
+        elif member["kind"] == "data":
+            self._change(["remove-data", address], "/remove-data", addr=address, force="false")
         elif force:
-            arguments = ["remove-meta", "-force", "-tcpAddr", raft, "-y", address]
-            self._change(arguments, "/remove", httpAddr=address, tcpAddr=raft, force="true")
+            raft_address = member["tcp_address"]
+            arguments = ["remove-meta", "-force", "-tcpAddr", raft_address, "-y", address]
+            self._change(arguments, "/remove", httpAddr=address, tcpAddr=raft_address, force="true")
         else:
             self._change(["remove-meta", "-y", address], "/leave")
 
     def copy_shard(self, shard, source, destination):
         # type: (int, str, str) -> None
         """Copy a shard between data nodes, and return when the copy has ended."""
+        arguments = ["copy-shard", source, destination, str(shard)]
         try:
-            self._change(
-                ["copy-shard", source, destination, str(shard)],
-                "/copy-shard",
-                src=source,
-                dest=destination,
-                shard=str(shard),
-            )
+            self._change(arguments, "/copy-shard", src=source, dest=destination, shard=str(shard))
         except FleetError as error:
             if "opening shard previously failed" not in str(error):
                 raise
@@ -92,16 +89,16 @@ class AdminMetaNode(meta.MetaNode):
         """Fail if a change needs influxd-ctl and it cannot be used."""
         if self._uses_http():
             return
-        if not os.access(self._params["program"], os.X_OK):
+        program = self._params["program"]
+        if not os.access(program, os.X_OK):
             raise FleetError(
-                "Changing this cluster needs influxd-ctl, but {0} is not executable on this host".format(
-                    self._params["program"]
-                ),
+                "Changing this cluster needs influxd-ctl, but {0} is not executable on this host".format(program),
                 remedy="delegate to a meta node, or set program",
                 reason="no-command",
             )
+        anonymous = dict(self._params, username=None, shared_secret=None)
         try:
-            meta.MetaNode(dict(self._params, username=None, shared_secret=None)).status()
+            meta.MetaNode(anonymous).status()
         except FleetError as error:
             if error.facts["reason"] != "credentials":
                 raise
@@ -113,27 +110,27 @@ class AdminMetaNode(meta.MetaNode):
 
     def _uses_http(self):
         # type: () -> bool
+        """Return whether changes are sent over HTTP. With the method auto, they are for InfluxDB Cluster."""
         if self._params["method"] != "auto":
             return bool(self._params["method"] == "http")
-        own = self.status()["version"]
-        return any(
-            is_open_cluster(version or "") for version in ([own] if own else [one["version"] for one in self.members()])
-        )
+        own_version = self.status()["version"]
+        if own_version:
+            return is_open_cluster(own_version)
+        return any(is_open_cluster(member["version"] or "") for member in self.members())
 
     def _change(self, arguments, path, **form):
         # type: (List[str], str, str) -> None
+        """Make one change: either POST the form to path, or run influxd-ctl with the arguments."""
         if self._uses_http():
             self._send("POST", path, form)
             return
-        environ = {"SSL_CERT_FILE": self._params["ca_path"]} if self._params["ca_path"] else {}
+
+        environ = {}
+        if self._params["ca_path"]:
+            environ["SSL_CERT_FILE"] = self._params["ca_path"]
         argv = command_line(self._params) + arguments
+        remedy = "see the logs of the meta nodes"
         try:
-            execute(
-                argv,
-                self._params["timeout"],
-                lambda line: run_command(line, environ),
-                "",
-                "see the logs of the meta nodes",
-            )
+            execute(argv, self._params["timeout"], lambda command: run_command(command, environ), "", remedy)
         except FleetError as error:
             raise FleetError(str(error), reason="server")

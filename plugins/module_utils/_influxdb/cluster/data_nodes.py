@@ -21,72 +21,79 @@ from .local_reader import LocalReader
 try:
     from typing import Any, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
 
-    Found = Dict[str, Any]
+    Member = Dict[str, Any]
+    Params = Dict[str, Any]
+    Shard = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 HTTP_PORT = 8086
+LOGIN_REFUSED = (401, 403)
 NO_USERS = "create admin user first"
 """How a server with authentication refuses every query while it knows no user."""
 ENDPOINT = dict(connection.ADDRESS, address={"type": "str", "required": True}, ssl={"type": "bool"})
 ARGUMENTS = {
     "data_nodes": {"type": "list", "elements": "dict", "default": [], "options": ENDPOINT},
     "data_password": {"type": "str", "no_log": True},
-}  # type: Found
+}  # type: Dict[str, Any]
 
 
 class DataNodes(object):
     """The data nodes, by cluster address (host:8088). members: the result of MetaNode.members()."""
 
     def __init__(self, params, members):
-        # type: (Found, List[Found]) -> None
+        # type: (Params, List[Member]) -> None
         self._params = params
         self._members = {member["address"].lower(): member for member in members if member["kind"] == "data"}
-        self._named = {node["address"].lower(): node for node in params.get("data_nodes") or ()}
+        self._endpoints = {node["address"].lower(): node for node in params.get("data_nodes") or ()}
 
     def reader(self, address):
         # type: (str) -> LocalReader
+        """Return a reader for the values that a member stores itself."""
         if address.lower() not in self._members:
             raise FleetError("{0} is not a data node of the cluster".format(address), reason="server")
         return LocalReader(connect(self._target(address)), self._members[address.lower()]["id"])
 
     def url(self, address):
         # type: (str) -> str
+        """Return the URL of a node's HTTP API."""
         return connection.base_url(self._target(address))
 
     def version(self, address):
         # type: (str) -> Optional[str]
         """Return the version that a node itself reports, or None if it does not respond."""
         try:
-            return canonical(self._get(address, "/ping").headers.get("X-Influxdb-Version", "")) or None
+            response = self._get(address, "/ping")
+            return canonical(response.headers.get("X-Influxdb-Version", "")) or None
         except FleetError:
             return None
 
     def databases(self, address):
         # type: (str) -> Optional[List[str]]
         """Return the databases that a node knows, or None if it has users and shows them only to another login."""
-        return query.repeated(lambda: self._databases(address))  # between mixed versions, some queries fail at random
+        # Between mixed versions, some queries fail at random.
+        return query.repeated(lambda: self._query_databases(address))
 
-    def _databases(self, address):
+    def _query_databases(self, address):
         # type: (str) -> Optional[List[str]]
+        # SHOW DATABASES alone would succeed for a user who is no administrator, and leave out databases.
         response = self._get(address, "/query?q=SHOW+USERS%3BSHOW+DATABASES")
-        if response.status_code in (401, 403):
+        if response.status_code in LOGIN_REFUSED:
             if NO_USERS in response.text:
                 return []
             return None
         if response.status_code != 200 or not response.content.strip():
-            raise FleetError(
-                "{0} returned status {1} and no result".format(self.url(address), response.status_code), reason="server"
-            )
-        # SHOW DATABASES alone would succeed for a user who is no administrator, and leave out databases.
+            message = "{0} returned status {1} and no result".format(self.url(address), response.status_code)
+            raise FleetError(message, reason="server")
         tables = query.parse_series([response.content], "SHOW DATABASES")
         return [row["name"] for row in query.rows_of(tables) if row["_name"] == "databases"]
 
     def license_expiry(self):
         # type: () -> Optional[str]
-        """Return the earliest expiry. InfluxDB Cluster has no license, and a node that is down has its own problem."""
+        """Return the earliest expiry that a node reports, or None."""
         expiries = []  # type: List[str]
         for address, member in self._members.items():
+            # A node that is down has its own problem, and InfluxDB Cluster has no license.
             if not member["version"] or is_open_cluster(member["version"]):
                 continue
             try:
@@ -97,12 +104,13 @@ class DataNodes(object):
         return min(expiries) if expiries else None
 
     def without_files(self, address, shards):
-        # type: (str, List[Found]) -> Optional[Set[int]]
-        """Return the ids of the shards that a node serves from deleted files, or None if its cluster port cannot be queried.
-
-        InfluxDB Enterprise documents no such request, and gets none.
-        """
-        if not is_open_cluster(self._members[address.lower()]["version"] or self.version(address) or ""):
+        # type: (str, List[Shard]) -> Optional[Set[int]]
+        """Return the ids of the shards that a node serves from deleted files, or None if it cannot be asked."""
+        version = self._members[address.lower()]["version"]
+        if not version:
+            version = self.version(address)
+        if not is_open_cluster(version or ""):
+            # InfluxDB Enterprise documents no such request, and gets none.
             return set()
         return backup_service.BackupService(self._cluster_port(address)).without_files(shards)
 
@@ -116,42 +124,45 @@ class DataNodes(object):
         return True
 
     def with_sizes(self, shards, optional=""):
-        # type: (List[Found], str) -> List[Found]
-        """Fill in size and error from the owners' statistics where the meta nodes report neither. The state stays unknown (None).
+        # type: (List[Shard], str) -> List[Shard]
+        """Fill in size and error from the owners' statistics where the meta nodes report no size. Return the shards.
 
-        optional: an owner that counts as down whatever its error.
+        They are changed in place. The state stays unknown (None).
+        optional: the address of an owner that counts as down whatever its error.
         """
-        sizes = {}  # type: Dict[str, Dict[int, int]]
+        sizes_by_node = {}  # type: Dict[str, Dict[int, int]]
         for shard in shards:
             for owner in shard["owners"]:
                 if owner["size"] is not None:
                     continue
                 address = owner["address"]
-                if address not in sizes:
-                    sizes[address] = self._sizes(address, address == optional)
-                owner["size"] = sizes[address].get(shard["id"]) or 0
-                if shard["id"] not in sizes[address] and not owner["error"]:
+                if address not in sizes_by_node:
+                    sizes_by_node[address] = self._shard_sizes(address, is_optional=address == optional)
+                sizes = sizes_by_node[address]
+                owner["size"] = sizes.get(shard["id"]) or 0
+                if shard["id"] not in sizes and not owner["error"]:
                     owner["error"] = "not found"
         return shards
 
-    def _sizes(self, address, is_optional):
+    def _shard_sizes(self, address, is_optional):
         # type: (str, bool) -> Dict[int, int]
-        """A node that is down has no shards, which is also how later meta nodes report it."""
+        """Return the bytes of a node's shards by id."""
         try:
-            return {
-                int(row["tags"]["id"]): row["values"].get("diskBytes", 0) for row in self.statistics(address, "shard")
-            }
+            rows = self.statistics(address, "shard")
         except FleetError as error:
             if error.facts["reason"] != "unreachable" and not is_optional:
                 raise
+            # A node that is down has no shards, which is also how later meta nodes report it.
             return {}
+        return {int(row["tags"]["id"]): row["values"].get("diskBytes", 0) for row in rows}
 
     def statistics(self, address, name):
-        # type: (str, str) -> List[Found]
-        """Return tags and values of one kind of statistics. Unlike SHOW STATS, this works before a node has joined and has users."""
+        # type: (str, str) -> List[Dict[str, Any]]
+        """Return tags and values of one kind of statistics."""
+        # Unlike SHOW STATS, this works before a node has joined and has users.
         response = self._get(address, "/debug/vars")
         if response.status_code != 200:
-            reason = "credentials" if response.status_code in (401, 403) else "server"
+            reason = "credentials" if response.status_code in LOGIN_REFUSED else "server"
             raise FleetError("{0} returned status {1}".format(response.url, response.status_code), reason=reason)
         with connection.parsing(address, "GET /debug/vars", "InfluxDB statistics", "check data_nodes"):
             rows = [row for row in response.json().values() if isinstance(row, dict) and "name" in row]
@@ -161,33 +172,47 @@ class DataNodes(object):
 
     def _get(self, address, path):
         # type: (str, str) -> Any
+        """Send a GET request to a node's HTTP API, and return the response whatever its status."""
         target = self._target(address)
         url = connection.base_url(target)
-        auth = (to_bytes(target["username"]), to_bytes(target["password"] or "")) if target["username"] else None
+        auth = None
+        if target["username"]:
+            auth = (to_bytes(target["username"]), to_bytes(target["password"] or ""))
         with session.new_session() as http, session.request_errors(url, "a data node"):
-            return http.get(
-                url + path,
-                auth=auth,
-                verify=session.verification(target),
-                timeout=target["timeout"],
-                allow_redirects=False,
-            )
+            verify = session.verification(target)
+            return http.get(url + path, auth=auth, verify=verify, timeout=target["timeout"], allow_redirects=False)
 
     def _cluster_port(self, address):
-        # type: (str) -> Found
-        return dict(self._target(address), port=int(address.rpartition(":")[2]))
+        # type: (str) -> Params
+        """Return the connection parameters for a node's cluster port."""
+        return dict(self._target(address), port=_port_of(address))
 
     def _target(self, address):
-        # type: (str) -> Found
-        """Return connection parameters: from data_nodes, else from the metadata. A new node is assumed to use the members' scheme."""
+        # type: (str) -> Params
+        """Return the connection parameters for a node's HTTP API: from the option data_nodes, else the metadata."""
         member = self._members.get(address.lower())
-        schemes = [one["https"] for one in ([member] if member else self._members.values())]
-        target = dict(
-            self._params,
-            host=address.rpartition(":")[0],
-            port=int(member["http_address"].rpartition(":")[2]) if member else HTTP_PORT,
-            ssl=any(schemes) if schemes else self._params["ssl"],
-            password=self._params.get("data_password") or self._params["password"],
-        )
-        target.update((key, value) for key, value in self._named.get(address.lower(), {}).items() if value is not None)
+        if member:
+            port = _port_of(member["http_address"])
+            ssl = member["https"]
+        elif self._members:
+            # A new node is assumed to use the members' scheme.
+            port = HTTP_PORT
+            ssl = any(other["https"] for other in self._members.values())
+        else:
+            port = HTTP_PORT
+            ssl = self._params["ssl"]
+        host, _colon, _port = address.rpartition(":")
+        password = self._params.get("data_password") or self._params["password"]
+        target = dict(self._params, host=host, port=port, ssl=ssl, password=password)
+
+        endpoint = self._endpoints.get(address.lower(), {})
+        for option, value in endpoint.items():
+            if value is not None:
+                target[option] = value
         return target
+
+
+def _port_of(address):
+    # type: (str) -> int
+    _host, _colon, port = address.rpartition(":")
+    return int(port)

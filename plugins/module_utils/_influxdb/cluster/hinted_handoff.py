@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads the hinted handoff queues of the data nodes, and waits for them to drain."""
+"""Reads the hinted handoff queues of the data nodes, and waits for them to drain.
+
+A data node queues the writes that it cannot deliver to another owner. The queues count as drained if they are empty in
+each of several looks, and no node's counter of queued points has risen between two looks. That counter covers all
+destinations, also where only the queues for one node are asked for.
+
+A server without hinted handoff statistics is an error, not an empty queue. Empty queues do not show that the replicas
+are equal: replicas.py does.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -15,66 +23,87 @@ from ..._http import connection
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 
-    Found = Dict[str, Any]
+    Params = Dict[str, Any]
+    Result = Dict[str, Any]
+    Sleep = Callable[[float], Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 QUERY = u"SHOW STATS FOR 'write'; SHOW STATS FOR 'hh_processor'; SHOW DIAGNOSTICS"
 DELIVERY_SECONDS = 90
-"""A queue shows its bytes until it is purged, once a minute."""
-WAIT_PAUSE, SHORT_PAUSE = 5.0, 2.0
+"""How long await_delivery() waits. A queue shows its bytes until it is purged, once a minute."""
+WAIT_PAUSE = 5.0
+SHORT_PAUSE = 2.0
+UNKNOWN_DESTINATION = "unknown"
 
 
 def wait_until_drained(read, stall_timeout, clock, sleep, report, pause=WAIT_PAUSE):
-    # type: (Callable[[], Found], float, Callable[[], float], Callable[[float], Any], Callable[[Found], Any], float) -> Found
-    """Repeat read() until the queues are drained or have stopped shrinking. Return its last result, or raise its last error."""
+    # type: (Callable[[], Result], float, Callable[[], float], Sleep, Callable[[Result], Any], float) -> Result
+    """Repeat read() until the queues are drained, or have not shrunk for stall_timeout seconds.
+
+    Return its last result, or raise its last error. report gets each earlier result or error, before the pause.
+    """
     deadline = Deadline(stall_timeout, clock)
     while True:
         try:
-            found = read()
-            deadline.observe(-found["bytes"])
-            if found["drained"] or not deadline.left():
-                return found
+            result = read()
+            deadline.observe(-result["bytes"])
+            if result["drained"] or not deadline.left():
+                return result
         except FleetError as error:
             if not deadline.left():
                 raise
-            found = {"error": str(error)}
+            result = {"error": str(error)}
         seconds = min(pause, deadline.left())
-        report(found)
+        report(result)
         sleep(seconds)
 
 
 def read_hinted_handoff(params, connect, sleep):
-    # type: (Found, Callable[[Found], Any], Callable[[float], Any]) -> Found
-    """Return the result of influxdb_hinted_handoff_info. connect makes a client out of the module's parameters for one data node."""
+    # type: (Params, Callable[[Params], Any], Sleep) -> Result
+    """Return the result of influxdb_hinted_handoff_info. connect makes a client from the parameters of a data node."""
     targets = connection.targets(params, "data_nodes")
     clients = [connect(target) for target in targets]
-    earlier = []  # type: List[int]
-    for number in range(params["looks"]):
-        if number:
+    earlier_counters = []  # type: List[int]
+    for look in range(params["looks"]):
+        if look > 0:
             sleep(params["interval"])
-        polls = [read_queues(client, params["node_id"]) for client in clients]
-        queued = sum(sum(poll["queues"].values()) for poll in polls)
-        points = [poll.pop("points") for poll in polls]
-        new = any(now > before for now, before in zip(points, earlier))
-        if queued or new:
+        readings = [read_queues(client, params["node_id"]) for client in clients]
+        queued_bytes = sum(sum(reading["queues"].values()) for reading in readings)
+        counters = [reading["points"] for reading in readings]
+        has_new_points = any(now > before for now, before in zip(counters, earlier_counters))
+        is_drained = not queued_bytes and not has_new_points
+        if not is_drained:
             break
-        earlier = points
-    nodes = [dict(poll, host=target["host"], port=target["port"]) for poll, target in zip(polls, targets)]
-    return {"drained": not queued and not new, "bytes": queued, "data_nodes": nodes}
+        earlier_counters = counters
+
+    nodes = [
+        {"queues": reading["queues"], "enabled": reading["enabled"], "host": target["host"], "port": target["port"]}
+        for reading, target in zip(readings, targets)
+    ]
+    return {"drained": is_drained, "bytes": queued_bytes, "data_nodes": nodes}
 
 
 def read_queues(client, node_id=None):
-    # type: (Any, Optional[int]) -> Found
-    """Return a data node's queued bytes by destination id, its counter of queued points, and whether it queues at all (None: unknown)."""
-    queues = {}  # type: Dict[str, int]
+    # type: (Any, Optional[int]) -> Result
+    """Return the state of one data node's queues. node_id leaves out those that are known to be for other nodes.
+
+    queues: the queued bytes by destination id. points: its counter of queued points. enabled: whether it queues at all,
+    or None if it does not say.
+    """
     rows = client.query(QUERY)
-    points = next((row.get("pointReqHH") for row in rows if row["_name"] == "write"), None)
-    for row in [row for row in rows if row["_name"] == "hh_processor"]:
+    queues = {}  # type: Dict[str, int]
+    for row in rows:
+        if row["_name"] != "hh_processor":
+            continue
         # The manual of InfluxDB Enterprise 1.2 lists queueDepth only, and no tags.
-        name = (row["_tags"] or {}).get("node", "unknown")
-        if node_id is None or name in (str(node_id), "unknown"):
-            queues[name] = queues.get(name, 0) + row["queueBytes" if "queueBytes" in row else "queueDepth"]
+        tags = row["_tags"] or {}
+        destination = tags.get("node", UNKNOWN_DESTINATION)
+        if node_id is None or destination in (str(node_id), UNKNOWN_DESTINATION):
+            size = row["queueBytes"] if "queueBytes" in row else row["queueDepth"]
+            queues[destination] = queues.get(destination, 0) + size
+
+    points = _first_value(rows, "write", "pointReqHH")
     if points is None:
         raise FleetError(
             "{0} has no hinted handoff statistics".format(client.url),
@@ -82,27 +111,38 @@ def read_queues(client, node_id=None):
             "name the data nodes of the cluster in data_nodes",
             reason="server",
         )
-    enabled = next((row.get("enabled") for row in rows if row["_name"] == "config-hh"), None)
-    return {"queues": queues, "points": points, "enabled": enabled}
+    return {"queues": queues, "points": points, "enabled": _first_value(rows, "config-hh", "enabled")}
+
+
+def _first_value(rows, table, column):
+    # type: (List[Dict[str, Any]], str, str) -> Any
+    """Return a column of a table's first row, or None."""
+    for row in rows:
+        if row["_name"] == table:
+            return row.get(column)
+    return None
 
 
 def await_delivery(nodes, shards, sleep):
-    # type: (Any, List[Found], Callable[[float], Any]) -> None
-    """Give the owners of these shards some time to empty their queues. The comparison that follows reports what is left."""
-    waiting = sorted({owner["address"] for shard in shards for owner in shard["owners"]})
-    polls = []  # type: List[Found]
+    # type: (Any, List[Dict[str, Any]], Sleep) -> None
+    """Pause for up to DELIVERY_SECONDS, until each owner of these shards has shown empty queues once.
 
-    def read():
-        # type: () -> Found
-        waiting[:] = [address for address in waiting if _is_queuing(nodes, address)]
-        return {"drained": not waiting, "bytes": 0}  # progress does not extend this wait
-
-    wait_until_drained(read, DELIVERY_SECONDS, lambda: len(polls) * SHORT_PAUSE, sleep, polls.append, SHORT_PAUSE)
+    Queues that stay are no error here: the comparison that follows reports what is left.
+    """
+    owners = sorted({owner["address"] for shard in shards for owner in shard["owners"]})
+    queuing = [address for address in owners if _is_queuing(nodes, address)]
+    paused = 0.0
+    while queuing and paused < DELIVERY_SECONDS:
+        sleep(SHORT_PAUSE)
+        paused += SHORT_PAUSE
+        queuing = [address for address in queuing if _is_queuing(nodes, address)]
 
 
 def _is_queuing(nodes, address):
     # type: (Any, str) -> bool
+    """Return whether a data node can be queried, and has queued bytes."""
     try:
-        return any(read_queues(nodes.reader(address).client)["queues"].values())
+        queues = read_queues(nodes.reader(address).client)["queues"]
     except FleetError:
         return False
+    return any(queues.values())

@@ -4,7 +4,8 @@
 
 """Runs influxd-ctl.
 
-It accepts credentials only on its command line, where every local user can read them, so operations that need them are refused.
+It accepts credentials only on its command line, where every local user can read them, so operations that need them are
+refused.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -25,7 +26,9 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 PROGRAM = {"type": "path", "default": "/usr/bin/influxd-ctl"}
+META_HTTP_PORT = 8091
 STALL_TIMEOUT = 86400
+"""Seconds without I/O after which a command that has no timeout is ended."""
 OPTION = re.compile(r"^\s+-(\w+)", re.MULTILINE)
 """Matches an option in the help of a Go program."""
 
@@ -33,7 +36,7 @@ OPTION = re.compile(r"^\s+-(\w+)", re.MULTILINE)
 def arguments(**options):
     # type: (**Any) -> Dict[str, Dict[str, Any]]
     """Return the arguments of AnsibleModule for a module that runs influxd-ctl; options are its own."""
-    common = connection.arguments(8091)
+    common = connection.arguments(META_HTTP_PORT)
     shared = {name: common[name] for name in ("host", "port", "ssl", "validate_certs")}
     shared.update(program=PROGRAM, timeout={"type": "int"})
     return dict(shared, **options)
@@ -43,8 +46,34 @@ def command_line(params):
     # type: (Dict[str, Any]) -> List[str]
     """Return the binary with the global options that select a meta node."""
     address = "{0}:{1}".format(connection.address(params["host"]), params["port"])
-    secure = ["-bind-tls"] + ([] if params["validate_certs"] else ["-k"]) if params["ssl"] else []
-    return [params["program"], "-bind", address] + secure
+    argv = [params["program"], "-bind", address]
+    if params["ssl"]:
+        argv.append("-bind-tls")
+        if not params["validate_certs"]:
+            argv.append("-k")
+    return argv
+
+
+def _select_options(params, supported):
+    # type: (Dict[str, Any], List[str]) -> List[str]
+    """Return the options for one database if params names one, else for the whole cluster.
+
+    supported: the names of the options in the command's help.
+    """
+    if params.get("database"):
+        options = []
+        # The vendor's migration guide has -portable, its command reference does not.
+        if "portable" in supported:
+            options.append("-portable")
+        options += ["-db", os_path(params["database"])]
+        if params["replication"]:
+            options += ["-newrf", str(params["replication"])]
+        return options
+    if "strategy" in supported:
+        return ["-strategy", "full"]
+    if "full" in supported:
+        return ["-full"]
+    return []
 
 
 class InfluxdCtl(object):
@@ -57,21 +86,15 @@ class InfluxdCtl(object):
         self._program = command_line(params)
         # The exit code does not show whether the command exists.
         result = run_command([params["program"], command, "-h"])
-        options = OPTION.findall(result.out + result.err)
-        if "db" not in options:
+        supported = OPTION.findall(result.out + result.err)
+        if "db" not in supported:
             raise FleetError(
                 "{0} has no command {1}: {2}".format(params["program"], command, failure_text(result)),
                 "influxd-ctl of InfluxDB Enterprise 1.1 or later",
                 "check program; InfluxDB Cluster has no backup command, so export the data with influx_inspect on each data node",
                 reason="no-command",
             )
-        self.options = ["-strategy", "full"] if "strategy" in options else ["-full"] if "full" in options else []
-        if params.get("database"):
-            # The vendor's migration guide has -portable, its command reference does not.
-            replicas = ["-newrf", str(params["replication"])] if params["replication"] else []
-            self.options = (
-                (["-portable"] if "portable" in options else []) + ["-db", os_path(params["database"])] + replicas
-            )
+        self.options = _select_options(params, supported)
         self._command = [command] + self.options
 
     def require_usable(self, meta, path):
@@ -82,15 +105,12 @@ class InfluxdCtl(object):
         except FleetError as error:
             if error.facts["reason"] != "credentials":
                 raise
-            by_hand = (
-                self._program + ["-auth-type", "basic", "-user", "USER", "-pwd", "PASSWORD"] + self._command + [path]
-            )
+            login = ["-auth-type", "basic", "-user", "USER", "-pwd", "PASSWORD"]
+            manual_command = path_text(" ".join(self._program + login + self._command + [path]))
             raise FleetError(
                 "The meta nodes require authentication, and influxd-ctl would show the password to every user of this host",
                 "meta nodes with auth-enabled = false in [meta]",
-                "to accept that, run it manually (the backup directory must exist): {0}".format(
-                    path_text(" ".join(by_hand))
-                ),
+                "to accept that, run it manually (the backup directory must exist): {0}".format(manual_command),
                 reason="credentials",
             )
         if not status["leader"]:
@@ -103,7 +123,6 @@ class InfluxdCtl(object):
 
     def run(self, path, expected, remedy):
         # type: (str, str, str) -> Any
-        """Run the command. The caller must verify its effect."""
-        return execute(
-            self._program + self._command + [path], self._timeout, self._run_command, expected, remedy, STALL_TIMEOUT
-        )
+        """Run the command. expected and remedy go into its error. The caller must verify its effect."""
+        argv = self._program + self._command + [path]
+        return execute(argv, self._timeout, self._run_command, expected, remedy, STALL_TIMEOUT)

@@ -16,26 +16,35 @@ from ..fingerprint.buckets import FIRST_TIME, LAST_TIME
 try:
     from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
 
-    Found = Dict[str, Any]
+    Shard = Dict[str, Any]
+    Table = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+EARLIEST_POINT = FIRST_TIME + 2
+"""InfluxDB reserves the two lowest times (MinNanoTime in models/time.go)."""
+
 
 def whole_shard(shard, measurement):
-    # type: (Found, str) -> Selection
+    # type: (Shard, str) -> Selection
+    """Return the selection of one measurement in a shard's retention policy and time range."""
     start, end = bounds(shard)
     return Selection.of((shard["database"], shard["retention_policy"]), measurement, start, end)
 
 
 def bounds(shard):
-    # type: (Found) -> Tuple[int, int]
-    """Return a shard's start and exclusive end. The start of the earliest possible shard overflows in the metadata."""
-    start, end = parse_time(shard["start"]), min(parse_time(shard["end"]), LAST_TIME + 1)
-    return start if FIRST_TIME + 2 < start < end else FIRST_TIME + 2, end
+    # type: (Shard) -> Tuple[int, int]
+    """Return a shard's start and exclusive end in nanoseconds, within the times that a point can have."""
+    start = parse_time(shard["start"])
+    end = min(parse_time(shard["end"]), LAST_TIME + 1)
+    # The start of the earliest possible shard overflows in the metadata.
+    if not EARLIEST_POINT < start < end:
+        start = EARLIEST_POINT
+    return start, end
 
 
 class LocalReader(object):
-    """The query parameter node_id restricts a query to the node's own shards. A server without it still prefers its own replicas."""
+    """Queries the shards of one data node. client is connected to that node."""
 
     def __init__(self, client, node_id):
         # type: (Any, int) -> None
@@ -44,27 +53,35 @@ class LocalReader(object):
         self._columns = {}  # type: Dict[Tuple[str, str], Dict[str, Set[str]]]
 
     def columns(self, shard):
-        # type: (Found) -> Dict[str, Set[str]]
-        """Return the fields in a shard's retention policy by measurement, once per type: SELECT * would show only one type."""
-        key = shard["database"], shard["retention_policy"]
-        if key not in self._columns:
-            found = {}  # type: Dict[str, Set[str]]
-            for table in self._tables(u"SHOW FIELD KEYS FROM {0}./.*/".format(quote(key[1])), key[0]):
-                found.setdefault(table["name"], set()).update(
-                    quote(name) + u"::" + kind for name, kind in table["values"]
-                )
-            self._columns[key] = found
-        return self._columns[key]
+        # type: (Shard) -> Dict[str, Set[str]]
+        """Return the fields in a shard's retention policy by measurement, each as "name"::type. They are read once."""
+        database = shard["database"]
+        policy = shard["retention_policy"]
+        if (database, policy) not in self._columns:
+            self._columns[database, policy] = self._read_columns(database, policy)
+        return self._columns[database, policy]
 
     def series(self, part, columns):
-        # type: (Selection, List[str]) -> Iterator[Found]
+        # type: (Selection, List[str]) -> Iterator[Table]
         """Stream the rows of a selection in chunks, each of one series."""
         return self._tables(part.select(u",".join(columns)) + u" GROUP BY *", part.database)
 
     def has_points(self, part):
         # type: (Selection) -> bool
-        return bool(list(self._tables(part.select(u"*") + u" LIMIT 1", part.database)))
+        tables = list(self._tables(part.select(u"*") + u" LIMIT 1", part.database))
+        return bool(tables)
 
-    def _tables(self, text, database):
-        # type: (str, str) -> Any
-        return self.client.tables(text, database, node_id=self._node_id)
+    def _read_columns(self, database, policy):
+        # type: (str, str) -> Dict[str, Set[str]]
+        by_measurement = {}  # type: Dict[str, Set[str]]
+        for table in self._tables(u"SHOW FIELD KEYS FROM {0}./.*/".format(quote(policy)), database):
+            columns = by_measurement.setdefault(table["name"], set())
+            # A field can have several types, and SELECT * would show only one of them.
+            for name, field_type in table["values"]:
+                columns.add(quote(name) + u"::" + field_type)
+        return by_measurement
+
+    def _tables(self, statement, database):
+        # type: (str, str) -> Iterator[Table]
+        # node_id restricts a query to the node's own shards. A server without it still prefers its own replicas.
+        return self.client.tables(statement, database, node_id=self._node_id)

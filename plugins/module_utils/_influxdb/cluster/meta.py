@@ -24,11 +24,10 @@ from ..._release import canonical
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    Found = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+HTTP_PORT = 8091
 SERVER = "a meta node of InfluxDB Enterprise or InfluxDB Cluster"
 TOKEN_LIFE = 60
 """Token lifetime in seconds, as in influxd-ctl."""
@@ -39,9 +38,9 @@ NO_TIME = "0001-01-01T00:00:00Z"
 
 
 def spec(**options):
-    # type: (Any) -> Found
+    # type: (Any) -> Dict[str, Any]
     """Return the arguments of AnsibleModule for a module that queries the meta nodes; options are its own."""
-    common = dict(connection.arguments(8091), shared_secret={"type": "str", "no_log": True})
+    common = dict(connection.arguments(HTTP_PORT), shared_secret={"type": "str", "no_log": True})
     # meta_nodes replaces it.
     del common["host"]
     nodes = {"type": "list", "elements": "dict", "default": [{"host": "localhost"}], "options": connection.ADDRESS}
@@ -56,6 +55,7 @@ class MetaNode(object):
     """A client of one meta node. session is a requests session."""
 
     _version = None  # type: Optional[str]
+    """The version header of the latest response."""
 
     def __init__(self, params, session=None, clock=time.time):
         # type: (Dict[str, Any], Any, Any) -> None
@@ -69,33 +69,36 @@ class MetaNode(object):
             self._session.auth = (to_bytes(params["username"]), to_bytes(params["password"] or ""))
 
     def status(self):
-        # type: () -> Found
+        # type: () -> Dict[str, Any]
         """Return the node's version, and the Raft addresses of itself, its leader (or None) and its peers."""
-        with self._understood("/status"):
-            found = self._get("/status")
+        with self._parsing("/status"):
+            status = self._get("/status")
             return {
-                "raft_address": found["raftAddr"],
-                "leader": found["leader"] or None,
-                "peers": sorted(found["peers"] or []),
+                "raft_address": status["raftAddr"],
+                "leader": status["leader"] or None,
+                "peers": sorted(status["peers"] or []),
                 "version": _version(self._version),
             }
 
     def members(self):
-        # type: () -> List[Found]
+        # type: () -> List[Dict[str, Any]]
         """Return meta and data nodes by id. Without a quorum the list is empty, so query the leader."""
-        with self._understood("/show-cluster"):
-            found = self._get("/show-cluster")
-            members = [_member("meta", row, row["addr"], row["addr"]) for row in found["meta"] or []]
-            members += [_member("data", row, row["tcpAddr"], row["httpAddr"]) for row in found["data"] or []]
+        with self._parsing("/show-cluster"):
+            listing = self._get("/show-cluster")
+            members = []
+            for row in listing["meta"] or []:
+                members.append(_member("meta", row, address=row["addr"], http_address=row["addr"]))
+            for row in listing["data"] or []:
+                members.append(_member("data", row, address=row["tcpAddr"], http_address=row["httpAddr"]))
             return sorted(members, key=lambda member: member["id"] or 0)
 
     def shards(self):
-        # type: () -> List[Found]
+        # type: () -> List[Dict[str, Any]]
         """Return all shards by id, with the state of each replica."""
-        with self._understood("/show-shards"):
-            return sorted(
-                [_shard(row) for row in self._get("/show-shards?verbose=true") or []], key=lambda row: row["id"]
-            )
+        with self._parsing("/show-shards"):
+            rows = self._get("/show-shards?verbose=true") or []
+            shards = [_shard(row) for row in rows]
+            return sorted(shards, key=lambda shard: shard["id"])
 
     def _get(self, path):
         # type: (str) -> Any
@@ -134,14 +137,15 @@ class MetaNode(object):
 
     def _http_error(self, request, code, text):
         # type: (str, int, str) -> FleetError
-        found = "{0} returned {1} for {2}: {3}".format(self.url, code, request, connection.error_text(text))
+        message = "{0} returned {1} for {2}: {3}".format(self.url, code, request, connection.error_text(text))
         if code in (401, 403):
             remedy = "set username, and password or shared_secret (the meta nodes' shared-secret, not their internal-shared-secret)"
-            return FleetError(found, "valid credentials", remedy, reason="credentials")
-        return FleetError(found, "a successful response", "see the log of the meta node", reason="server")
+            return FleetError(message, "valid credentials", remedy, reason="credentials")
+        return FleetError(message, "a successful response", "see the log of the meta node", reason="server")
 
-    def _understood(self, path):
+    def _parsing(self, path):
         # type: (str) -> Any
+        """Return a context in which a response of the wrong shape raises FleetError."""
         remedy = "check that host and port are those of a meta node, not of a data node"
         return connection.parsing(self.url, "GET " + path, "JSON of a meta node", remedy)
 
@@ -156,10 +160,16 @@ def local_meta_node(params):
 def token(user, secret, expires):
     # type: (str, str, float) -> str
     """Return a JSON Web Token signed with the shared secret (HS256). expires: seconds since 1970."""
-    parts = [{"alg": "HS256", "typ": "JWT"}, {"username": to_text(user), "exp": int(expires)}]
-    signed = b".".join(_base64url(to_bytes(json.dumps(part, sort_keys=True))) for part in parts)
+    header = {"alg": "HS256", "typ": "JWT"}
+    claims = {"username": to_text(user), "exp": int(expires)}
+    signed = _token_part(header) + b"." + _token_part(claims)
     signature = hmac.new(to_bytes(secret), signed, hashlib.sha256).digest()
     return to_native(signed + b"." + _base64url(signature))
+
+
+def _token_part(fields):
+    # type: (Dict[str, Any]) -> bytes
+    return _base64url(to_bytes(json.dumps(fields, sort_keys=True)))
 
 
 def _base64url(data):
@@ -168,22 +178,25 @@ def _base64url(data):
 
 
 def _member(kind, row, address, http_address):
-    # type: (str, Found, str, str) -> Found
-    """address: what influxd-ctl calls the member. Its version comes by gossip, and is blank for a while after a start."""
+    # type: (str, Dict[str, Any], str, str) -> Dict[str, Any]
+    """Convert a row of /show-cluster. address: what influxd-ctl calls the member."""
+    # Early versions of InfluxDB Enterprise document no id for meta nodes.
+    has_id = kind == "data" or "id" in row
     return {
-        # Early versions of InfluxDB Enterprise document no id for meta nodes.
-        "id": int(row["id"]) if kind == "data" or "id" in row else None,
+        "id": int(row["id"]) if has_id else None,
         "kind": kind,
         "address": address,
         "http_address": http_address,
         "https": row.get("httpScheme") == "https",
         "tcp_address": row["tcpAddr"],
+        # The version comes by gossip, and is blank for a while after a start.
         "version": _version(row.get("version")),
     }
 
 
 def _shard(row):
-    # type: (Found) -> Found
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    """Convert a row of /show-shards."""
     return {
         "id": int(row["id"]),
         "database": row["database"],
@@ -194,13 +207,20 @@ def _shard(row):
         "end": row["end-time"],
         "expires": _time(row.get("expire-time")),
         "truncated": _time(row.get("truncated-at")),
-        "owners": sorted([_owner(owner) for owner in row.get("owners") or []], key=lambda owner: owner["id"]),
+        "owners": _owners(row.get("owners") or []),
     }
 
 
+def _owners(rows):
+    # type: (List[Dict[str, Any]]) -> List[Dict[str, Any]]
+    """Convert the owners of a shard, and sort them by id."""
+    owners = [_owner(row) for row in rows]
+    return sorted(owners, key=lambda owner: owner["id"])
+
+
 def _owner(row):
-    # type: (Found) -> Found
-    """Early versions of InfluxDB Enterprise report only id and address. The size is None then."""
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    """Convert one owner. Early versions of InfluxDB Enterprise report only id and address; the rest is None then."""
     return {
         "id": int(row["id"]),
         "address": row["tcpAddr"],
@@ -213,9 +233,15 @@ def _owner(row):
 
 def _version(text):
     # type: (Optional[str]) -> Optional[str]
-    return canonical(text) if text and text != "unknown" else None
+    """Return a reported version in its usual spelling, or None if it is blank or unknown."""
+    if not text or text == "unknown":
+        return None
+    return canonical(text)
 
 
 def _time(text):
     # type: (Optional[str]) -> Optional[str]
-    return None if not text or text == NO_TIME else text
+    """Return a reported time, or None if it is not set."""
+    if not text or text == NO_TIME:
+        return None
+    return text

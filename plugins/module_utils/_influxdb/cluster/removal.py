@@ -2,134 +2,178 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The rule for removing a replica or a data node: another replica was read, has every value, and is on disk."""
+"""The rule for removing a replica or a data node: another replica was read, has every value, and is on disk.
+
+The meta nodes remove even the last replica of a shard without a word. So each leaving replica is compared with the
+others, and the owners are read again afterwards. One other replica must then meet all three conditions.
+
+The operator can waive two refusals. ACCEPT_DIFFERENT discards values that only the leaving replica has, and
+ACCEPT_PARTIAL, or declaring its node gone, removes one that cannot be read. Nothing waives the other two conditions.
+
+Deleted files show only on the cluster port of InfluxDB Cluster. If that port cannot be queried, the result is a
+warning, not a refusal; InfluxDB Enterprise is not asked. A write that arrives after the comparison is not seen.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
+
 from ..._errors import FleetError, name_list
 from ..._verdict import ACCEPT_PARTIAL
+from .data_nodes import DataNodes  # noqa: F401 (read by type comments)
 from .replicas import ACCEPT_DIFFERENT, MISSED_DELETION, Comparison, Pair
-from .survival import holders, lost, readable
+from .survival import Replica, owners_that_lost, readable, serving_owners
 
 try:
-    from typing import Any, Dict, List, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Sequence, Set  # noqa: F401 (read by type comments)
 
-    Found = Dict[str, Any]
+    Shard = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ACCEPT = {"type": "list", "elements": "str", "default": [], "choices": [ACCEPT_DIFFERENT, ACCEPT_PARTIAL]}
+"""The option accept of the modules that remove replicas."""
 UNCHECKED = (
     "The cluster port of {0} cannot be queried from this host, so the remaining replicas were not checked for deleted files. "
     "To check them, delegate to a member of the cluster"
 )
 
+_FileCheck = collections.namedtuple("_FileCheck", ["deleted", "unchecked"])
+"""The replicas that are served from deleted files, and the sorted addresses of the nodes that could not be asked."""
 
-def require_redundant(leader, nodes, address, numbers, accept=(), gone=False):
-    # type: (Any, Any, str, List[int], Sequence[str], bool) -> List[str]
-    """Fail unless a node's replicas of the shards with these ids can be removed without loss. Returns warnings.
 
-    gone: the user says that the node is down permanently. If the meta nodes cannot read it either, only the other replicas are read.
+def require_redundant(leader, nodes, address, shard_ids, accept=(), is_gone=False):
+    # type: (Any, DataNodes, str, List[int], Sequence[str], bool) -> List[str]
+    """Fail unless a node's replicas of these shards can be removed without loss. Return warnings.
+
+    is_gone: the user says that the node is down permanently. If the meta nodes cannot read a replica of it either, only
+    the other replicas have to be readable.
     """
-    optional = address if gone and ACCEPT_PARTIAL in accept else ""
-    shards, wanted = nodes.with_sizes(leader.shards(), optional), set(numbers)
-    leaving = [shard for shard in shards if shard["id"] in wanted]
-    _refuse_last(address, [shard for shard in leaving if holders(shard) == [address]])
-    pairs = {shard["id"]: [Pair(shard["id"], address, other) for other in _others(shard, address)] for shard in leaving}
-    found = Comparison(nodes, shards).run([pair for shard in leaving for pair in pairs[shard["id"]]])
-    deleted, unchecked = _without_files(nodes, address, leaving)
-    # The comparison may have taken hours.
-    for shard in nodes.with_sizes(leader.shards(), optional):
-        if shard["id"] in pairs:
-            remaining = [pair for pair in pairs[shard["id"]] if pair.other in _others(shard, address)]
-            _refuse_last(address, [] if remaining else [shard])
-            is_gone = gone and address in lost(shard)
-            _require_complete(found, _on_disk(remaining, deleted), accept, is_gone)
-    return [UNCHECKED.format(name_list(unchecked))] if unchecked else []
+    optional_owner = ""
+    if is_gone and ACCEPT_PARTIAL in accept:
+        optional_owner = address
+    shards = nodes.with_sizes(leader.shards(), optional_owner)
+    leaving_ids = set(shard_ids)
+    leaving = [shard for shard in shards if shard["id"] in leaving_ids]
+    held_alone = [shard for shard in leaving if serving_owners(shard) == [address]]
+    if held_alone:
+        raise _last_replica_error(address, held_alone)
+
+    pairs_by_shard = {}  # type: Dict[int, List[Pair]]
+    all_pairs = []  # type: List[Pair]
+    for shard in leaving:
+        pairs = [Pair(shard["id"], address, other) for other in _other_owners(shard, address)]
+        pairs_by_shard[shard["id"]] = pairs
+        all_pairs += pairs
+    comparison = Comparison(nodes, shards).run(all_pairs)
+    files = _check_files(nodes, address, leaving)
+
+    # The comparison may have taken hours, so only the owners that still serve a shard count.
+    for shard in nodes.with_sizes(leader.shards(), optional_owner):
+        if shard["id"] not in pairs_by_shard:
+            continue
+        others = _other_owners(shard, address)
+        remaining = [pair for pair in pairs_by_shard[shard["id"]] if pair.other in others]
+        if not remaining:
+            raise _last_replica_error(address, [shard])
+        on_disk = _require_on_disk(remaining, files.deleted)
+        is_known_lost = is_gone and address in owners_that_lost(shard)
+        _require_complete(comparison, on_disk, accept, is_known_lost)
+
+    if files.unchecked:
+        return [UNCHECKED.format(name_list(files.unchecked))]
+    return []
 
 
-def remove_replica(leader, number, address):
+def remove_replica(leader, shard_id, address):
     # type: (Any, int, str) -> None
-    """Remove a replica and confirm it in the metadata: influxd-ctl may exit with 0 and do nothing."""
-    leader.remove_shard(number, address)
-    if any(
-        shard["id"] == number and owner["address"] == address for shard in leader.shards() for owner in shard["owners"]
-    ):
-        raise FleetError(
-            "{0} still owns shard {1}".format(address, number), remedy="see the logs of the meta nodes", reason="server"
-        )
+    """Remove a replica, without any check of its values. Fail if the metadata still lists it."""
+    leader.remove_shard(shard_id, address)
+    # influxd-ctl may exit with 0 and do nothing.
+    for shard in leader.shards():
+        if shard["id"] == shard_id and any(owner["address"] == address for owner in shard["owners"]):
+            message = "{0} still owns shard {1}".format(address, shard_id)
+            raise FleetError(message, remedy="see the logs of the meta nodes", reason="server")
 
 
-def _others(shard, address):
-    # type: (Found, str) -> List[str]
-    return [other for other in holders(shard) if other != address]
+def _other_owners(shard, address):
+    # type: (Shard, str) -> List[str]
+    """Return the addresses of the owners that serve a shard, without this one."""
+    return [other for other in serving_owners(shard) if other != address]
 
 
-def _without_files(nodes, address, shards):
-    # type: (Any, str, List[Found]) -> Tuple[Set[Tuple[int, str]], List[str]]
-    """Return shard id and address of the other replicas that are served from deleted files, and the nodes that cannot tell."""
-    held = {}  # type: Dict[str, List[Found]]
+def _check_files(nodes, address, shards):
+    # type: (DataNodes, str, List[Shard]) -> _FileCheck
+    """Ask the other owners that can read these shards whether the files still exist."""
+    shards_by_owner = {}  # type: Dict[str, List[Shard]]
     for shard in shards:
-        for other in {owner["address"] for owner in readable(shard)} - {address}:
-            held.setdefault(other, []).append(shard)
-    found = {other: nodes.without_files(other, held[other]) for other in held}
-    return {(number, other) for other in found for number in found[other] or ()}, sorted(
-        one for one in found if found[one] is None
+        others = {owner["address"] for owner in readable(shard)} - {address}
+        for other in others:
+            shards_by_owner.setdefault(other, []).append(shard)
+
+    deleted = set()  # type: Set[Replica]
+    unchecked = []
+    for other, its_shards in shards_by_owner.items():
+        deleted_ids = nodes.without_files(other, its_shards)
+        if deleted_ids is None:
+            unchecked.append(other)
+        else:
+            deleted.update(Replica(shard_id, other) for shard_id in deleted_ids)
+    return _FileCheck(deleted, sorted(unchecked))
+
+
+def _require_on_disk(pairs, deleted):
+    # type: (List[Pair], Set[Replica]) -> List[Pair]
+    """Return those of one shard's pairs whose other replica would survive a restart. Fail if there is none."""
+    on_disk = [pair for pair in pairs if (pair.shard, pair.other) not in deleted]
+    if on_disk:
+        return on_disk
+    shard_id, leaving, other = pairs[0]
+    raise FleetError(
+        "{0} serves shard {1} but cannot back it up, so its files were deleted or its disk fails".format(
+            other, shard_id
+        ),
+        "a replica on disk besides that of {0}".format(leaving),
+        "see the log of {0}. If the files are gone, restart it and run the playbook influxdb_rebalance".format(other),
+        reason="last-copy",
     )
 
 
-def _on_disk(pairs, deleted):
-    # type: (List[Pair], Set[Tuple[int, str]]) -> List[Pair]
-    """Return the pairs whose other replica would survive a restart. Fail if there is none."""
-    number, address, first = pairs[0]
-    kept = [pair for pair in pairs if (number, pair.other) not in deleted]
-    if not kept:
-        raise FleetError(
-            "{0} serves shard {1} but cannot back it up, so its files were deleted or its disk fails".format(
-                first, number
-            ),
-            "a replica on disk besides that of {0}".format(address),
-            "see the log of {0}. If the files are gone, restart it and run the playbook influxdb_rebalance".format(
-                first
-            ),
-            reason="last-copy",
-        )
-    return kept
+def _last_replica_error(address, shards):
+    # type: (str, List[Shard]) -> FleetError
+    shard_ids = name_list([shard["id"] for shard in shards])
+    databases = name_list(sorted({shard["database"] for shard in shards}))
+    return FleetError(
+        "{0} has the only readable replica of shards {1}, in {2}".format(address, shard_ids, databases),
+        "another replica of each",
+        "start the other owners, or copy the shards to another data node or to the owner that lost them (influxdb_cluster_shard)",
+        reason="last-copy",
+    )
 
 
-def _refuse_last(address, shards):
-    # type: (str, List[Found]) -> None
-    if shards:
-        numbers, databases = [shard["id"] for shard in shards], sorted({shard["database"] for shard in shards})
-        raise FleetError(
-            "{0} has the only readable replica of shards {1}, in {2}".format(
-                address, name_list(numbers), name_list(databases)
-            ),
-            "another replica of each",
-            "start the other owners, or copy the shards to another data node or to the owner that lost them (influxdb_cluster_shard)",
-            reason="last-copy",
-        )
-
-
-def _require_complete(found, pairs, accept, is_gone):
+def _require_complete(comparison, pairs, accept, is_known_lost):
     # type: (Comparison, List[Pair], Sequence[str], bool) -> None
-    number, address, first = pairs[0]
-    read = [pair for pair in pairs if pair.other not in found.unread]
-    if not read:
-        message = "No other replica of shard {0} can be verified; check data_nodes and data_password. {1}"
-        raise FleetError(message.format(number, found.unread[first]), reason="replica-unread")
-    if all(pair in found.lacks for pair in read) and ACCEPT_DIFFERENT not in accept:
-        raise FleetError(
-            found.lacks[read[0]],
-            "a complete replica on another node",
-            "{0}. Otherwise remove the incomplete replica and copy the shard again (influxdb_cluster_shard). To discard the values "
-            "that only {1} has, add {2} to that module's option accept".format(
-                MISSED_DELETION, address, ACCEPT_DIFFERENT
-            ),
-            reason=ACCEPT_DIFFERENT,
-        )
-    if address in found.unread and not is_gone and ACCEPT_PARTIAL not in accept:
-        message = "Cannot verify that another replica of shard {0} is complete; add {1} to accept to remove this one anyway. {2}"
-        raise FleetError(message.format(number, ACCEPT_PARTIAL, found.unread[address]), reason="replica-unread")
+    """Fail unless another replica of one shard was read, and has every value of the leaving one.
+
+    is_known_lost: the user and the meta nodes agree that the leaving replica is gone, so it need not have been read.
+    """
+    shard_id, leaving, first_other = pairs[0]
+    read_pairs = [pair for pair in pairs if pair.other not in comparison.unread]
+    if not read_pairs:
+        template = "No other replica of shard {0} can be verified; check data_nodes and data_password. {1}"
+        raise FleetError(template.format(shard_id, comparison.unread[first_other]), reason="replica-unread")
+
+    is_each_incomplete = all(pair in comparison.lacks for pair in read_pairs)
+    if is_each_incomplete and ACCEPT_DIFFERENT not in accept:
+        remedy = (
+            "{0}. Otherwise remove the incomplete replica and copy the shard again (influxdb_cluster_shard). "
+            "To discard the values that only {1} has, add {2} to that module's option accept"
+        ).format(MISSED_DELETION, leaving, ACCEPT_DIFFERENT)
+        difference = comparison.lacks[read_pairs[0]]
+        raise FleetError(difference, "a complete replica on another node", remedy, reason=ACCEPT_DIFFERENT)
+
+    if leaving in comparison.unread and not is_known_lost and ACCEPT_PARTIAL not in accept:
+        template = "Cannot verify that another replica of shard {0} is complete; add {1} to accept to remove this one anyway. {2}"
+        raise FleetError(template.format(shard_id, ACCEPT_PARTIAL, comparison.unread[leaving]), reason="replica-unread")

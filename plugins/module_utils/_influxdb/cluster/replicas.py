@@ -4,8 +4,14 @@
 
 """Compares every value of the replicas of shards.
 
-Each node streams its own values once, into one digest per shard and measurement. Where the digests differ, the values are compared
-one by one in time windows of bounded size. That shows which replica lacks what, so a surplus cannot hide a lack.
+Each node streams its own values once, into one digest per shard and measurement. Where the digests differ, the values
+are compared one by one in time windows of bounded size. That shows which replica lacks what, so a surplus cannot hide a
+lack. A value counts as missing only if it is still missing when it is read again. A node that cannot be read is
+reported as unread, and its remaining pairs stay undecided.
+
+The comparison cannot tell a missed write from a deletion that the other node has missed. It cannot see what every
+replica lacks, and does not read a shard that has only one owner. The shard of a series whose key is not UTF-8 may be
+unknown (routing.py); its values count as missing only if no other node that is being compared has them.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -14,6 +20,7 @@ __metaclass__ = type
 
 import collections
 import hashlib
+import itertools
 import time
 
 from ansible.module_utils.common.text.converters import to_native
@@ -21,24 +28,34 @@ from ansible.module_utils.common.text.converters import to_native
 from ..._errors import FleetError
 from ..._text import plural
 from ..._verdict import objection
-from ..api.selection import SHORTEST, within_limits
+from ..api.selection import SHORTEST, Selection, within_limits  # noqa: F401 (read by type comments)
 from ..api.timestamps import BILLION, format_time, parse_time
 from ..fingerprint.buckets import QUERY_LENGTH, batches
+from .data_nodes import DataNodes  # noqa: F401 (read by type comments)
 from .hinted_handoff import await_delivery
-from .local_reader import bounds, whole_shard
+from .local_reader import LocalReader, bounds, whole_shard  # noqa: F401 (read by type comments)
 from .routing import Routing, groups_of, series_key
 
 try:
     from typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 
-    Found = Dict[str, Any]
+    Shard = Dict[str, Any]
+    Sleep = Callable[[float], Any]
+    Period = Tuple[int, int]  # start and exclusive end, in nanoseconds
+    Value = Tuple[int, str, str, Any]  # time, series key, column and value; a plain tuple, because there are many
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 WINDOW = 100000
 """Values per node that are held in memory at once."""
+HALVINGS = 3
+"""How often a window with too many values is halved before it is read again."""
 RECHECKS = (0.5, 2.0)
 """Seconds before a difference is read again: a write does not reach all replicas at the same moment."""
+LATENESS = 600
+"""Seconds by which a point's timestamp may precede its write, because clients buffer."""
+UNKNOWN_SHARD = None
+"""Stands for the shard id of a value that cannot be routed to one of its node's shards."""
 
 ACCEPT_DIFFERENT = "replica-differs"
 MISSED_DELETION = (
@@ -48,11 +65,12 @@ REPAIR = MISSED_DELETION + (
     ". Otherwise wait for hinted handoff; if the difference stays, remove the incomplete replica (influxdb_cluster_shard, state absent) "
     "and run the playbook dbfleet.upgrade.influxdb_rebalance"
 )
-LATENESS = 600
-"""Seconds by which a point's timestamp may precede its write, because clients buffer."""
 
 Pair = collections.namedtuple("Pair", ["shard", "holder", "other"])
 """The question whether the node other has every value that the node holder has in the shard with this id."""
+
+_Summary = collections.namedtuple("_Summary", ["digests", "value_counts"])
+"""What one node has of a scan: two counters by shard id. A digest is the sum of the rows' hashes, so 0 without rows."""
 
 
 class _WindowFullError(Exception):
@@ -60,186 +78,248 @@ class _WindowFullError(Exception):
 
 
 class Comparison(object):
-    """Compares pairs of replicas. nodes: DataNodes. shards: all shards of the cluster.
+    """Compares pairs of replicas. The results are there after run():
 
-    lacks describes the first missing or different value of each pair that has one. unread has the error of each node that could
-    not be read; its pairs are undecided. values counts what was read, by shard id and node.
+    lacks: for each pair that has one, a sentence about the first missing or different value.
+    unread: by address, the error of each node that could not be read.
+    values: how many values were read, by shard id and address.
     """
 
     def __init__(self, nodes, shards, sleep=time.sleep, period=None):
-        # type: (Any, List[Found], Callable[[float], Any], Optional[Tuple[int, int]]) -> None
-        """period: in nanoseconds. It narrows the comparison of the shards that overlap it."""
-        self._period = period
+        # type: (DataNodes, List[Shard], Sleep, Optional[Period]) -> None
+        """shards: all shards of the cluster. period narrows the comparison of the shards that overlap it."""
         self.lacks = {}  # type: Dict[Pair, str]
         self.unread = {}  # type: Dict[str, str]
         self.values = collections.Counter()  # type: collections.Counter[Tuple[int, str]]
-        self._nodes, self._groups, self._sleep = nodes, groups_of(shards), sleep
-        self._readers = {}  # type: Found
+        self._nodes = nodes
+        self._groups = groups_of(shards)
+        self._sleep = sleep
+        self._period = period
+        self._readers = {}  # type: Dict[str, LocalReader]
 
     def run(self, pairs):
         # type: (List[Pair]) -> Comparison
-        by_shard = collections.defaultdict(list)
+        """Compare the pairs, one shard group at a time, and return this object."""
+        pairs_by_shard = collections.defaultdict(list)
         for pair in pairs:
-            by_shard[pair.shard].append(pair)
+            pairs_by_shard[pair.shard].append(pair)
         for group in self._groups:
-            wanted = [pair for shard in group for pair in by_shard[shard["id"]]]
-            if wanted:
-                self._compare_group(group[0], wanted)
+            group_pairs = [pair for shard in group for pair in pairs_by_shard[shard["id"]]]
+            if group_pairs:
+                self._compare_group(group[0], group_pairs)
         return self
 
     def _compare_group(self, shard, pairs):
-        # type: (Found, List[Pair]) -> None
+        # type: (Shard, List[Pair]) -> None
+        """Compare every column that any of the nodes has. shard stands for its group: all have its time range."""
         routing = Routing(shard, self._groups)
-        fields = collections.defaultdict(set)  # type: Dict[str, Set[str]]
-        for found in self._read(pairs, lambda _address, reader: reader.columns(shard)).values():
-            for measurement in found:
-                fields[measurement] |= found[measurement]
-        for measurement in sorted(fields):
-            part = whole_shard(shard, measurement)
+        columns_by_node = self._read_nodes(pairs, lambda _address, reader: reader.columns(shard))
+        all_columns = collections.defaultdict(set)  # type: Dict[str, Set[str]]
+        for node_columns in columns_by_node.values():
+            for measurement, columns in node_columns.items():
+                all_columns[measurement] |= columns
+
+        for measurement in sorted(all_columns):
+            selection = whole_shard(shard, measurement)
             if self._period and _overlaps(shard, self._period):
-                part = part._replace(start=max(part.start, self._period[0]), end=min(part.end, self._period[1]))
-            for columns in batches(sorted(fields[measurement]), len, QUERY_LENGTH):
-                self._compare_scan(_Scan(part, columns, routing), pairs)
+                start, end = self._period
+                selection = selection._replace(start=max(selection.start, start), end=min(selection.end, end))
+            for batch in batches(sorted(all_columns[measurement]), len, QUERY_LENGTH):
+                self._compare_scan(_Scan(selection, batch, routing), pairs)
 
     def _compare_scan(self, scan, pairs):
         # type: (_Scan, List[Pair]) -> None
-        digests = self._read(pairs, scan.digests)
-        for number, address in {(pair.shard, address) for pair in pairs for address in pair[1:] if address in digests}:
-            self.values[number, address] += digests[address][number, "values"]
-        suspect = [
-            pair for pair in self._undecided(pairs) if not _same(digests[pair.holder], digests[pair.other], pair.shard)
-        ]
+        """Compare the digests of a scan, and then the values of the pairs whose digests differ."""
+        summaries = self._read_nodes(pairs, scan.summarize)
+        replicas = {(pair.shard, address) for pair in pairs for address in (pair.holder, pair.other)}
+        for shard_id, address in replicas:
+            if address in summaries:
+                self.values[shard_id, address] += summaries[address].value_counts[shard_id]
+
+        suspects = [pair for pair in self._undecided(pairs) if _digests_differ(pair, summaries)]
         windows = [scan]
-        while windows and self._undecided(suspect):
+        while windows and self._undecided(suspects):
             window = windows.pop()
             try:
-                self._compare_window(window, self._undecided(suspect))
+                self._compare_window(window, self._undecided(suspects))
             except _WindowFullError:
                 windows += window.split()
 
     def _compare_window(self, window, pairs):
         # type: (_Scan, List[Pair]) -> None
-        missing = self._missing(window, pairs)
+        """Record the earliest value that each pair lacks in every read of a window."""
+        missing = self._read_missing(window, pairs)
         for pause in RECHECKS:
-            if any(missing.values()):
-                self._sleep(pause)
-                missing = {pair: values & missing[pair] for pair, values in self._missing(window, pairs).items()}
+            if not any(missing.values()):
+                break
+            self._sleep(pause)
+            missing_again = self._read_missing(window, pairs)
+            missing = {pair: values & missing[pair] for pair, values in missing_again.items()}
+
+        template = u"Shard {0.shard} of {1}: {0.other} lacks values that {0.holder} has, such as {2} {3} at {4}"
         for pair, values in missing.items():
             if values:
-                moment, key, column = min(values)[:3]
-                text = u"Shard {0.shard} of {1}: {0.other} lacks values that {0.holder} has, such as {2} {3} at {4}"
-                self.lacks[pair] = to_native(text.format(pair, window.part.database, key, column, format_time(moment)))
+                moment, key, column, _value = min(values)
+                sentence = template.format(pair, window.selection.database, key, column, format_time(moment))
+                self.lacks[pair] = to_native(sentence)
 
-    def _missing(self, window, pairs):
-        # type: (_Scan, List[Pair]) -> Dict[Pair, Set[Any]]
-        """A value whose shard is unknown is missing if no other node has it."""
-        held = self._read(pairs, window.points)
-        return {
-            pair: {
-                value
-                for value, number in held[pair.holder].items()
-                if value not in held[pair.other]
-                and (number == pair.shard or (number is None and sum(value in values for values in held.values()) == 1))
-            }
-            for pair in self._undecided(pairs)
-        }
+    def _read_missing(self, window, pairs):
+        # type: (_Scan, List[Pair]) -> Dict[Pair, Set[Value]]
+        """Read a window from the nodes, and return the values that each undecided pair lacks."""
+        values_by_node = self._read_nodes(pairs, window.read_values)
+        return {pair: _missing_values(pair, values_by_node) for pair in self._undecided(pairs)}
 
     def _undecided(self, pairs):
         # type: (List[Pair]) -> List[Pair]
+        """Return the pairs that have shown no lack so far, and whose nodes can both be read."""
         return [
             pair
             for pair in pairs
             if pair not in self.lacks and pair.holder not in self.unread and pair.other not in self.unread
         ]
 
-    def _read(self, pairs, read):
-        # type: (List[Pair], Callable[[str, Any], Any]) -> Found
-        """Return read(address, reader) for each node of the pairs that can be read."""
-        found = {}
-        for address in sorted({address for pair in pairs for address in pair[1:]}.difference(self.unread)):
+    def _read_nodes(self, pairs, read):
+        # type: (List[Pair], Callable[[str, LocalReader], Any]) -> Dict[str, Any]
+        """Return read(address, reader) by address, for the nodes of the pairs. A node that fails is not read again."""
+        addresses = {address for pair in pairs for address in (pair.holder, pair.other)}
+        results = {}
+        for address in sorted(addresses.difference(self.unread)):
             try:
                 if address not in self._readers:
                     self._readers[address] = self._nodes.reader(address)
-                found[address] = read(address, self._readers[address])
+                results[address] = read(address, self._readers[address])
             except FleetError as error:
                 self.unread[address] = "{0} cannot be read: {1}".format(address, error)
-        return found
+        return results
 
 
-def _same(holder, other, number):
-    # type: (Any, Any, int) -> bool
-    return all(holder[shard, "digest"] in (0, other[shard, "digest"]) for shard in (number, None))
+def _digests_differ(pair, summaries):
+    # type: (Pair, Dict[str, _Summary]) -> bool
+    """Return whether the holder has rows, in the pair's shard or an unknown one, that the other node may lack."""
+    for shard_id in (pair.shard, UNKNOWN_SHARD):
+        digest = summaries[pair.holder].digests[shard_id]
+        if digest and digest != summaries[pair.other].digests[shard_id]:
+            return True
+    return False
 
 
-class _Scan(collections.namedtuple("_Scan", ["part", "columns", "routing"])):
-    """Some fields of one measurement in a time range."""
+def _missing_values(pair, values_by_node):
+    # type: (Pair, Dict[str, Dict[Value, Optional[int]]]) -> Set[Value]
+    """Return the values that the holder has in the pair's shard, and the other node lacks."""
+    missing = set()
+    on_other = values_by_node[pair.other]
+    for value, shard_id in values_by_node[pair.holder].items():
+        if value in on_other:
+            continue
+        if shard_id == pair.shard:
+            missing.add(value)
+        elif shard_id is UNKNOWN_SHARD:
+            # It may belong to another shard of the group, so it is missing only if no other node has it.
+            addresses = [address for address, values in values_by_node.items() if value in values]
+            if addresses == [pair.holder]:
+                missing.add(value)
+    return missing
 
-    def digests(self, address, reader):
-        # type: (str, Any) -> Any
-        """Return a counter with the keys (shard id, "digest") and (shard id, "values")."""
 
-        def read(part):
-            # type: (Any) -> Any
-            found = collections.Counter()  # type: Any
-            for number, key, row in self._rows(address, reader, part):
-                found[number, "digest"] += int(hashlib.sha256(repr((key, row)).encode("utf-8")).hexdigest(), 16)
-                found[number, "values"] += len(row) - 1 - row.count(None)
-            return found
+class _Scan(collections.namedtuple("_Scan", ["selection", "columns", "routing"])):
+    """Some columns of one measurement in a time range."""
 
-        return sum(within_limits(reader.client, self.part, read), collections.Counter())
+    def summarize(self, address, reader):
+        # type: (str, LocalReader) -> _Summary
+        """Stream a node's rows into a digest and a count of values for each shard."""
 
-    def points(self, address, reader):
-        # type: (str, Any) -> Dict[Any, Any]
-        """Return the shard id of each (time, series, field, value)."""
-        found = {}  # type: Dict[Any, Any]
+        def summarize_part(part):
+            # type: (Selection) -> _Summary
+            digests = collections.Counter()  # type: collections.Counter[Optional[int]]
+            value_counts = collections.Counter()  # type: collections.Counter[Optional[int]]
+            for shard_id, key, row in self._rows(address, reader, part):
+                row_hash = hashlib.sha256(repr((key, row)).encode("utf-8"))
+                digests[shard_id] += int(row_hash.hexdigest(), 16)
+                # The first column is the time.
+                value_counts[shard_id] += len(row) - 1 - row.count(None)
+            return _Summary(digests, value_counts)
 
-        def read(part):
-            # type: (Any) -> None
-            for number, key, row in self._rows(address, reader, part):
-                found.update(
-                    ((row[0], key, column, value), number)
-                    for column, value in zip(self.columns, row[1:])
-                    if value is not None
-                )
-                if len(found) > WINDOW and self.part.end - self.part.start > SHORTEST:
+        # A part is added only when it is complete, because one that exceeds a limit is read again in pieces.
+        total = _Summary(collections.Counter(), collections.Counter())
+        for summary in within_limits(reader.client, self.selection, summarize_part):
+            total.digests.update(summary.digests)
+            total.value_counts.update(summary.value_counts)
+        return total
+
+    def read_values(self, address, reader):
+        # type: (str, LocalReader) -> Dict[Value, Optional[int]]
+        """Return a node's values, each with its shard id. Raise _WindowFullError if split() is needed and possible."""
+        shard_ids = {}  # type: Dict[Value, Optional[int]]
+        can_split = self.selection.end - self.selection.start > SHORTEST
+
+        def read_part(part):
+            # type: (Selection) -> None
+            for shard_id, key, row in self._rows(address, reader, part):
+                moment = row[0]
+                for column, value in zip(self.columns, row[1:]):
+                    if value is not None:
+                        shard_ids[moment, key, column, value] = shard_id
+                if can_split and len(shard_ids) > WINDOW:
                     raise _WindowFullError()
 
-        list(within_limits(reader.client, self.part, read))
-        return found
+        # The generator reads only while it is consumed.
+        list(within_limits(reader.client, self.selection, read_part))
+        return shard_ids
 
     def split(self):
         # type: () -> List[_Scan]
-        """Return up to eight windows, the earliest last."""
-        parts = [self.part]
-        for _halving in range(3):
-            parts = [half for part in parts for half in part.by_time() or [part]]
-        return [self._replace(part=part) for part in reversed(parts)]
+        """Return up to eight windows that cover this one, the earliest last."""
+        parts = [self.selection]
+        for _halving in range(HALVINGS):
+            halves = []  # type: List[Selection]
+            for part in parts:
+                # A range that is too short has no halves.
+                halves += part.by_time() or [part]
+            parts = halves
+        return [self._replace(selection=part) for part in reversed(parts)]
 
     def _rows(self, address, reader, part):
-        # type: (str, Any, Any) -> Iterator[Tuple[Any, str, List[Any]]]
+        # type: (str, LocalReader, Selection) -> Iterator[Tuple[Optional[int], str, List[Any]]]
+        """Yield the shard id, the series key and the row itself for each of a node's rows."""
         for table in reader.series(part, self.columns):
             key = series_key(part.measurement, table.get("tags") or {})
             spans = self.routing.spans(key, address)
             for row in table["values"]:
-                yield next((number for start, end, number in spans if start <= row[0] < end), None), key, row
+                moment = row[0]
+                for start, end, shard_id in spans:
+                    if start <= moment < end:
+                        yield shard_id, key, row
+                        break
+                else:
+                    yield UNKNOWN_SHARD, key, row
 
 
 def _overlaps(shard, period):
-    # type: (Found, Tuple[int, int]) -> bool
-    start, end = bounds(shard)
-    return start < period[1] and period[0] < end
+    # type: (Shard, Period) -> bool
+    shard_start, shard_end = bounds(shard)
+    period_start, period_end = period
+    return shard_start < period_end and period_start < shard_end
 
 
-def _is_written(shard, period):
-    # type: (Found, Tuple[int, int]) -> bool
+def _was_written_during(shard, period):
+    # type: (Shard, Period) -> bool
     """Return whether a shard takes the points of a period, or was backfilled during it."""
-    changes = [parse_time(owner["modified"]) for owner in shard["owners"] if owner["modified"]]
-    return _overlaps(shard, period) or any(change >= period[0] + LATENESS * BILLION for change in changes)
+    if _overlaps(shard, period):
+        return True
+    # The period begins LATENESS before the first write that matters.
+    period_start, _period_end = period
+    first_write = period_start + LATENESS * BILLION
+    modified = [parse_time(owner["modified"]) for owner in shard["owners"] if owner["modified"]]
+    return any(moment >= first_write for moment in modified)
 
 
 def require_equal(nodes, shards, accept, sleep, since=None):
-    # type: (Any, List[Found], List[str], Callable[[float], Any], Optional[float]) -> Found
-    """Compare the replicas after hinted handoff, and return the record. since: only what was written from this time (epoch) on."""
+    # type: (DataNodes, List[Shard], List[str], Sleep, Optional[float]) -> Dict[str, Any]
+    """Wait for hinted handoff, compare the replicas, and return the record.
+
+    Fail on a difference or an unread node, unless accept waives it. since: compare only what was written from this time
+    on, in seconds since 1970.
+    """
     if since is not None and since - LATENESS > time.time():
         raise FleetError(
             "compare_since is in the future, so nothing would be compared",
@@ -247,37 +327,40 @@ def require_equal(nodes, shards, accept, sleep, since=None):
             "correct it, or the clocks",
         )
     await_delivery(nodes, shards, sleep)
-    period = None if since is None else (int(since - LATENESS) * BILLION, int(time.time() + 1) * BILLION)
+    period = None
+    if since is not None:
+        period = (int(since - LATENESS) * BILLION, int(time.time() + 1) * BILLION)
     record = compare_all(nodes, shards, sleep, period)
-    why = objection(dict(record, differences_accepted=ACCEPT_DIFFERENT in accept), accept)
-    if why:
-        is_different = record["differences"] and ACCEPT_DIFFERENT not in accept
-        reason, remedy = (ACCEPT_DIFFERENT, REPAIR) if is_different else ("replica-unread", None)
-        raise FleetError(why, remedy=remedy, reason=reason, comparison=record)
-    return record
+
+    accepts_differences = ACCEPT_DIFFERENT in accept
+    refusal = objection(dict(record, differences_accepted=accepts_differences), accept)
+    if not refusal:
+        return record
+    if record["differences"] and not accepts_differences:
+        raise FleetError(refusal, remedy=REPAIR, reason=ACCEPT_DIFFERENT, comparison=record)
+    raise FleetError(refusal, reason="replica-unread", comparison=record)
 
 
 def compare_all(nodes, shards, sleep=time.sleep, period=None):
-    # type: (Any, List[Found], Callable[[float], Any], Optional[Tuple[int, int]]) -> Found
+    # type: (DataNodes, List[Shard], Sleep, Optional[Period]) -> Dict[str, Any]
     """Compare all replicas of each shard with each other, and return a comparison record (see _verdict)."""
-    pairs = [
-        Pair(shard["id"], holder["address"], other["address"])
-        for shard in shards
-        if not period or _is_written(shard, period)
-        for holder in shard["owners"]
-        for other in shard["owners"]
-        if holder is not other
-    ]
-    found = Comparison(nodes, shards, sleep, period).run(pairs)
-    counts = {"shards": len({pair.shard for pair in pairs}), "values": sum(found.values.values())}
+    pairs = []
+    for shard in shards:
+        if period and not _was_written_during(shard, period):
+            continue
+        for holder, other in itertools.permutations(shard["owners"], 2):
+            pairs.append(Pair(shard["id"], holder["address"], other["address"]))
+    comparison = Comparison(nodes, shards, sleep, period).run(pairs)
+
+    shard_count = len({pair.shard for pair in pairs})
+    value_count = sum(comparison.values.values())
+    sentence = "Compared {0} in the replicas of {1}".format(plural(value_count, "value"), plural(shard_count, "shard"))
     return {
         "level": "points",
         "method": "query",
-        "before": counts,
-        "after": dict(counts),
-        "differences": [found.lacks[pair] for pair in sorted(found.lacks)],
-        "skipped": sorted(found.unread.values()),
-        "sentence": "Compared {0} in the replicas of {1}".format(
-            plural(counts["values"], "value"), plural(counts["shards"], "shard")
-        ),
+        "before": {"shards": shard_count, "values": value_count},
+        "after": {"shards": shard_count, "values": value_count},
+        "differences": [comparison.lacks[pair] for pair in sorted(comparison.lacks)],
+        "skipped": sorted(comparison.unread.values()),
+        "sentence": sentence,
     }

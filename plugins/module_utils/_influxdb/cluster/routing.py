@@ -2,12 +2,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds the shard that holds a point. A query cannot select a shard, and one node may own several shards of a group."""
+"""Finds the shard that holds a point. A query cannot select a shard, and one node may own several shards of a group.
+
+This repeats the server's choice: the point's time selects a shard group, and the hash of its series key selects a shard
+within that group. After a truncation, several groups overlap. Each then takes the times before its own truncation, and
+only a point that none of those takes on this node is looked for after a truncation.
+
+A JSON response does not show the bytes of a key that is not UTF-8, so such a series can be routed only in a group of
+one shard.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import re
 
 from ..api.timestamps import parse_time
@@ -16,75 +25,95 @@ from .local_reader import bounds
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
-    Found = Dict[str, Any]
+    Shard = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-FNV_OFFSET, FNV_PRIME = 0xCBF29CE484222325, 0x100000001B3
+FNV_OFFSET = 0xCBF29CE484222325
+FNV_PRIME = 0x100000001B3
 REPLACEMENT = u"\ufffd"
 """What a JSON response shows for bytes that are not UTF-8."""
+ESCAPED_IN_MEASUREMENT = re.compile(r"([, ])")
+ESCAPED_IN_TAG = re.compile(r"([, =])")
+WITH_BACKSLASH = r"\\\1"
+
+_GroupSpan = collections.namedtuple("_GroupSpan", ["start", "end", "group"])
+"""A time range in nanoseconds, and the shards of a group that may hold its points."""
 
 
 def series_key(measurement, tags):
     # type: (str, Dict[str, str]) -> str
-    """Return a series key as in line protocol."""
-    pairs = sorted([re.sub(r"([, =])", r"\\\1", text) for text in pair] for pair in tags.items() if pair[1])
-    return u",".join([re.sub(r"([, ])", r"\\\1", measurement)] + [u"=".join(pair) for pair in pairs])
+    """Return a series key as in line protocol: escaped, with sorted tags, and without empty ones."""
+    escaped_tags = []
+    for name, value in tags.items():
+        if value:
+            escaped_tags.append((ESCAPED_IN_TAG.sub(WITH_BACKSLASH, name), ESCAPED_IN_TAG.sub(WITH_BACKSLASH, value)))
+
+    parts = [ESCAPED_IN_MEASUREMENT.sub(WITH_BACKSLASH, measurement)]
+    parts += [u"=".join(tag) for tag in sorted(escaped_tags)]
+    return u",".join(parts)
 
 
 def series_hash(key):
     # type: (str) -> Optional[int]
-    """Return the FNV-1a hash by which a server chooses the shard within a group, or None if the key's bytes are unknown."""
+    """Return the 64-bit FNV-1a hash by which a server chooses a shard, or None if the key's bytes are unknown."""
     if REPLACEMENT in key:
         return None
-    found = FNV_OFFSET
+    hashed = FNV_OFFSET
     for byte in bytearray(key.encode("utf-8")):
-        found = (found ^ byte) * FNV_PRIME % 2**64
-    return found
+        hashed = (hashed ^ byte) * FNV_PRIME % 2**64
+    return hashed
 
 
 def groups_of(shards):
-    # type: (List[Found]) -> List[List[Found]]
+    # type: (List[Shard]) -> List[List[Shard]]
     """Split shards into shard groups, both in order of id."""
-    groups = {}  # type: Dict[int, List[Found]]
+    groups = {}  # type: Dict[int, List[Shard]]
     for shard in sorted(shards, key=lambda shard: shard["id"]):
         groups.setdefault(shard["group"], []).append(shard)
-    return [groups[number] for number in sorted(groups)]
+    return [groups[group_id] for group_id in sorted(groups)]
 
 
 class Routing(object):
-    """Routes the points in the time range of one shard. After a truncation, several groups overlap there."""
+    """Routes the points in the time range of one shard. groups: all shard groups, from groups_of()."""
 
     def __init__(self, shard, groups):
-        # type: (Found, List[List[Found]]) -> None
-        self._spans = []  # type: List[Tuple[int, int, List[Found]]]
-        closed = []
+        # type: (Shard, List[List[Shard]]) -> None
+        before_truncation = []
+        after_truncation = []
         for group in groups:
-            if _overlap(shard, group[0]):
-                start, end = bounds(group[0])
-                cut = parse_time(group[0]["truncated"]) if group[0]["truncated"] else end
-                self._spans.append((start, cut, group))
-                closed.append((cut, end, group))
-        # A truncated group keeps the future-dated points that it had.
-        self._spans += closed
+            # The shards of a group have the same times.
+            first = group[0]
+            if not _overlap(shard, first):
+                continue
+            start, end = bounds(first)
+            cut = parse_time(first["truncated"]) if first["truncated"] else end
+            before_truncation.append(_GroupSpan(start, cut, group))
+            # A truncated group keeps the future-dated points that it had.
+            after_truncation.append(_GroupSpan(cut, end, group))
+        self._spans = before_truncation + after_truncation
 
     def spans(self, key, address):
         # type: (str, str) -> List[Tuple[int, int, int]]
-        """Return start, end and id of a node's shards for a series. A point belongs to the first that includes its time."""
+        """Return start, end and id of a node's shards for a series. A point belongs to the first that has its time."""
         hashed = series_hash(key)
-        found = []
+        spans = []
         for start, end, group in self._spans:
-            shard = group[(hashed or 0) % len(group)]
-            if (hashed is not None or len(group) == 1) and any(
-                owner["address"] == address for owner in shard["owners"]
-            ):
-                found.append((start, end, shard["id"]))
-        return found
+            if hashed is not None:
+                shard = group[hashed % len(group)]
+            elif len(group) == 1:
+                shard = group[0]
+            else:
+                continue
+            if any(owner["address"] == address for owner in shard["owners"]):
+                spans.append((start, end, shard["id"]))
+        return spans
 
 
-def _overlap(one, other):
-    # type: (Found, Found) -> bool
-    same_policy = (one["database"], one["retention_policy"]) == (other["database"], other["retention_policy"])
-    return one["group"] == other["group"] or (
-        same_policy and one["start"] < other["end"] and other["start"] < one["end"]
-    )
+def _overlap(shard, other):
+    # type: (Shard, Shard) -> bool
+    """Return whether two shards are in one group, or share some time in one retention policy."""
+    if shard["group"] == other["group"]:
+        return True
+    is_same_policy = shard["database"] == other["database"] and shard["retention_policy"] == other["retention_policy"]
+    return is_same_policy and shard["start"] < other["end"] and other["start"] < shard["end"]

@@ -4,62 +4,97 @@
 
 """Decides whether a cluster works without a member: a meta majority and a readable replica of every shard must remain.
 
-Only what responds counts. The metadata also lists members that are down, and owners that have lost their shards.
+The metadata also lists members that are down, and owners that have lost their shards. So a meta node counts only if it
+responds and follows the leader, and a replica is readable only if its owner reports no error.
+
+An owner has lost a shard if it cannot read it while another owner can. If no owner can, the shard was either never
+written or lost everywhere, and only a query tells which. All of its owners then count as serving it.
+
+These functions only judge what they are given. They cannot see whether a readable replica has every value, or still has
+its files: removal.py checks that.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
+
 from ..api.metadata import INTERNAL
 
 try:
-    from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
 
-    Found = Dict[str, Any]
+    MetaStatus = Dict[str, Any]
+    Owner = Dict[str, Any]
+    Shard = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+Replica = collections.namedtuple("Replica", ["shard_id", "address"])
+"""Names the replica of one shard on one data node."""
+
 
 def has_majority(meta_nodes, leader, without, leaves):
-    # type: (List[Found], str, str, bool) -> bool
-    """Return whether the other meta nodes are a majority. leader and without are Raft addresses. leaves: it no longer votes.
+    # type: (List[MetaStatus], str, str, bool) -> bool
+    """Return whether more than half of the voters follow the leader, not counting the meta node without.
 
-    meta_nodes: the status of each one that was queried. A node that follows another leader, or none, does not count.
+    meta_nodes: the status of each meta node that was queried. The voters are the peers in the leader's own status.
+    leader, without: Raft addresses.
+    leaves: without is removed from the cluster. Otherwise it is only stopped, and is still one of the voters.
     """
-    following = [node for node in meta_nodes if node["reached"] and node["leader"] == leader]
-    voters = {peer for node in following if node["raft_address"] == leader for peer in node["peers"]}
-    remaining = voters.intersection(node["raft_address"] for node in following) - {without}
-    return 2 * len(remaining) > len(voters - {without} if leaves else voters)
+    followers = set()  # type: Set[str]
+    voters = set()  # type: Set[str]
+    for node in meta_nodes:
+        if node["reached"] and node["leader"] == leader:
+            followers.add(node["raft_address"])
+            if node["raft_address"] == leader:
+                voters.update(node["peers"])
+
+    followers.discard(without)
+    if leaves:
+        voters.discard(without)
+    votes = len(voters & followers)
+    return 2 * votes > len(voters)
 
 
 def readable(shard):
-    # type: (Found) -> List[Found]
-    """Return the readable replicas, largest first. A shard that was never written has none."""
-    return sorted(
-        (owner for owner in shard["owners"] if not owner.get("error")), key=lambda owner: -(owner.get("size") or 0)
-    )
+    # type: (Shard) -> List[Owner]
+    """Return the owners that can read a shard, largest replica first. A shard that was never written has none."""
+    owners = [owner for owner in shard["owners"] if not owner.get("error")]
+    return sorted(owners, key=lambda owner: owner.get("size") or 0, reverse=True)
 
 
-def lost(shard):
-    # type: (Found) -> List[str]
-    """Return the owners that cannot read a shard that others can. They return incomplete results without an error."""
-    return [owner["address"] for owner in shard["owners"] if owner.get("error")] if readable(shard) else []
+def owners_that_lost(shard):
+    # type: (Shard) -> List[str]
+    """Return the addresses of the owners that cannot read a shard that others can.
+
+    Such an owner returns incomplete results without an error.
+    """
+    if not readable(shard):
+        return []
+    return [owner["address"] for owner in shard["owners"] if owner.get("error")]
 
 
 def lost_replicas(shards):
-    # type: (List[Found]) -> Set[Tuple[int, str]]
-    """Return shard id and address of each lost replica of the users' data."""
-    return {(shard["id"], address) for shard in shards if shard["database"] != INTERNAL for address in lost(shard)}
+    # type: (List[Shard]) -> Set[Replica]
+    """Return the lost replicas, except those of the cluster's own statistics (_internal)."""
+    lost = set()
+    for shard in shards:
+        if shard["database"] != INTERNAL:
+            for address in owners_that_lost(shard):
+                lost.add(Replica(shard["id"], address))
+    return lost
 
 
-def holders(shard):
-    # type: (Found) -> List[str]
-    """Return the owners that serve a shard. If none reports it, only a query distinguishes an unwritten shard from a lost one."""
-    return [owner["address"] for owner in shard["owners"] if owner["address"] not in lost(shard)]
+def serving_owners(shard):
+    # type: (Shard) -> List[str]
+    """Return the addresses of the owners that have not lost a shard. That is all of them if none can read it."""
+    lost = owners_that_lost(shard)
+    return [owner["address"] for owner in shard["owners"] if owner["address"] not in lost]
 
 
 def held_only_by(shards, address):
-    # type: (List[Found], str) -> List[Found]
-    """Return the shards that are unavailable without a data node. Its own statistics do not count."""
-    return [shard for shard in shards if holders(shard) == [address] and shard["database"] != INTERNAL]
+    # type: (List[Shard], str) -> List[Shard]
+    """Return the shards that are unavailable without a data node, except the cluster's own statistics (_internal)."""
+    return [shard for shard in shards if serving_owners(shard) == [address] and shard["database"] != INTERNAL]

@@ -4,7 +4,11 @@
 
 """Creates users in InfluxDB Cluster with the password hashes of a standalone server.
 
-POST /execute is the internal call with which its data nodes change metadata. InfluxDB Enterprise is never sent it.
+POST /execute is the internal call with which its data nodes change metadata. It is sent only if every version that the
+members report is one of InfluxDB Cluster, so InfluxDB Enterprise never gets it.
+
+A user that the cluster has already is left as it is, whatever its hash. A new one counts as created only once the
+cluster lists it with the server's hash. Whether a user is an administrator is copied, but its grants are not.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -24,7 +28,7 @@ from ..._host.paths import os_path
 from ..._http import connection
 from ..._http.client import HttpClient
 from ..formats import meta_file as metastore
-from .cluster import find_leader
+from .leader import find_leader
 from .meta import SERVER, MetaNode
 
 try:
@@ -32,18 +36,27 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-CREATE_USER, CREATE_USER_EXTENSION = 13, 113
-"""From services/meta/internal/meta.proto."""
+# From services/meta/internal/meta.proto: the fields of Command, a command type, and the fields of CreateUserCommand.
+TYPE_FIELD = 1
+CREATE_USER_FIELD = 113
+CREATE_USER = 13
+NAME_FIELD = 1
+HASH_FIELD = 2
+ADMIN_FIELD = 3
+
 OPEN_VERSION = re.compile(r"1\.8\.\d+-c1\.[0-7]\.")
-"""In a version of InfluxDB Enterprise, both numbers have the same minor version."""
+"""Matches a version of InfluxDB Cluster. In one of InfluxDB Enterprise, both numbers have the same minor version."""
 
 
 class UserApi(MetaNode):
-    """A meta node client that needs only the standard library, so that the hashes never pass through the controller."""
+    """A meta node client that needs only the standard library, so that the hashes never pass the controller."""
 
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
-        self.url, self._params, self._clock = connection.base_url(params), params, time.time
+        # MetaNode's own constructor would make a session of requests.
+        self.url = connection.base_url(params)
+        self._params = params
+        self._clock = time.time
 
     def _exchange(self, method, path, form):
         # type: (str, str, Any) -> Tuple[int, str]
@@ -53,30 +66,28 @@ class UserApi(MetaNode):
 
     def takes_hashes(self):
         # type: () -> bool
+        """Return whether this is an InfluxDB Cluster that lists its users."""
         versions = [member["version"] for member in self.members() if member["version"]]
-        return (
-            bool(versions)
-            and all(OPEN_VERSION.match(one) for one in versions)
-            and self._exchange("GET", "/user", None)[0] != 404
-        )
+        if not versions or not all(OPEN_VERSION.match(version) for version in versions):
+            return False
+        code, _text = self._exchange("GET", "/user", None)
+        return code != 404
 
     def users(self):
         # type: () -> Dict[str, bytes]
         """Return the password hash of each user."""
-        with self._understood("/user"):
+        with self._parsing("/user"):
             listed = json.loads(self._send("GET", "/user", None)).get("users") or ()
             return {to_native(user["name"]): to_bytes(user.get("hash", "")) for user in listed}
 
     def create(self, name, hashed, is_admin):
         # type: (str, str, bool) -> None
-        user = (
-            metastore.encode(1, to_bytes(name))
-            + metastore.encode(2, to_bytes(hashed))
-            + metastore.encode(3, int(is_admin))
-        )
-        self._exchange(
-            "POST", "/execute", metastore.encode(1, CREATE_USER) + metastore.encode(CREATE_USER_EXTENSION, user)
-        )
+        """Request a new user. The response is ignored, so the caller must read the users again."""
+        user = metastore.encode(NAME_FIELD, to_bytes(name))
+        user += metastore.encode(HASH_FIELD, to_bytes(hashed))
+        user += metastore.encode(ADMIN_FIELD, int(is_admin))
+        command = metastore.encode(TYPE_FIELD, CREATE_USER) + metastore.encode(CREATE_USER_FIELD, user)
+        self._exchange("POST", "/execute", command)
 
 
 def copy_users(params, check_mode, connect=UserApi):
@@ -85,16 +96,17 @@ def copy_users(params, check_mode, connect=UserApi):
     content = metastore.content_of(os.path.join(os_path(params["meta_dir"]), "meta.db"))
     stored = {user["name"]: user for user in metastore.parse_metastore(content)["users"]}
     wanted = set(stored if params["users"] is None else params["users"])
-    if wanted - set(stored):
-        raise FleetError(
-            "The server has no user {0}".format(name_list(sorted(wanted - set(stored)))),
-            remedy="correct users",
-            reason="source",
-        )
-    leader = find_leader(params, connect)[0]
+    unknown = sorted(wanted.difference(stored))
+    if unknown:
+        message = "The server has no user {0}".format(name_list(unknown))
+        raise FleetError(message, remedy="correct users", reason="source")
+
+    leader = find_leader(params, connect).client
     if not leader.takes_hashes():
         return {"changed": False, "supported": False, "created": [], "identical": []}
-    existing, hashes = leader.users(), metastore.password_hashes(content)
+
+    existing = leader.users()
+    hashes = metastore.password_hashes(content)
     missing = sorted(wanted.difference(existing))
     identical = sorted(name for name in stored if existing.get(name) == to_bytes(hashes[name]))
     if not check_mode:
