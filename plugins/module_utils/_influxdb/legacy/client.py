@@ -23,7 +23,7 @@ from ..._errors import FleetError
 from ..._http import connection
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -35,96 +35,101 @@ Response = collections.namedtuple("Response", ["code", "text", "version"])
 STILL_0_7 = "The server is still InfluxDB 0.7. Check mode assumes that an earlier task installs 0.8"
 
 HAS_SPACES = (0, 8)
+"""The first version with shard spaces."""
 CHANGES_SPACES = (0, 8, 2)
-END = (0, 9)
+"""The first version that can change an existing shard space."""
+AFTER_LEGACY = (0, 9)
 
 UNKNOWN_SERIES = re.compile(r"Couldn't (look up columns|find series: )")
 """Prefixes of 0.8's status 400 errors for queries to which 0.7 returns an empty list."""
 
-RUNNING, BAD_PAUSE = 403, 400
-"""Statuses of a migration request, both with the body {}: already running, and invalid pause."""
+# Statuses of a migration request, both with the body {}.
+ALREADY_RUNNING = 403
+BAD_PAUSE = 400
+
+KnownError = collections.namedtuple("KnownError", ["pattern", "reason", "expected", "remedy"])
 
 KNOWN_ERRORS = (
-    (
-        r"^Invalid database/username/password$",
-        "credentials",
-        "a cluster administrator",
-        "set username and password",
+    KnownError(
+        pattern=r"^Invalid database/username/password$",
+        reason="credentials",
+        expected="a cluster administrator",
+        remedy="set username and password",
     ),
-    (
-        r"^Invalid username/password$",
-        "credentials",
-        "a cluster administrator",
-        "correct username and password; users of a database have no access to the cluster",
+    KnownError(
+        pattern=r"^Invalid username/password$",
+        reason="credentials",
+        expected="a cluster administrator",
+        remedy="correct username and password; users of a database have no access to the cluster",
     ),
-    (
-        r"^Bad (auth header|encoding|auth value)$",
-        "credentials",
-        "credentials that this version can parse",
-        "use a non-empty user name and password without special characters",
+    KnownError(
+        pattern=r"^Bad (auth header|encoding|auth value)$",
+        reason="credentials",
+        expected="credentials that this version can parse",
+        remedy="use a non-empty user name and password without special characters",
     ),
-    (
-        r"^404 page not found$",
-        "release",
-        "a version with this endpoint: shard spaces need 0.8.0, updating them 0.8.2, and the migration 0.8.0 to 0.8.3",
-        "check the version, and that host and port are those of the HTTP API",
+    KnownError(
+        pattern=r"^404 page not found$",
+        reason="release",
+        expected="a version with this endpoint: shard spaces need 0.8.0, updating them 0.8.2, and the migration 0.8.0 to 0.8.3",
+        remedy="check the version, and that host and port are those of the HTTP API",
     ),
-    (
-        r"^Method Not Allowed$",
-        "server",
-        "the HTTP API of 0.7 or 0.8",
-        "check host and port",
+    KnownError(
+        pattern=r"^Method Not Allowed$",
+        reason="server",
+        expected="the HTTP API of 0.7 or 0.8",
+        remedy="check host and port",
     ),
-    (
-        r"^Database .* doesn't exist",
-        "database",
-        "a database of the server",
-        "create the database first, or correct its name",
+    KnownError(
+        pattern=r"^Database .* doesn't exist",
+        reason="database",
+        expected="a database of the server",
+        remedy="create the database first, or correct its name",
     ),
-    (
-        r"^Field .* doesn't exist in series ",
-        "column",
-        "a column that each of the series has",
-        "query only the series that have it",
+    KnownError(
+        pattern=r"^Field .* doesn't exist in series ",
+        reason="column",
+        expected="a column that each of the series has",
+        remedy="query only the series that have it",
     ),
-    (
-        r"^Shard space .* exists for db ",
-        "exists",
-        "no shard space of this name",
-        "run again: another client created it in the meantime",
+    KnownError(
+        pattern=r"^Shard space .* exists for db ",
+        reason="exists",
+        expected="no shard space of this name",
+        remedy="run again: another client created it in the meantime",
     ),
-    (
-        r"^Shard space must have a name$",
-        "name",
-        "a name",
-        "set name",
+    KnownError(
+        pattern=r"^Shard space must have a name$",
+        reason="name",
+        expected="a name",
+        remedy="set name",
     ),
-    (
-        r"^A regex is required for a shard space$",
-        "regex",
-        "a regular expression",
-        "set regex, /.*/ for every series",
+    KnownError(
+        pattern=r"^A regex is required for a shard space$",
+        reason="regex",
+        expected="a regular expression",
+        remedy="set regex, /.*/ for every series",
     ),
-    (
-        r"^Error parsing regex: ",
-        "regex",
-        "a regular expression of Go (RE2)",
-        "correct regex; look-arounds and backreferences are not supported",
+    KnownError(
+        pattern=r"^Error parsing regex: ",
+        reason="regex",
+        expected="a regular expression of Go (RE2)",
+        remedy="correct regex; look-arounds and backreferences are not supported",
     ),
-    (
-        r"^Rat\.Scan: ",
-        "duration",
-        "a number with one of the units u, ms, s, m, h, d, w, y",
-        "correct retention_policy or shard_duration",
+    KnownError(
+        pattern=r"^Rat\.Scan: ",
+        reason="duration",
+        expected="a number with one of the units u, ms, s, m, h, d, w, y",
+        remedy="correct retention_policy or shard_duration",
     ),
-    (
-        r"^(unexpected )?EOF$|^invalid character |^json: ",
-        "server",
-        "the body of the request as it was sent",
-        "check for a proxy that truncates or changes requests",
+    KnownError(
+        pattern=r"^(unexpected )?EOF$|^invalid character |^json: ",
+        reason="server",
+        expected="the body of the request as it was sent",
+        remedy="check for a proxy that truncates or changes requests",
     ),
 )
-"""Error patterns of the server, each with its reason, expectation and remedy."""
+"""What the server's error texts mean. The first matching pattern counts."""
 
 
 class Client(object):
@@ -153,21 +158,22 @@ class Client(object):
 
     def databases(self):
         # type: () -> List[str]
-        return _names(self._get("/db"))
+        return _sorted_names(self._get("/db"))
 
     def cluster_admins(self):
         # type: () -> List[str]
-        return _names(self._get("/cluster_admins"))
+        return _sorted_names(self._get("/cluster_admins"))
 
     def users(self, database):
         # type: (str) -> List[str]
-        return _names(self._get("/db/{0}/users".format(segment(database))))
+        return _sorted_names(self._get("/db/{0}/users".format(segment(database))))
 
     def continuous_queries(self, database):
         # type: (str) -> List[str]
-        """Return the query texts. Their own endpoint was removed in 0.8.4."""
+        """Return the sorted query texts."""
+        # Their own endpoint was removed in 0.8.4.
         tables = self.query(database, u"list continuous queries")
-        return sorted(to_native(row[table["columns"].index("query")]) for table in tables for row in table["points"])
+        return sorted(to_native(text) for text in _column_values(tables, "query"))
 
     def query(self, database, statement):
         # type: (str, str) -> List[Dict[str, Any]]
@@ -186,7 +192,7 @@ class Client(object):
         # type: (str, str) -> List[str]
         """Return the series of 0.8 that the server matches with a regular expression."""
         tables = self.query(database, u"list series {0}".format(regex))
-        return [to_text(row[table["columns"].index("name")]) for table in tables for row in table["points"]]
+        return [to_text(name) for name in _column_values(tables, "name")]
 
     def servers(self):
         # type: () -> Any
@@ -194,7 +200,7 @@ class Client(object):
 
     def shards(self):
         # type: () -> Any
-        """0.8: a list. 0.7: lists by the names shortTerm and longTerm."""
+        """Return the shards as the server lists them: 0.8 in one list, 0.7 in the lists shortTerm and longTerm."""
         return self._get("/cluster/shards")
 
     def spaces(self):
@@ -204,18 +210,25 @@ class Client(object):
 
     def ignores_time(self):
         # type: () -> bool
-        """Return whether results may exceed a query's time range. 0.7 sends a query to another member without it, and gets whole shards."""
+        """Return whether results may exceed a query's time range. The server is asked only once."""
         if self._ignores_time is None:
-            terms = self.shards().values() if self.version().startswith("0.7.") else []
-            self._ignores_time = (
-                len({server for shards in terms for shard in shards or () for server in shard["serverIds"]}) > 1
-            )
+            # 0.7 sends a query to another member without the range, and gets whole shards.
+            self._ignores_time = self.version().startswith("0.7.") and len(self._servers_with_0_7_shards()) > 1
         return self._ignores_time
+
+    def _servers_with_0_7_shards(self):
+        # type: () -> Set[int]
+        server_ids = set()
+        for shards in self.shards().values():
+            for shard in shards or ():
+                server_ids.update(shard["serverIds"])
+        return server_ids
 
     def is_in_sync(self):
         # type: () -> bool
         """Return whether the server has applied every write that it has acknowledged."""
-        return bool(self._transport.send("GET", "/sync").code != 500)
+        response = self._transport.send("GET", "/sync")
+        return bool(response.code != 500)
 
     # Changes
 
@@ -225,19 +238,22 @@ class Client(object):
 
     def change_space(self, database, space):
         # type: (str, Dict[str, Any]) -> None
-        """The server replaces all fields."""
+        """Replace all fields of an existing space."""
         self._request("POST", _space_path(database, space["name"]), body=space)
 
     def remove_space(self, database, name):
         # type: (str, str) -> None
-        """The space must exist. Otherwise a server with other spaces in the database crashes, now and at every start."""
+        """Remove a space with its data.
+
+        It must exist. Otherwise a server with other spaces in the database crashes, now and at every start.
+        """
         self._request("DELETE", _space_path(database, name))
 
     def migrate(self, pause):
         # type: (str) -> bool
         """Start the migration. Return False if one is already running."""
         response = self._transport.send("POST", "/cluster/migrate_data", (("pause", pause),))
-        if response.code == RUNNING:
+        if response.code == ALREADY_RUNNING:
             return False
         if response.code == BAD_PAUSE and response.text.strip() == u"{}":
             raise FleetError(
@@ -283,26 +299,28 @@ def response_error(request, response):
     # type: (str, Response) -> FleetError
     """Convert an error response to a FleetError."""
     text = to_native(response.text.strip()[:200])
-    found = "The server responded with {0} to {1}: {2}".format(response.code, request, text or "nothing")
-    for beginning, reason, expected, remedy in KNOWN_ERRORS:
-        if re.search(beginning, text):
-            return FleetError(found, expected, remedy, reason=reason)
+    message = "The server responded with {0} to {1}: {2}".format(response.code, request, text or "nothing")
+    for known in KNOWN_ERRORS:
+        if re.search(known.pattern, text):
+            return FleetError(message, known.expected, known.remedy, reason=known.reason)
     if response.code == 401:
-        return FleetError(found, "a cluster administrator", "correct username and password", reason="credentials")
-    return FleetError(found, "a successful response", "see the log of the server", reason="server")
+        return FleetError(message, "a cluster administrator", "correct username and password", reason="credentials")
+    return FleetError(message, "a successful response", "see the log of the server", reason="server")
 
 
 def parse_version(version):
     # type: (str) -> Tuple[int, ...]
     """Parse 0.8.3 as (0, 8, 3). Return () for anything that is not a version."""
-    found = re.match(r"(\d+)\.(\d+)\.(\d+)", version)
-    return tuple(int(number) for number in found.groups()) if found else ()
+    match = re.match(r"(\d+)\.(\d+)\.(\d+)", version)
+    if not match:
+        return ()
+    return tuple(int(number) for number in match.groups())
 
 
 def require_legacy(version, oldest=(0, 7)):
     # type: (str, Tuple[int, ...]) -> None
-    """Reject a server that is not InfluxDB 0.7 or 0.8."""
-    if not oldest <= parse_version(version) < END:
+    """Reject a server that is older than oldest, or newer than InfluxDB 0.8."""
+    if not oldest <= parse_version(version) < AFTER_LEGACY:
         raise FleetError(
             "The server is InfluxDB {0}".format(version),
             "InfluxDB 0.8" if oldest >= HAS_SPACES else "InfluxDB 0.7 or 0.8",
@@ -330,6 +348,15 @@ def _space_path(database, name):
     return "/cluster/shard_spaces/{0}/{1}".format(segment(database), segment(name))
 
 
-def _names(found):
+def _sorted_names(entries):
     # type: (List[Dict[str, Any]]) -> List[str]
-    return sorted(to_native(one["name"]) for one in found)
+    return sorted(to_native(entry["name"]) for entry in entries)
+
+
+def _column_values(tables, column):
+    # type: (List[Dict[str, Any]], str) -> List[Any]
+    """Return one column of every row of a query's result."""
+    values = []
+    for table in tables:
+        values += [row[table["columns"].index(column)] for row in table["points"]]
+    return values

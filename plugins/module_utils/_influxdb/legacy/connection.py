@@ -41,20 +41,25 @@ class Transport(object):
         # type: (Dict[str, Any]) -> None
         self.url = connection.base_url(params)
         self._session = StdlibSession(params, "an InfluxDB server")
-        self._user = (to_text(params["username"] or u""), to_text(params["password"] or u""))
+        self._username = to_text(params["username"] or u"")
+        self._password = to_text(params["password"] or u"")
 
     def send(self, method, path, query=(), body=None, anonymous=False):
         # type: (str, str, Tuple[Tuple[str, str], ...], Any, bool) -> Response
-        """The server splits basic authentication at every colon, so credentials that contain one go into the query string."""
-        with_user = bool(self._user[0]) and not anonymous
-        in_query = with_user and u":" in u"".join(self._user)
-        if in_query:
-            query = tuple(query) + tuple(zip(("u", "p"), self._user))
-        response = self._session.request(
-            method,
-            self.url + path + ("?" + urlencode([(name, to_bytes(value)) for name, value in query]) if query else ""),
-            data=None if body is None else json.dumps(body).encode("ascii"),
-            headers=basic_auth(*self._user) if with_user and not in_query else None,
-        )
+        """Send one request. query: pairs of name and value. body is sent as JSON. anonymous: without credentials."""
+        parameters = list(query)
+        headers = None
+        if self._username and not anonymous:
+            # The server splits basic authentication at every colon.
+            if u":" in self._username or u":" in self._password:
+                parameters += [("u", self._username), ("p", self._password)]
+            else:
+                headers = basic_auth(self._username, self._password)
+
+        url = self.url + path
+        if parameters:
+            url += "?" + urlencode([(name, to_bytes(value)) for name, value in parameters])
+        data = None if body is None else json.dumps(body).encode("ascii")
+        response = self._session.request(method, url, data=data, headers=headers)
         text = to_text(response.content, errors="surrogate_or_replace")
         return Response(response.status_code, text, extract_version(response.headers.get("X-Influxdb-Version")))

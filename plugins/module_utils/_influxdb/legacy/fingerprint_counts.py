@@ -2,13 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Counts the values in each column of an InfluxDB 0.7 or 0.8 server, by time bucket.
+"""Counts the values in each column of an InfluxDB 0.7 or 0.8 server, by time bucket. Times are in microseconds.
 
-Series names come from one row of each series, because 0.7.3's "list series" is wrong. "group by time()" is not used, because each
-version rounds times before 1970 differently.
+Series names come from one row of each series, because 0.7.3's "list series" is wrong. "group by time()" is not used,
+because each version rounds times before 1970 differently. Where the server cannot count, the rows are read instead.
 
-If a database's shard spaces differ in shard duration, each space is queried separately. Otherwise 0.8 silently omits shards: it does a
-binary search on a list that is sorted by start time only.
+If a database's shard spaces differ in shard duration, each space is queried separately. Otherwise 0.8 silently omits
+shards: it does a binary search on a list that is sorted by start time only.
+
+Only buckets that overlap a listed shard are counted. A count does not show a changed value: fingerprint_values.py does.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -27,86 +29,124 @@ from .shard_regex import query_regex
 from .shard_space import MICROSECONDS, ordered, same_length
 
 try:
-    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+
+    Bucket = Dict[str, Any]  # database, start (None for no limit), exclusive end, and later counts
+    Counts = Dict[str, Dict[str, int]]  # by series and column
+    SeriesSpaces = Dict[str, Dict[str, str]]  # the name of the shard space, by database and series
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 KEYS = ("time", "sequence_number")
-SECOND, HOUR = MICROSECONDS["s"], MICROSECONDS["h"]
+"""The first two columns of every row. They identify it, and are not counted."""
+SECOND = MICROSECONDS["s"]
+HOUR = MICROSECONDS["h"]
 
 QUERYABLE = re.compile(r'^[^."\\]+$')
-"""Columns that can be queried by name. The server reads a dot as a series prefix, drops a backslash, and overflows on a quote."""
+"""Columns that can be queried by name.
+
+The server reads a dot as a series prefix, drops a backslash, and overflows on a quote.
+"""
+PUNCTUATION = re.compile(r"([!-/:-@\[-`{-~])")
 
 ALL_SERIES = u"/.*/"
 REGEX_LENGTH = 3000
 """Maximum length of a regular expression, which is sent in the URL."""
 
+Span = collections.namedtuple("Span", ["database", "start", "end"])
+"""The time range of a shard. database is None on 0.7, whose shards hold all databases."""
+
 
 def shard_spans(client):
-    # type: (Any) -> List[Tuple[Optional[str], int, int]]
-    """Return database (None for all), start and end of each shard."""
-    return [(shard["database"], shard["start"] * SECOND, shard["end"] * SECOND) for shard in shards_of(client.shards())]
+    # type: (Any) -> List[Span]
+    shards = shards_of(client.shards())
+    return [Span(shard["database"], shard["start"] * SECOND, shard["end"] * SECOND) for shard in shards]
+
+
+def shard_spaces(client):
+    # type: (Any) -> List[Dict[str, Any]]
+    """Return the shard spaces by database and in evaluation order. 0.7 has none."""
+    if parse_version(client.version()) < HAS_SPACES:
+        return []
+    return ordered(client.spaces())
 
 
 def spaces_by_series(client):
-    # type: (Any) -> Dict[str, Dict[str, str]]
-    """Return {database: {series: shard space}} for databases whose spaces must be queried separately."""
-    series_spaces = {}  # type: Dict[str, Dict[str, str]]
-    spaces = ordered(client.spaces()) if parse_version(client.version()) >= HAS_SPACES else []
+    # type: (Any) -> SeriesSpaces
+    """Return the shard space of each series, only for the databases whose spaces must be queried separately."""
+    series_spaces = {}  # type: SeriesSpaces
+    spaces = shard_spaces(client)
     for database in {space["database"] for space in spaces}:
-        mine = [space for space in spaces if space["database"] == database]
-        if not same_length(mine):
-            series_spaces[to_text(database)] = space_of_series(client, database, mine)
+        database_spaces = [space for space in spaces if space["database"] == database]
+        if not same_length(database_spaces):
+            series_spaces[to_text(database)] = space_of_series(client, database, database_spaces)
     return series_spaces
 
 
 def space_of_series(client, database, spaces):
     # type: (Any, str, List[Dict[str, Any]]) -> Dict[str, str]
     """Return {series: name of the first of the database's spaces that matches it}."""
-    return {
-        name: space["name"]
-        for space in reversed(spaces)
-        for name in client.series(database, query_regex(space["regex"]))
-    }
+    space_by_series = {}
+    # An earlier space overwrites a later one.
+    for space in reversed(spaces):
+        for name in client.series(database, query_regex(space["regex"])):
+            space_by_series[name] = space["name"]
+    return space_by_series
 
 
-def group_by_space(names, series_spaces):
-    # type: (Any, Dict[str, str]) -> List[List[str]]
-    """Group series names by shard space. series_spaces: {series: shard space}."""
-    found = {}  # type: Dict[str, List[str]]
+def group_by_space(names, space_by_series):
+    # type: (Iterable[str], Dict[str, str]) -> List[List[str]]
+    """Group series names by shard space, all sorted. Those without a known space form one group."""
+    groups = {}  # type: Dict[str, List[str]]
     for name in sorted(names):
-        found.setdefault(series_spaces.get(name, u""), []).append(name)
-    return [found[space] for space in sorted(found)]
+        groups.setdefault(space_by_series.get(name, u""), []).append(name)
+    return [groups[space] for space in sorted(groups)]
 
 
 def bucket_list(databases, spans, length, since, until):
-    # type: (List[str], List[Tuple[Optional[str], int, int]], int, Optional[int], int) -> List[Dict[str, Any]]
-    """Return the buckets that have shards, in time order: database, start (None for no limit) and end (exclusive)."""
-    found = {
-        (end, start, database)
-        for database in databases
-        for start, end in _ranges([span[1:] for span in spans if span[0] in (None, database)], length, since, until)
-    }
-    # Python 3 cannot sort None with numbers
-    ordered = sorted(found, key=lambda one: (one[0], one[2]))
-    return [{"database": database, "start": start, "end": end} for end, start, database in ordered]
+    # type: (List[str], List[Span], int, Optional[int], int) -> List[Bucket]
+    """Return the buckets that have shards, between since (None for no limit) and until, in time order."""
+    distinct = set()
+    for database in databases:
+        for shard_start, shard_end in _shard_ranges(spans, database):
+            for start, end in _bucket_ranges(shard_start, shard_end, length, since, until):
+                distinct.add((database, start, end))
+    buckets = [{"database": database, "start": start, "end": end} for database, start, end in distinct]
+    return _in_time_order(buckets)
 
 
-def _ranges(spans, length, since, until):
-    # type: (List[Tuple[int, int]], int, Optional[int], int) -> Iterator[Tuple[Optional[int], int]]
-    """Times before 1970 belong to the first bucket, because the server stores them in arbitrary shards."""
-    for first, end in spans:
-        for start in range(first // length * length, min(end, until), length):
-            last = min(max(start, 0) + length, until)
-            if since is None:
-                yield start if start > 0 else None, last
-            elif last > since:
-                yield max(start, since), last
+def _in_time_order(buckets):
+    # type: (List[Bucket]) -> List[Bucket]
+    # By the end, because a start may be None, which Python 3 cannot sort with numbers.
+    return sorted(buckets, key=lambda bucket: (bucket["end"], bucket["database"]))
+
+
+def _shard_ranges(spans, database):
+    # type: (List[Span], str) -> List[Tuple[int, int]]
+    """Return start and end of the shards that may have points of a database."""
+    return [(start, end) for owner, start, end in spans if owner is None or owner == database]
+
+
+def _bucket_ranges(shard_start, shard_end, length, since, until):
+    # type: (int, int, int, Optional[int], int) -> Iterator[Tuple[Optional[int], int]]
+    """Yield start and end of the buckets that overlap a shard. Their borders are multiples of length."""
+    aligned_start = shard_start // length * length
+    for start in range(aligned_start, min(shard_end, until), length):
+        # Times before 1970 belong to the first bucket, because the server stores them in arbitrary shards.
+        end = min(max(start, 0) + length, until)
+        if since is not None:
+            if end > since:
+                yield max(start, since), end
+        elif start > 0:
+            yield start, end
+        else:
+            yield None, end
 
 
 def within(start, end):
     # type: (Optional[int], int) -> str
-    """Return a time condition. The server supports only > and <, and treats both as inclusive."""
+    """Return the condition for the times before end, from the microsecond before start on."""
+    # The server supports only > and <, and treats both as inclusive.
     lower = u"" if start is None else u"time > {0}u and ".format(start - 1)
     return u"where {0}time < {1}u".format(lower, end - 1)
 
@@ -114,114 +154,166 @@ def within(start, end):
 def is_within(row, start, end):
     # type: (List[Any], Optional[int], int) -> bool
     """Return whether a row meets the condition of within()."""
-    return bool((start is None or row[0] >= start - 1) and row[0] < end)
+    moment = row[0]
+    return (start is None or moment >= start - 1) and moment < end
 
 
 def count_within(client, buckets, spans, series_spaces, budget):
-    # type: (Any, List[Dict[str, Any]], List[Tuple[Optional[str], int, int]], Dict[str, Dict[str, str]], int) -> List[Dict[str, Any]]
-    """Count buckets until the budget is reached (0: unlimited), and return them in time order."""
-    counted, used = [], 0
+    # type: (Any, List[Bucket], List[Span], SeriesSpaces, int) -> List[Bucket]
+    """Count buckets until one exceeds the budget, and return those before it in time order.
+
+    budget: how many counts to keep; a bucket has one per series and column. 0 is unlimited.
+    """
+    counted = []
+    used = 0
     for bucket in buckets:
-        counts = count(client, bucket, columns_of(client, bucket, spans, series_spaces), series_spaces)
-        used += sum(len(counts[series]) for series in counts)
-        if 0 < budget < used:
+        columns = columns_of(client, bucket, spans, series_spaces)
+        counts = count(client, bucket, columns, series_spaces)
+        used += sum(len(column_counts) for column_counts in counts.values())
+        if budget > 0 and used > budget:
             break
         counted.append(dict(bucket, counts=counts))
-    return sorted(counted, key=lambda bucket: (bucket["end"], bucket["database"]))
+    return _in_time_order(counted)
 
 
 def columns_of(client, bucket, spans, series_spaces):
-    # type: (Any, Dict[str, Any], List[Tuple[Optional[str], int, int]], Dict[str, Dict[str, str]]) -> Dict[str, Any]
-    """Return {series: columns}. Each shard is queried, because a row has only the columns of its own shard."""
-    found = {}  # type: Dict[str, Any]
-    apart = series_spaces.get(bucket["database"])
-    every = [regex for names in group_by_space(apart, apart) for regex in regexes(names)] if apart else [ALL_SERIES]
+    # type: (Any, Bucket, List[Span], SeriesSpaces) -> Dict[str, Set[str]]
+    """Return the columns of each series that has a row in a bucket."""
+    space_by_series = series_spaces.get(bucket["database"])
+    if space_by_series:
+        series_regexes = []
+        for names in group_by_space(space_by_series.keys(), space_by_series):
+            series_regexes += regexes(names)
+    else:
+        series_regexes = [ALL_SERIES]
+
+    columns = {}  # type: Dict[str, Set[str]]
+    # Each shard is queried, because a row has only the columns of its own shard.
     for start, end in split_at_shards(bucket, spans):
-        for regex in every:
+        for regex in series_regexes:
             statement = u"select * from {0} {1} limit 1".format(regex, within(start, end))
             for table in client.query(bucket["database"], statement):
-                found.setdefault(table["name"], set()).update(set(table["columns"]) - set(KEYS))
-    return found
+                columns.setdefault(table["name"], set()).update(set(table["columns"]) - set(KEYS))
+    return columns
 
 
 def split_at_shards(bucket, spans):
-    # type: (Dict[str, Any], List[Tuple[Optional[str], int, int]]) -> List[Tuple[Optional[int], int]]
-    """Split a bucket at shard boundaries."""
-    edges = {edge for span in spans if span[0] in (None, bucket["database"]) for edge in span[1:]}
-    cuts = sorted(edge for edge in edges if (bucket["start"] or 0) < edge < bucket["end"])
-    return list(zip([bucket["start"]] + cuts, cuts + [bucket["end"]]))
+    # type: (Bucket, List[Span]) -> List[Tuple[Optional[int], int]]
+    """Split a bucket at the shard boundaries after 1970, and return start and end of each piece."""
+    boundaries = set()  # type: Set[int]
+    for shard_start, shard_end in _shard_ranges(spans, bucket["database"]):
+        boundaries.update((shard_start, shard_end))
+    earliest = bucket["start"] or 0
+    cuts = sorted(boundary for boundary in boundaries if earliest < boundary < bucket["end"])
+    starts = [bucket["start"]] + cuts
+    ends = cuts + [bucket["end"]]
+    return list(zip(starts, ends))
 
 
 def count(client, bucket, columns, series_spaces):
-    # type: (Any, Dict[str, Any], Dict[str, Any], Dict[str, Dict[str, str]]) -> Dict[str, Dict[str, int]]
-    """Return a bucket's {series: {column: non-null values}}, without zeros. series_spaces: {series: shard space}."""
+    # type: (Any, Bucket, Dict[str, Any], SeriesSpaces) -> Counts
+    """Return the number of non-null values in a bucket, without zeros. columns: the column names by series."""
     if client.ignores_time():
-        found = {name: _count_rows(client, bucket, name) for name in columns}
-        return {name: of_series for name, of_series in found.items() if of_series}
-    apart = series_spaces.get(bucket["database"], {})
-    counts = {}  # type: Dict[str, Dict[str, int]]
-    for column in sorted({column for series in columns for column in columns[series]}):
-        names = [name for name in columns if column in columns[name]]
-        every = len(names) == len(columns) and not apart
-        for part in group_by_space(names, apart):
-            if QUERYABLE.match(column):
-                numbers = _counted(client, bucket, column, part, ALL_SERIES if every else one_of(part))
+        return _count_all_by_reading(client, bucket, columns)
+
+    space_by_series = series_spaces.get(bucket["database"], {})
+    counts = {}  # type: Counts
+    all_columns = {column for series in columns for column in columns[series]}
+    for column in sorted(all_columns):
+        with_column = [name for name in columns if column in columns[name]]
+        can_query_all = len(with_column) == len(columns) and not space_by_series
+        for names in group_by_space(with_column, space_by_series):
+            if not QUERYABLE.match(column):
+                numbers = [(name, _count_by_reading(client, bucket, name).get(column, 0)) for name in names]
+            elif can_query_all:
+                numbers = _count_on_server(client, bucket, column, names, ALL_SERIES)
             else:
-                numbers = [(name, _count_rows(client, bucket, name).get(column, 0)) for name in part]
+                numbers = _count_on_server(client, bucket, column, names, one_of(names))
             for series, number in numbers:
                 if number:
-                    of_series = counts.setdefault(series, {})
-                    of_series[column] = of_series.get(column, 0) + number
+                    column_counts = counts.setdefault(series, {})
+                    column_counts[column] = column_counts.get(column, 0) + number
     return counts
 
 
-def _counted(client, bucket, column, names, regex):
-    # type: (Any, Dict[str, Any], str, List[str], str) -> List[Tuple[str, int]]
-    """Count one column of many series on the server. A count of several columns would count rows instead.
+def _count_on_server(client, bucket, column, names, regex):
+    # type: (Any, Bucket, str, List[str], str) -> List[Tuple[str, int]]
+    """Return (series, count) for one column of the series with these names, which regex matches.
 
-    0.8 rejects the query if any matched series never had the column. The series with data are then queried by name, and if that fails
-    too, one by one.
+    0.8 rejects the query if any matched series never had the column. The series with data are then queried by name, and
+    if that fails too, in halves, down to single series.
     """
-    if len(names) == 1 or len(regex) <= REGEX_LENGTH:
-        statement = u'select count("{0}") from {1} {2}'.format(column, regex, within(bucket["start"], bucket["end"]))
+    is_single = len(names) == 1
+    if is_single or len(regex) <= REGEX_LENGTH:
         try:
-            tables = client.query(bucket["database"], statement)
-            return [
-                (table["name"], row[table["columns"].index("count")] or 0)
-                for table in tables
-                for row in table["points"]
-            ]
+            return _query_count(client, bucket, column, regex)
         except FleetError as error:
             if error.facts.get("reason") != "column":
                 raise
-            if regex != ALL_SERIES and len(names) == 1:
-                return []
-    half = 0 if regex == ALL_SERIES else len(names) // 2
-    parts = [part for part in (names[:half], names[half:]) if part]
-    return [found for part in parts for found in _counted(client, bucket, column, part, one_of(part))]
+
+    if regex == ALL_SERIES:
+        return _count_on_server(client, bucket, column, names, one_of(names))
+    if is_single:
+        return []
+    middle = len(names) // 2
+    numbers = []
+    for half in (names[:middle], names[middle:]):
+        numbers += _count_on_server(client, bucket, column, half, one_of(half))
+    return numbers
 
 
-def _count_rows(client, bucket, series):
-    # type: (Any, Dict[str, Any], str) -> Dict[str, int]
-    """Count the values in each column of one series by reading them, where the server cannot count."""
-    counts = collections.Counter()  # type: Any
-    statement = u"select * from {0} {1}".format(one_of([series]), within(bucket["start"], bucket["end"]))
+def _query_count(client, bucket, column, regex):
+    # type: (Any, Bucket, str, str) -> List[Tuple[str, int]]
+    # A count of several columns would count rows instead.
+    statement = u'select count("{0}") from {1} {2}'.format(column, regex, within(bucket["start"], bucket["end"]))
+    numbers = []
     for table in client.query(bucket["database"], statement):
-        for row in [row for row in table["points"] if is_within(row, bucket["start"], bucket["end"])]:
-            counts.update(
-                column for column, value in zip(table["columns"], row) if value is not None and column not in KEYS
-            )
-    return dict(counts)
+        for row in table["points"]:
+            number = row[table["columns"].index("count")]
+            numbers.append((table["name"], number or 0))
+    return numbers
+
+
+def _count_all_by_reading(client, bucket, names):
+    # type: (Any, Bucket, Iterable[str]) -> Counts
+    counts = {}
+    for name in names:
+        column_counts = _count_by_reading(client, bucket, name)
+        if column_counts:
+            counts[name] = column_counts
+    return counts
+
+
+def _count_by_reading(client, bucket, series):
+    # type: (Any, Bucket, str) -> Dict[str, int]
+    """Count the values in each column of one series by reading its rows."""
+    start = bucket["start"]
+    end = bucket["end"]
+    counts = {}  # type: Dict[str, int]
+    statement = u"select * from {0} {1}".format(one_of([series]), within(start, end))
+    for table in client.query(bucket["database"], statement):
+        for row in table["points"]:
+            # A cluster of 0.7 may return whole shards.
+            if not is_within(row, start, end):
+                continue
+            for column, value in zip(table["columns"], row):
+                if value is not None and column not in KEYS:
+                    counts[column] = counts.get(column, 0) + 1
+    return counts
 
 
 def one_of(names):
     # type: (List[str]) -> str
     """Return a regular expression for exactly these series. Quoted names have the same defects as column names."""
-    return u"/^({0})$/".format(u"|".join(re.sub(r"([!-/:-@\[-`{-~])", r"\\\1", name) for name in names))
+    escaped = [PUNCTUATION.sub(r"\\\1", name) for name in names]
+    return u"/^({0})$/".format(u"|".join(escaped))
 
 
 def regexes(names):
     # type: (List[str]) -> List[str]
     """Return regular expressions of bounded length that together match exactly these series."""
-    regex, half = one_of(names), len(names) // 2
-    return regexes(names[:half]) + regexes(names[half:]) if half and len(regex) > REGEX_LENGTH else [regex]
+    regex = one_of(names)
+    if len(regex) <= REGEX_LENGTH or len(names) <= 1:
+        return [regex]
+    middle = len(names) // 2
+    return regexes(names[:middle]) + regexes(names[middle:])

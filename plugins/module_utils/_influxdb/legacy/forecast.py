@@ -4,13 +4,19 @@
 
 """Finds what the migration will meet in the data of InfluxDB 0.7.
 
-Names come from each shard's own index: no query shows a series with a tilde, and "list series" reads only the newest shards.
+It reports which default shard spaces each old shard feeds, the series that 0.8 cannot migrate, and the future-dated
+points that the migration leaves out.
+
+Names come from each shard's own index: no query shows a series with a tilde, and "list series" reads only the newest
+shards. So only the shards on this node's disk are seen, and only the databases that the server still lists. Future
+points are counted up to MAX_FUTURE_POINTS per series.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import re
 
 from ansible.module_utils.common.text.converters import to_text
@@ -22,91 +28,119 @@ from .leveldb import keys_from
 try:
     from typing import Any, Dict, List, Set, Tuple  # noqa: F401 (read by type comments)
 
-    Found = Dict[str, Any]
+    Shard = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+# The prefixes of the index keys (datastore/leveldb_shard_datastore.go in v0.7.3).
+COLUMN_PREFIX = b"\xff" * 7 + b"\xfe"  # followed by database~series~column
+SERIES_PREFIX = b"\xff" * 8  # followed by database~series
 
-COLUMNS, SERIES = b"\xff" * 7 + b"\xfe", b"\xff" * 8
-"""The prefixes of the keys database~series~column and database~series (datastore/leveldb_shard_datastore.go in v0.7.3)."""
 UNMIGRATABLE = re.compile(r'["\\~]')
 """The migration puts a series name between quotes without escaping it, and cuts names at a tilde."""
 LONG_TERM = re.compile(r"[A-Z]")
+"""Matches the start of a series name that belongs in the space long_term."""
 LEAD = 30
 """Seconds. Points that are dated less far ahead are in the past when the migration starts."""
-MOST = 10000
+MAX_FUTURE_POINTS = 10000
+
+Series = collections.namedtuple("Series", ["database", "name"])
+Indexes = collections.namedtuple("Indexes", ["contents", "unmigratable"])
+"""contents: by shard id, its pairs [database, default space]. unmigratable: the sorted Series that 0.8 leaves out."""
 
 
 def forecast(client, old_shards, shards, now):
-    # type: (Any, List[Found], List[Found], float) -> Found
+    # type: (Any, List[Shard], List[Shard], float) -> Dict[str, Any]
     """Return the part migration of influxdb_legacy_info. old_shards are those on disk, shards those of the cluster."""
     databases = [to_text(name) for name in client.databases()]
-    contents, unmigratable = read_indexes(old_shards, databases)
+    indexes = read_indexes(old_shards, databases)
+    with_points = [series for series in indexes.unmigratable if _may_have_points(client, series)]
+    last_end = max([0] + [shard["end"] for shard in shards])
     return {
-        "contents": contents,
-        "unmigratable": [
-            {"database": database, "series": name}
-            for database, name in unmigratable
-            if _has_points(client, database, name)
-        ],
-        "future": _future_points(client, databases, int(now) + LEAD, max([0] + [shard["end"] for shard in shards])),
+        "contents": indexes.contents,
+        "unmigratable": [{"database": series.database, "series": series.name} for series in with_points],
+        "future": _future_points(client, databases, int(now) + LEAD, last_end),
     }
 
 
 def read_indexes(old_shards, databases):
-    # type: (List[Found], List[str]) -> Tuple[Found, List[Tuple[str, str]]]
-    """Return each shard's pairs of database and default space, and database and name of the series that 0.8 does not migrate."""
-    contents, unmigratable = {}, set()
+    # type: (List[Shard], List[str]) -> Indexes
+    """Read the series and column names of these databases from the shards' files."""
+    contents = {}
+    unmigratable = set()  # type: Set[Series]
     for shard in old_shards:
-        keys = keys_from(os_path(shard["path"]), COLUMNS)
-        series = {name for name in _names(keys, SERIES) if name[0] in databases}
-        pairs = {(database, "long_term" if LONG_TERM.match(name) else "short_term") for database, name in series}
-        contents[shard["id"]] = [list(pair) for pair in sorted(pairs)]
-        unmigratable |= {name for name in series if UNMIGRATABLE.search(name[1])}
-        unmigratable |= _with_tilde_columns(_names(keys, COLUMNS), series)
-    return contents, sorted(unmigratable)
+        keys = keys_from(os_path(shard["path"]), COLUMN_PREFIX)
+        listed = {(database, name) for database, name in _split_keys(keys, SERIES_PREFIX) if database in databases}
+
+        spaces = set()
+        for database, name in listed:
+            space = "long_term" if LONG_TERM.match(name) else "short_term"
+            spaces.add((database, space))
+            if UNMIGRATABLE.search(name):
+                unmigratable.add(Series(database, name))
+        contents[shard["id"]] = [list(pair) for pair in sorted(spaces)]
+
+        for database, series_and_column in _split_keys(keys, COLUMN_PREFIX):
+            # One tilde separates the two names, so any further one is part of a name.
+            if series_and_column.count(u"~") > 1:
+                name, _tilde, _column = series_and_column.partition(u"~")
+                if (database, name) in listed:
+                    unmigratable.add(Series(database, name))
+    return Indexes(contents, sorted(unmigratable))
 
 
 def expected_errors(unmigratable):
-    # type: (List[Tuple[str, str]]) -> List[str]
-    """Return parts of the lines that 0.8 logs for these series. It fails to parse a name, or looks for what it has made of it."""
-    misread = [name.partition(u"~")[0].replace(u"\\", u"") for _database, name in unmigratable]
-    return [u"Problem migrating series "] + [u"Error looking up fields for {0}: ".format(name) for name in misread]
+    # type: (List[Series]) -> List[str]
+    """Return parts of the lines that 0.8 logs for these series."""
+    # It fails to parse a name, or looks for what it has made of the name.
+    fragments = [u"Problem migrating series "]
+    for series in unmigratable:
+        before_tilde, _tilde, _rest = series.name.partition(u"~")
+        misread = before_tilde.replace(u"\\", u"")
+        fragments.append(u"Error looking up fields for {0}: ".format(misread))
+    return fragments
 
 
-def _names(keys, prefix):
+def _split_keys(keys, prefix):
     # type: (List[bytes], bytes) -> List[Tuple[str, str]]
-    """Return the database and the rest of each key."""
-    return [
-        to_text(key[len(prefix) :], errors="replace").partition(u"~")[::2] for key in keys if key.startswith(prefix)
-    ]
+    """Return the database and the rest of each key with a prefix."""
+    pairs = []
+    for key in keys:
+        if key.startswith(prefix):
+            database, _tilde, rest = to_text(key[len(prefix) :], errors="replace").partition(u"~")
+            pairs.append((database, rest))
+    return pairs
 
 
-def _with_tilde_columns(columns, series):
-    # type: (List[Tuple[str, str]], Set[Tuple[str, str]]) -> Set[Tuple[str, str]]
-    return {(database, rest.partition(u"~")[0]) for database, rest in columns if rest.count(u"~") > 1} & series
-
-
-def _has_points(client, database, name):
-    # type: (Any, str, str) -> bool
-    """A series with a backslash cannot be dropped, only emptied. A tilde hides a series from regular expressions."""
-    is_hidden = u"~" in name or not UNMIGRATABLE.search(name)
-    return is_hidden or any(
-        table["points"] for table in client.query(database, u"select * from {0} limit 1".format(one_of([name])))
-    )
+def _may_have_points(client, series):
+    # type: (Any, Series) -> bool
+    """Return False only for a series with a backslash or a quote in its name that a query shows as empty."""
+    # A tilde hides a series from regular expressions.
+    if u"~" in series.name:
+        return True
+    is_listed_for_a_column = not UNMIGRATABLE.search(series.name)
+    if is_listed_for_a_column:
+        return True
+    # A series with a backslash cannot be dropped, only emptied.
+    tables = client.query(series.database, u"select * from {0} limit 1".format(one_of([series.name])))
+    return any(table["points"] for table in tables)
 
 
 def _future_points(client, databases, start, end):
-    # type: (Any, List[str], int, int) -> List[Found]
-    """The migration's query ends at the present time. start and end are in seconds. Other members return past points instead."""
-    statement = u"select * from /.*/ where time > {0}s and time < {1}s limit {2}".format(start, end, MOST)
-    found = [
-        {
-            "database": database,
-            "series": table["name"],
-            "points": sum(row[0] >= start * SECOND for row in table["points"]),
-        }
-        for database in (databases if start < end else ())
-        for table in client.query(database, statement)
-    ]
-    return [one for one in found if one["points"]]
+    # type: (Any, List[str], int, int) -> List[Dict[str, Any]]
+    """Return the series that have points between two times in seconds, and how many.
+
+    The migration leaves those out, because its query ends at the present time.
+    """
+    if start >= end:
+        return []
+    statement = u"select * from /.*/ where time > {0}s and time < {1}s limit {2}".format(start, end, MAX_FUTURE_POINTS)
+    start_microseconds = start * SECOND
+    future = []
+    for database in databases:
+        for table in client.query(database, statement):
+            # Other members of a cluster return past points instead. The first column is the time.
+            rows = [row for row in table["points"] if row[0] >= start_microseconds]
+            if rows:
+                future.append({"database": database, "series": table["name"], "points": len(rows)})
+    return future

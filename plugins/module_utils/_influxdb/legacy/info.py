@@ -16,7 +16,7 @@ from .shard_space import ordered
 from .storage import Storage
 
 try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -29,34 +29,34 @@ def read_legacy(client, params):
     """Return the version and the parts in params["gather"]."""
     version = client.version()
     require_legacy(version)
-    parts = {
-        "metadata": lambda: _metadata(client, version),
-        "shards": lambda: shards_of(client.shards()),
-        "storage": lambda: _storage(params["data_dir"], params["log_file"]),
-    }  # type: Dict[str, Callable[[], Any]]
-    found = {part: parts[part]() for part in params["gather"] if part in parts}
-    return dict(found, changed=False, version=version, version_tuple=list(parse_version(version)))
+    parts = {}  # type: Dict[str, Any]
+    for part in params["gather"]:
+        if part == "metadata":
+            parts[part] = _metadata(client, version)
+        elif part == "shards":
+            parts[part] = shards_of(client.shards())
+        elif part == "storage":
+            parts[part] = _storage(params["data_dir"], params["log_file"])
+    return dict(parts, changed=False, version=version, version_tuple=list(parse_version(version)))
 
 
 def _metadata(client, version):
     # type: (Any, str) -> Dict[str, Any]
     databases = client.databases()
+    has_spaces = parse_version(version) >= HAS_SPACES
     return {
         "databases": databases,
         "users": {database: client.users(database) for database in databases},
         "cluster_admins": client.cluster_admins(),
         "servers": len(client.servers()),
-        "shard_spaces": ordered(client.spaces()) if parse_version(version) >= HAS_SPACES else None,
+        "shard_spaces": ordered(client.spaces()) if has_spaces else None,
     }
 
 
-def shards_of(found):
+def shards_of(listing):
     # type: (Any) -> List[Dict[str, Any]]
-    """Return the shards of either version, sorted by id."""
-    if isinstance(found, dict):
-        flat = [dict(shard, database=None, spaceName=name) for term, name in TERMS for shard in found.get(term) or []]
-    else:
-        flat = found
+    """Convert the result of Client.shards() of either version, and sort it by id. start and end are in seconds."""
+    shards = _shards_of_0_7(listing) if isinstance(listing, dict) else listing
     return [
         {
             "id": shard["id"],
@@ -66,15 +66,28 @@ def shards_of(found):
             "end": shard["endTime"],
             "servers": shard["serverIds"],
         }
-        for shard in sorted(flat, key=itemgetter("id"))
+        for shard in sorted(shards, key=itemgetter("id"))
     ]
+
+
+def _shards_of_0_7(listing):
+    # type: (Dict[str, Any]) -> List[Dict[str, Any]]
+    """Return 0.7's shards as 0.8 would list them. They belong to no single database."""
+    shards = []
+    for term, space in TERMS:
+        for shard in listing.get(term) or []:
+            shards.append(dict(shard, database=None, spaceName=space))
+    return shards
 
 
 def _storage(data_dir, log_file):
     # type: (str, str) -> Dict[str, Any]
-    """Read the log before the markers, which are written after its lines. Read rotated logs only if a migration may be running."""
+    """Return what the data directory holds, and whether the log shows a running migration."""
     storage = Storage(data_dir)
-    log = MigrationLog(log_file) if all(storage.marks().values()) else RotatingLog(log_file, data_dir)
+    # Rotated logs are read only if a migration may be running.
+    is_all_marked = all(storage.marks().values())
+    log = MigrationLog(log_file) if is_all_marked else RotatingLog(log_file, data_dir)
+    # Read the log before the markers, which are written after its lines.
     log.update()
     return {
         "raft": storage.has_raft(),

@@ -4,14 +4,20 @@
 
 """Parses the migration's progress and errors from the log of InfluxDB 0.8.
 
-The server marks a shard even if some series failed, and only the log has these errors. No line announces the end. A shard that is
-migrated again starts over, so its earlier errors are discarded.
+The server marks a shard even if some series failed, and only the log has these errors. A shard that is migrated again
+starts over, so its earlier errors are discarded. No line announces the end: the shards are migrated in descending
+order, so the migration ends with the lowest one.
+
+The migrator's own errors count for the current shard at once. Errors from other sources count only when a later line of
+the migrator shows that it was still running, and only if they come from the data path. So errors after the migrator's
+last line are not seen. A log without any line of level INFO shows nothing.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import errno
 import io
 import os
@@ -23,7 +29,7 @@ from ..._host.paths import list_dir, os_path, status, unreadable
 from .storage import MARKER, OLD
 
 try:
-    from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Dict, List, Optional, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -33,9 +39,9 @@ DATA_PATH = re.compile(
     r"migration\.|cluster\.\(\*WriteBuffer\)|datastore\.\(\*ShardDatastore\)|\bwal\.|\)\.(AddShards|CreateShards):"
 )
 """The sources that read old shards, or create and write new ones. The migrator logs its own rejected writes."""
-FAILED = ("EROR", "CRIT")
-STARTED = "Starting Influx Server"
-BEGUN = "Starting Migration"
+ERROR_LEVELS = ("EROR", "CRIT")
+SERVER_STARTED = "Starting Influx Server"
+MIGRATION_STARTED = "Starting Migration"
 SHARD = re.compile(r"^(?:Migrating|(?P<skipped>Already migrated)) (?P<shard>\S+?)(?:\. Skipping)?$")
 FINISHED_DATABASE = re.compile(r"^Done migrating (.*) for shard$")
 FATAL_ERRORS = ("Migration error getting shard", "Error migrating database", "Problem writing migration marker")
@@ -44,9 +50,18 @@ ROTATED = re.compile(r"\.[0-9]{3}$")
 DAY = 86400
 """Maximum seconds between the start of a migration and its first marker."""
 
+_PendingError = collections.namedtuple("_PendingError", ["line", "is_data_path"])
+"""An error from another source than the migrator, which no later line has yet placed within the migration."""
+_RotatedFile = collections.namedtuple("_RotatedFile", ["modified", "path"])
+
 
 class Attempt(object):
-    """The latest migration of one shard. If databases is empty, nothing was migrated. unrelated counts the errors of clients."""
+    """The latest migration of one shard.
+
+    databases: those that were finished. If it is empty, nothing was migrated.
+    errors: the lines of its errors. unrelated counts the errors of clients meanwhile.
+    given_up: one of the errors has left the shard unmarked.
+    """
 
     def __init__(self):
         # type: () -> None
@@ -59,7 +74,7 @@ class Attempt(object):
 class Run(object):
     """A migration by the running server process.
 
-    last: the latest shard, in descending order. errors: those of no shard, such as an unreadable directory.
+    last: the shard that it has reached, or None. errors: those of no shard, such as an unreadable directory.
     """
 
     def __init__(self):
@@ -69,7 +84,12 @@ class Run(object):
 
 
 class MigrationLog(object):
-    """Reads a log incrementally. run is None if no migration began since the server started."""
+    """Reads a log incrementally.
+
+    is_usable: it has a line of level INFO. begun: how many migrations it shows.
+    run: the latest migration, or None if none began since the server started.
+    attempts: by shard id, across all migrations.
+    """
 
     def __init__(self, path):
         # type: (str) -> None
@@ -81,22 +101,24 @@ class MigrationLog(object):
         self.attempts = {}  # type: Dict[str, Attempt]
         self._position = 0
         self._current = None  # type: Optional[Attempt]
-        self._held = []  # type: List[Tuple[bool, str]]
+        self._pending_errors = []  # type: List[_PendingError]
 
     def update(self):
         # type: () -> None
-        """Read the new lines. A file that has shrunk was replaced."""
+        """Read the complete lines that are new. A missing file is no error."""
         try:
             with io.open(os_path(self.path), "rb") as stream:
                 self.exists = True
-                if stream.seek(0, 2) < self._position:
+                size = stream.seek(0, os.SEEK_END)
+                if size < self._position:
+                    # A file that has shrunk was replaced.
                     self._position = 0
                 stream.seek(self._position)
                 for line in stream:
                     if not line.endswith(b"\n"):
                         break
                     self._position += len(line)
-                    self._read(to_text(line, errors="surrogate_or_replace").rstrip())
+                    self._read_line(to_text(line, errors="surrogate_or_replace").rstrip())
         except EnvironmentError as error:
             if error.errno != errno.ENOENT:
                 raise unreadable(self.path, error)
@@ -110,62 +132,85 @@ class MigrationLog(object):
 
     def has_ended(self, marks):
         # type: (Dict[str, bool]) -> bool
-        """Return whether the migration finished the lowest shard or failed before the first."""
+        """Return whether no migration began, or it finished the lowest shard, or it failed before the first.
+
+        marks: whether each 0.7 shard on disk is marked.
+        """
         run = self.run
         if run is None or not marks:
             return True
         if run.last is None:
             return bool(run.errors)
         lowest = min(marks)
-        is_through = self._current is None or self._current.given_up or marks[lowest]
-        return run.last < lowest or (run.last == lowest and is_through)
+        if run.last != lowest:
+            return run.last < lowest
+        if self._current is None:  # the lowest shard was skipped
+            return True
+        return self._current.given_up or marks[lowest]
 
-    def _read(self, line):
+    def _read_line(self, line):
         # type: (str) -> None
-        found = LINE.match(line)
-        if not found:
+        match = LINE.match(line)
+        if not match:
             return
-        self.is_usable = self.is_usable or found.group("level") == "INFO"
-        if found.group("text").startswith(STARTED):
-            self.run = self._current = None
-        elif found.group("text") == BEGUN:
+        level, source, text = match.group("level", "source", "text")
+        if level == "INFO":
+            self.is_usable = True
+
+        if text.startswith(SERVER_STARTED):
+            self.run = None
+            self._current = None
+        elif text == MIGRATION_STARTED:
             self.begun += 1
-            self.run, self._current = Run(), None
-        elif self.run:
-            self._follow(self.run, found, line)
-
-    def _follow(self, run, found, line):
-        # type: (Run, Any, str) -> None
-        """Errors of the data path count once a later line shows that the migration was still running."""
-        if MIGRATOR not in found.group("source"):
-            if found.group("level") in FAILED:
-                self._held.append((bool(DATA_PATH.search(found.group("source"))), line))
+            self.run = Run()
+            self._current = None
+        elif self.run is None:
             return
-        if self._current:
-            self._current.errors += [held for counts, held in self._held if counts]
-            self._current.unrelated += sum(not counts for counts, _line in self._held)
-        self._held = []
-        if found.group("level") in FAILED:
-            self._fail(run, found.group("text"), line)
-        else:
-            self._step(run, found.group("source"), found.group("text"))
+        elif MIGRATOR in source:
+            self._assign_pending_errors()
+            if level in ERROR_LEVELS:
+                self._record_error(self.run, text, line)
+            else:
+                self._record_progress(self.run, source, text)
+        elif level in ERROR_LEVELS:
+            self._pending_errors.append(_PendingError(line, is_data_path=bool(DATA_PATH.search(source))))
 
-    def _fail(self, run, text, line):
+    def _assign_pending_errors(self):
+        # type: () -> None
+        """Count the pending errors for the current shard, or drop them if there is none."""
+        if self._current:
+            for error in self._pending_errors:
+                if error.is_data_path:
+                    self._current.errors.append(error.line)
+                else:
+                    self._current.unrelated += 1
+        self._pending_errors = []
+
+    def _record_error(self, run, text, line):
         # type: (Run, str, str) -> None
-        (self._current or run).errors.append(line)
-        if self._current and text.startswith(FATAL_ERRORS):
+        """Record an error of the migrator for the current shard, or without one for the run."""
+        if self._current is None:
+            run.errors.append(line)
+            return
+        self._current.errors.append(line)
+        if text.startswith(FATAL_ERRORS):
             self._current.given_up = True
 
-    def _step(self, run, source, text):
+    def _record_progress(self, run, source, text):
         # type: (Run, str, str) -> None
-        shard = SHARD.match(text) if ").migrateDir:" in source else None
-        database = FINISHED_DATABASE.match(text)
-        if shard:
+        """Record a line of the migrator that begins or skips a shard, or finishes a database."""
+        shard = SHARD.match(text)
+        if shard and ").migrateDir:" in source:
             run.last = shard.group("shard")
-            self._current = None if shard.group("skipped") else Attempt()
-            if self._current:
+            if shard.group("skipped"):
+                self._current = None
+            else:
+                self._current = Attempt()
                 self.attempts[run.last] = self._current
-        elif database and self._current:
+            return
+
+        database = FINISHED_DATABASE.match(text)
+        if database and self._current:
             self._current.databases.add(database.group(1))
 
 
@@ -178,39 +223,47 @@ class RotatingLog(MigrationLog):
     def __init__(self, path, data_dir):
         # type: (str, str) -> None
         super(RotatingLog, self).__init__(path)
-        self._since = _first_marker(path, data_dir) - DAY
-        self._done = set()  # type: Set[Tuple[float, str]]
+        self._since = _earliest_modification(path, data_dir) - DAY
+        self._already_read = set()  # type: Set[_RotatedFile]
 
     def update(self):
         # type: () -> None
         """Read the rest of each rotated file, then the current one."""
-        current = self.path
-        for one in self._rotated_files():
-            self.path = one[1]
+        current_path = self.path
+        for rotated in self._unread_rotated_files():
+            # After a rotation, the position that was reached applies to the first of these files.
+            self.path = rotated.path
             super(RotatingLog, self).update()
             self._position = 0
-            self._done.add(one)
-        self.path = current
+            self._already_read.add(rotated)
+        self.path = current_path
         super(RotatingLog, self).update()
 
-    def _rotated_files(self):
-        # type: () -> List[Tuple[float, str]]
-        """Return modification time and path of the unread rotated files, oldest first."""
-        directory, name = os.path.split(os_path(self.path))
-        paths = [
-            os.path.join(directory, one)
-            for one in list_dir(directory)
-            if one.startswith(name) and ROTATED.match(one[len(name) :])
-        ]
-        found = [(status(path, True), path) for path in paths]
-        times = [(one.st_mtime, path) for one, path in found if one and one.st_mtime >= self._since]
-        return sorted(set(times) - self._done)
+    def _unread_rotated_files(self):
+        # type: () -> List[_RotatedFile]
+        """Return the rotated files that are recent enough and were not read yet, oldest first."""
+        directory, log_name = os.path.split(os_path(self.path))
+        recent = set()
+        for name in list_dir(directory):
+            if not name.startswith(log_name) or not ROTATED.match(name[len(log_name) :]):
+                continue
+            path = os.path.join(directory, name)
+            file_status = status(path, True)
+            if file_status and file_status.st_mtime >= self._since:
+                recent.add(_RotatedFile(file_status.st_mtime, path))
+        return sorted(recent - self._already_read)
 
 
-def _first_marker(path, data_dir):
+def _earliest_modification(log_path, data_dir):
     # type: (str, str) -> float
-    """Return the Unix time of the first marker, else of the log's last line, else 0."""
+    """Return the earliest Unix time at which the log or a marker was last written, or 0 if there is none of them."""
+    paths = [os_path(log_path)]
     directory = os.path.join(os_path(data_dir), "db", OLD)
-    shards = [os.path.join(directory, name) for name in list_dir(directory)]
-    paths = [os_path(path)] + [os.path.join(shard, MARKER) for shard in shards if os.path.isdir(shard)]
-    return min([found.st_mtime for found in (status(one, True) for one in paths) if found] or [0])
+    for name in list_dir(directory):
+        shard = os.path.join(directory, name)
+        if os.path.isdir(shard):
+            paths.append(os.path.join(shard, MARKER))
+
+    statuses = [status(path, True) for path in paths]
+    times = [file_status.st_mtime for file_status in statuses if file_status]
+    return min(times) if times else 0

@@ -4,9 +4,13 @@
 
 """Removes the 0.7 shards that InfluxDB 0.8 has migrated.
 
-A half-removed shard without its marker would look unmigrated and damaged. Each shard is therefore renamed from db/shard_db to
-db/shard_db.migrated and removed there; the next run removes any leftovers. The lowest shard goes last, because it identifies the end
-of the migration in the log.
+Nothing is removed unless the raft directory has content, the log shows no running migration, and every old shard is
+marked. A shard that the log covers must also have been migrated without errors, and if the old shards have data, some
+new shard must have data too. The points themselves are not compared, and a missing log refuses nothing.
+
+A half-removed shard without its marker would look unmigrated and damaged. Each shard is therefore renamed from
+db/shard_db to db/shard_db.migrated and removed there; the next run removes any leftovers. The lowest shard goes last,
+because it identifies the end of the migration in the log.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -28,8 +32,9 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-ASIDE = ".migrated"
+ASIDE_SUFFIX = ".migrated"
 SHOWN = 5
+"""The most names in one message."""
 DATA_FILES = (".log", ".ldb", ".sst", ".mdb")
 """Suffixes of the files that hold points, for all storage engines."""
 
@@ -51,93 +56,97 @@ class MigratedShards(object):
 
     def __init__(self, data_dir, log_file):
         # type: (str, str) -> None
-        """Read the log before the markers, which are written after its lines."""
         self._data_dir = data_dir
         self._storage = Storage(data_dir)
+        # Read the log before the markers, which are written after its lines.
         self._log = RotatingLog(log_file, data_dir)
         self._log.update()
         self._shards = self._storage.old_shards()
         self._directory = os.path.realpath(os.path.join(os_path(data_dir), "db", OLD))
-        self._aside = self._directory + ASIDE
-        self._left = [describe_shard(path) for path in _subdirectories(self._aside)]
-        self._touched = False
+        self._aside = self._directory + ASIDE_SUFFIX
+        self._leftovers = [describe_shard(path) for path in _subdirectories(self._aside)]
+        self._changed = False
 
     def look(self):
         # type: () -> Dict[str, Any]
         """Return the removable shards. reason and refusal are None if removal is safe."""
+        reason = None
+        refusal = None
         try:
-            self._refuse()
-            reason = refusal = None
+            self._require_safe()
         except FleetError as error:
             if "reason" not in error.facts:
                 raise
-            reason, refusal = error.facts["reason"], str(error)
-        return dict(self._result(False, []), reason=reason, refusal=refusal)
+            reason = error.facts["reason"]
+            refusal = str(error)
+        return dict(self._result(changed=False, removed=[]), reason=reason, refusal=refusal)
 
     def remove(self, check_mode):
         # type: (bool) -> Dict[str, Any]
         """Remove all migrated shards, or raise FleetError before any change if one is unsafe to remove."""
-        self._refuse()
-        due = self._due()
-        return self._result(bool(due), [] if check_mode else self._remove(due))
+        self._require_safe()
+        shards = self._removable()
+        removed = []  # type: List[str]
+        if not check_mode:
+            removed = self._remove_all(shards)
+        return self._result(changed=bool(shards), removed=removed)
 
-    def _due(self):
+    def _removable(self):
         # type: () -> List[Dict[str, Any]]
-        """Return the leftovers of an interrupted removal, then the other shards."""
-        return self._left + [shard for shard in reversed(self._shards) if shard["marked"]]
+        """Return the leftovers of an interrupted removal, then the marked shards, each in descending order."""
+        return self._leftovers + [shard for shard in reversed(self._shards) if shard["marked"]]
 
     def _result(self, changed, removed):
         # type: (bool, List[str]) -> Dict[str, Any]
-        found = sorted((shard["id"], shard["bytes"]) for shard in self._due())
+        sizes = sorted((shard["id"], shard["bytes"]) for shard in self._removable())
         return {
             "changed": changed,
-            "shards": [{"id": name, "bytes": size} for name, size in found],
-            "bytes": sum(size for _name, size in found),
+            "shards": [{"id": shard_id, "bytes": size} for shard_id, size in sizes],
+            "bytes": sum(size for _shard_id, size in sizes),
             "removed": sorted(removed),
         }
 
     # Removal
 
-    def _remove(self, due):
+    def _remove_all(self, shards):
         # type: (List[Dict[str, Any]]) -> List[str]
+        """Remove the shards in order, and return their ids. A failure lists those that were removed before it."""
         removed = []  # type: List[str]
-        for shard in due:
+        for shard in shards:
             try:
-                self._remove_one(os_path(shard["path"]))
+                self._move_aside_and_remove(os_path(shard["path"]))
             except EnvironmentError as error:
-                raise _failure(
-                    "not-removed",
-                    "{0} cannot be removed: {1}".format(path_text(error.filename or shard["path"]), error.strerror),
-                    "files that root may remove",
-                    **dict(self._result(self._touched, removed))
-                )
+                path = path_text(error.filename or shard["path"])
+                message = "{0} cannot be removed: {1}".format(path, error.strerror)
+                result = self._result(self._changed, removed)
+                raise _failure("not-removed", message, "files that root may remove", **result)
             removed.append(shard["id"])
         if removed and not list_dir(self._aside):
             os.rmdir(self._aside)
         return removed
 
-    def _remove_one(self, path):
+    def _move_aside_and_remove(self, path):
         # type: (str) -> None
-        place = os.path.join(self._aside, os.path.basename(path))
+        aside_path = os.path.join(self._aside, os.path.basename(path))
         links.make_dirs(self._aside, 0o700)
-        if path != place:
-            links.rename(path, place)
-        self._touched = True
-        remove_entry(place)
+        if path != aside_path:
+            links.rename(path, aside_path)
+        self._changed = True
+        remove_entry(aside_path)
 
     # Refusals
 
-    def _refuse(self):
+    def _require_safe(self):
         # type: () -> None
-        """Raise FleetError if removal is unsafe."""
-        if self._shards or self._left:
-            self._refuse_raft()
-            self._refuse_migration()
-            self._refuse_log()
-            self._refuse_nothing_new()
+        """Raise FleetError if there is something to remove, and that is unsafe."""
+        if self._shards or self._leftovers:
+            self._require_raft()
+            self._require_finished_migration()
+            self._refuse_logged_failures()
+            self._require_new_data()
             self._refuse_links_and_mounts()
 
-    def _refuse_raft(self):
+    def _require_raft(self):
         # type: () -> None
         if not self._storage.has_raft():
             raise _failure(
@@ -146,60 +155,66 @@ class MigratedShards(object):
                 "the databases: without them the server marks every shard and migrates none",
             )
 
-    def _refuse_migration(self):
+    def _require_finished_migration(self):
         # type: () -> None
-        unmarked = [shard["id"] for shard in self._shards if not shard["marked"]]
-        if self._log.is_running({shard["id"]: shard["marked"] for shard in self._shards}):
+        marks = {shard["id"]: shard["marked"] for shard in self._shards}
+        if self._log.is_running(marks):
             raise _failure("migrating", "{0} shows a running migration".format(self._log.path), "a finished migration")
-        if unmarked:
-            raise _failure(
-                "unmarked",
-                "{0} of {1} not migrated: {2}".format(
-                    len(unmarked), plural(len(self._shards), "shard"), _path_list(unmarked)
-                ),
-                "a file MIGRATED with the line done. in each of them",
-                unmarked=unmarked,
-            )
 
-    def _refuse_log(self):
+        unmarked = [shard["id"] for shard in self._shards if not shard["marked"]]
+        if unmarked:
+            total = plural(len(self._shards), "shard")
+            message = "{0} of {1} not migrated: {2}".format(len(unmarked), total, _path_list(unmarked))
+            expected = "a file MIGRATED with the line done. in each of them"
+            raise _failure("unmarked", message, expected, unmarked=unmarked)
+
+    def _refuse_logged_failures(self):
         # type: () -> None
-        """The server marks failed shards too. Shards that the log no longer covers are not checked."""
-        attempts = self._log.attempts
-        names = [shard["id"] for shard in self._shards if shard["id"] in attempts]
-        wrong = [name for name in names if attempts[name].errors or not attempts[name].databases]
-        if wrong:
+        """Refuse the shards that the log shows with errors or without a database. The server marks those too."""
+        failed = []
+        for shard in self._shards:
+            attempt = self._log.attempts.get(shard["id"])
+            if attempt is None:  # the log no longer covers this shard
+                continue
+            if attempt.errors or not attempt.databases:
+                failed.append(shard["id"])
+        if failed:
             raise _failure(
                 "not-migrated",
-                "{0} shows errors or no database for the marked {1}".format(self._log.path, _path_list(wrong)),
+                "{0} shows errors or no database for the marked {1}".format(self._log.path, _path_list(failed)),
                 "a migration without errors, with a line Done migrating for each database",
             )
 
-    def _refuse_nothing_new(self):
+    def _require_new_data(self):
         # type: () -> None
-        """The server creates an empty new shard for each old id, so only shards with data count."""
-        old = [shard for shard in self._shards if _has_data(shard)]
-        numbers = {shard["id"] for shard in self._shards + self._left}
-        if old and not any(_has_data(shard) for shard in self._storage.new_shards() if shard["id"] not in numbers):
-            raise _failure(
-                "not-migrated",
-                "There is data in {0} of 0.7, but in no shard of 0.8".format(plural(len(old), "shard")),
-                "the data in {0}/db/shard_db_v2, unless all of it went to other nodes of the cluster".format(
-                    self._data_dir
-                ),
-            )
+        """Refuse to remove shards with data unless some shard of 0.8 has data."""
+        old_with_data = [shard for shard in self._shards if _has_data(shard)]
+        if not old_with_data:
+            return
+        # The server creates an empty new shard for each old id, so those do not count.
+        old_ids = {shard["id"] for shard in self._shards + self._leftovers}
+        new_shards = [shard for shard in self._storage.new_shards() if shard["id"] not in old_ids]
+        if any(_has_data(shard) for shard in new_shards):
+            return
+        expected = "the data in {0}/db/shard_db_v2, unless all of it went to other nodes of the cluster"
+        raise _failure(
+            "not-migrated",
+            "There is data in {0} of 0.7, but in no shard of 0.8".format(plural(len(old_with_data), "shard")),
+            expected.format(self._data_dir),
+        )
 
     def _refuse_links_and_mounts(self):
         # type: () -> None
-        """A rename cannot cross file systems, and would move a symlink without its target."""
         paths = [self._directory] + [os_path(shard["path"]) for shard in self._shards]
-        links = [path for path in paths + [self._aside] if os.path.islink(path)]
+        # A rename would move a symlink without its target.
+        symlinks = [path for path in paths + [self._aside] if os.path.islink(path)]
+        if symlinks:
+            raise _failure("place", "These are links: {0}".format(_path_list(symlinks)), "directories")
+        # A rename cannot cross file systems.
         mounts = [path for path in paths if os.path.ismount(path)]
-        if links:
-            raise _failure("place", "These are links: {0}".format(_path_list(links)), "directories")
         if mounts:
-            raise _failure(
-                "place", "These are mount points: {0}".format(_path_list(mounts)), "directories on one file system"
-            )
+            message = "These are mount points: {0}".format(_path_list(mounts))
+            raise _failure("place", message, "directories on one file system")
 
 
 def _subdirectories(directory):
@@ -211,12 +226,14 @@ def _subdirectories(directory):
 
 def _has_data(shard):
     # type: (Dict[str, Any]) -> bool
+    """Return whether a shard has a data file that is not empty."""
     return any(size and name.endswith(DATA_FILES) for name, size in file_sizes(os_path(shard["path"])))
 
 
-def _failure(reason, found, expected, **facts):
+def _failure(reason, message, expected, **facts):
     # type: (str, str, str, Any) -> FleetError
-    return FleetError(found, expected, REMEDIES[reason], reason=reason, **facts)
+    """Return an error with the remedy for its reason."""
+    return FleetError(message, expected, REMEDIES[reason], reason=reason, **facts)
 
 
 def _path_list(names):

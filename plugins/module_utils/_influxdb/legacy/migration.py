@@ -4,9 +4,12 @@
 
 """Runs and verifies InfluxDB 0.8's migration of the 0.7 shards.
 
-The server responds with 202 and works in the background. It marks every shard that it visits, even after errors or without a raft
-directory, so a marker counts only together with the log. The only way to query the status is to start another migration, which skips
-marked shards.
+The server responds with 202 and works in the background. It marks every shard that it visits, even after errors or
+without a raft directory. So a marker counts only if the log shows that shard's migration, with at least one database
+and without errors. A run that waits for the migration notes this beside the markers, so later runs need no log.
+
+The only way to query the status is to start another migration, which skips marked shards. A server after 0.8.3 cannot
+migrate, and is accepted without the log if every shard is marked. No points are compared here: fingerprint.py does it.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -21,12 +24,12 @@ from ..._errors import FleetError, name_list
 from ..._host.progress import speed
 from ..._text import plural
 from .client import ARGUMENTS, STILL_0_7, parse_version
-from .forecast import expected_errors, read_indexes
+from .forecast import Series, expected_errors, read_indexes  # noqa: F401 (read by type comments)
 from .log import RotatingLog
 from .storage import STORAGE_ARGUMENTS, Storage
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -42,14 +45,17 @@ OPTIONS = dict(
     reconnect_timeout={"type": "int", "default": 300},
 )
 
-VERSIONS = ("0.8.0", "0.8.1", "0.8.2", "0.8.3")
+MIGRATING_VERSIONS = ("0.8.0", "0.8.1", "0.8.2", "0.8.3")
 START_LIMIT = 10.0
 """Seconds within which an accepted migration must appear in the log."""
-SYNC_LIMIT, SYNC_PAUSE = 120.0, 0.1
+SYNC_LIMIT = 120.0
+"""The most seconds to wait for the server to apply the migrated points."""
+SYNC_PAUSE = 0.1
 SHOWN = 5
+"""The most names or log lines in one message."""
 
-MICRO = re.compile(u"(?:u|\u00b5|\u03bc)(?:s|(?![a-z]))")
-PAUSE = re.compile(u"^(?:0|(?:[0-9]+(?:\\.[0-9]*)?(?:ns|us|ms|s|m|h))+)$")
+MICROSECOND_UNIT = re.compile(u"(?:u|\u00b5|\u03bc)(?:s|(?![a-z]))")
+GO_DURATION = re.compile(u"^(?:0|(?:[0-9]+(?:\\.[0-9]*)?(?:ns|us|ms|s|m|h))+)$")
 
 AGAIN = "remove the MIGRATED files of these shards and run again, which restores the old values that were deleted or overwritten since"
 REMEDIES = {
@@ -67,22 +73,24 @@ REMEDIES = {
 
 def go_duration(text):
     # type: (str) -> str
-    """Validate a Go duration. The vendor's guide uses the unit u, which the server rejects, so it becomes us."""
-    found = MICRO.sub(u"us", to_text(text))
-    if not PAUSE.match(found):
+    """Return the option pause as a Go duration. Fail if it is none."""
+    # The vendor's guide uses the unit u, which the server rejects.
+    normalized = MICROSECOND_UNIT.sub(u"us", to_text(text))
+    if not GO_DURATION.match(normalized):
         raise FleetError(
             "pause is {0!r}".format(to_native(text)),
             "a Go duration: numbers with the units ns, us, ms, s, m and h, such as 0s, 100ms or 1m30s",
             "correct pause",
             reason="pause",
         )
-    return to_native(found)
+    return to_native(normalized)
 
 
 def timeout_error(waited, done, total):
     # type: (str, int, int) -> FleetError
-    found = "Timed out after {0} with {1} of {2} migrated".format(waited, done, plural(total, "shard"))
-    return _failure("limit", found, "a complete migration")
+    """Return the error for a wait that ended with done of total shards migrated."""
+    message = "Timed out after {0} with {1} of {2} migrated".format(waited, done, plural(total, "shard"))
+    return _failure("limit", message, "a complete migration")
 
 
 class Migration(object):
@@ -94,14 +102,16 @@ class Migration(object):
         self._pause = go_duration(params["pause"])
         self._may_start = params["start"]
         self._databases = params["databases"]
-        self._skips_names = params.get("skip_unmigratable")
+        self._skips_unmigratable = params.get("skip_unmigratable")
         self._interval = params["interval"]
         self._storage = Storage(params["data_dir"])
         self._clock = clock
         self._sleep = sleep
         self._began = clock()
+        # Whether this call has started the migration (True) or only waits for it (False). None before start().
         self._started = None  # type: Optional[bool]
-        self._awaited = 0
+        # How many migrations the log shows once the awaited one has begun.
+        self._awaited_count = 0
         self._marks = self._storage.marks()
         self._marked_before = self._marked()
         self._bytes = {shard["id"]: shard["bytes"] for shard in self._storage.old_shards()}
@@ -113,7 +123,8 @@ class Migration(object):
         try:
             return self._ensure(limit, check_mode)
         except FleetError as error:
-            error.facts = dict(self._result(self._started is not None), **error.facts)
+            result = self._result(changed=self._started is not None)
+            error.facts = dict(result, **error.facts)
             raise
 
     def _ensure(self, limit, check_mode):
@@ -121,37 +132,43 @@ class Migration(object):
         version = self._client.version()
         self._storage.require()
         if check_mode and parse_version(version)[:2] == (0, 7):
-            self._refuse_raft()
-            self._refuse_names()
-            return dict(self._result(True), warnings=[STILL_0_7])
-        if parse_version(version) > parse_version(VERSIONS[-1]) and not self._unmarked():
-            return self._result(False)
-        self._refuse_version(version)
-        self._refuse_raft()
+            self._require_databases()
+            self._refuse_unmigratable()
+            return dict(self._result(changed=True), warnings=[STILL_0_7])
+        is_later_version = parse_version(version) > parse_version(MIGRATING_VERSIONS[-1])
+        if is_later_version and not self._unmarked():
+            return self._result(changed=False)
+
+        self._require_migrating_version(version)
+        self._require_databases()
         self._log.update()
         if self._storage.is_verified():
-            return self._result(False)
-        due = bool(self._unmarked())
+            return self._result(changed=False)
         if self._marks:
-            self._refuse_log()
-        if self._may_start or not due:
+            self._require_log()
+
+        is_due = bool(self._unmarked())
+        if not is_due:
             self._verify()
-        if due and self._may_start:
-            self._refuse_names()
-        if due and not check_mode:
+        elif self._may_start:
+            self._verify()
+            self._refuse_unmigratable()
+        if is_due and not check_mode:
             self.start()
             self.wait(limit)
             self._verify()
             self._await_writes()
             self._storage.record_verified()
-        return dict(self._result(due), warnings=self._expiring())
+        return dict(self._result(changed=is_due), warnings=self._retention_warnings())
 
-    def _expiring(self):
+    def _retention_warnings(self):
         # type: () -> List[str]
-        """0.7 kept everything. A limited retention may be intended, so it only warns."""
-        words = u"The shard space {name} of {database} keeps data for {retentionPolicy}: older points are deleted after their migration"
-        spaces = self._client.spaces() if self._marks else []
-        return [to_native(words.format(**space)) for space in spaces if space["retentionPolicy"] not in ("", "inf")]
+        """Warn of each shard space with a limited retention. 0.7 kept everything, but the limit may be intended."""
+        if not self._marks:
+            return []
+        template = u"The shard space {name} of {database} keeps data for {retentionPolicy}: older points are deleted after their migration"
+        expiring = [space for space in self._client.spaces() if space["retentionPolicy"] not in ("", "inf")]
+        return [to_native(template.format(**space)) for space in expiring]
 
     def start(self):
         # type: () -> None
@@ -160,9 +177,12 @@ class Migration(object):
         if not self._may_start:
             self._started = False
             return
-        begun, joined = self._log.begun, self._log.run is not None
         self._started = self._client.migrate(self._pause)
-        self._awaited = begun if joined and not self._started else begun + 1
+        is_already_logged = not self._started and self._log.run is not None
+        if is_already_logged:
+            self._awaited_count = self._log.begun
+        else:
+            self._awaited_count = self._log.begun + 1
 
     def wait(self, limit):
         # type: (float) -> None
@@ -176,57 +196,61 @@ class Migration(object):
 
     def progress(self):
         # type: () -> Dict[str, Any]
-        """Sizes are those at the beginning: the shards shrink a little while the server reads them."""
+        """Return the shards and bytes that are migrated, the current shard, and the speed."""
         marked = self._marked()
-        done, before = (sum(self._bytes.get(name, 0) for name in names) for names in (marked, self._marked_before))
-        total = sum(self._bytes.values())
-        counted = {
+        # Sizes are those at the beginning: the shards shrink a little while the server reads them.
+        bytes_total = sum(self._bytes.values())
+        bytes_before = sum(self._bytes.get(shard_id, 0) for shard_id in self._marked_before)
+        bytes_done = sum(self._bytes.get(shard_id, 0) for shard_id in marked)
+        current_shard = None
+        if self._log.run and self._unmarked():
+            current_shard = self._log.run.last
+        progress = {
             "shards_total": len(self._marks),
             "shards_done": len(marked),
-            "bytes_total": total,
-            "bytes_before": before,
-            "bytes_done": done,
-            "shard": self._log.run.last if self._log.run and self._unmarked() else None,
+            "bytes_total": bytes_total,
+            "bytes_before": bytes_before,
+            "bytes_done": bytes_done,
+            "shard": current_shard,
         }
-        return dict(counted, **speed(before, done, total, self._clock() - self._began))
+        return dict(progress, **speed(bytes_before, bytes_done, bytes_total, self._clock() - self._began))
 
     # Progress
 
     def _is_finished(self):
         # type: () -> bool
-        """Read the log first, so that every shard that it shows as finished already has its marker."""
-        self._client.version()
+        """Poll once, and return whether all shards are marked and the server is idle. Fail if the migration is gone."""
+        self._client.version()  # fails if the server is down
+        # Read the log first, so that every shard that it shows as finished already has its marker.
         self._log.update()
         self._marks = self._storage.marks()
         if not self._unmarked():
             return self._is_idle()
-        self._refuse_lost()
+        self._require_running()
         return False
 
     def _await_writes(self):
         # type: () -> None
-        """Migrated points are queued like any write. Busy clients can keep the queue from ever being empty."""
+        """Wait until the server has applied the migrated points, which are queued like any write."""
+        # Busy clients can keep the queue from ever being empty, so reaching the limit is no error.
         deadline = self._clock() + SYNC_LIMIT
         while not self._client.is_in_sync() and self._clock() < deadline:
             self._sleep(SYNC_PAUSE)
 
     def _is_idle(self):
         # type: () -> bool
-        idle = self._client.migrate(self._pause)  # type: bool
+        """Return whether the server accepts another migration, as it does only when none is running."""
+        is_accepted = self._client.migrate(self._pause)  # type: bool
         self._log.update()
-        return idle
+        return is_accepted
 
     def _unmarked(self):
         # type: () -> List[str]
-        return sorted(name for name, marked in self._marks.items() if not marked)
+        return sorted(shard_id for shard_id, is_marked in self._marks.items() if not is_marked)
 
     def _marked(self):
         # type: () -> List[str]
-        return sorted(name for name, marked in self._marks.items() if marked)
-
-    def _counted(self):
-        # type: () -> str
-        return "it had migrated {0} of {1}".format(len(self._marked()), plural(len(self._marks), "shard"))
+        return sorted(shard_id for shard_id, is_marked in self._marks.items() if is_marked)
 
     def _result(self, changed):
         # type: (bool) -> Dict[str, Any]
@@ -240,9 +264,9 @@ class Migration(object):
 
     # Refusals
 
-    def _refuse_version(self, version):
+    def _require_migrating_version(self, version):
         # type: (str) -> None
-        if version not in VERSIONS:
+        if version not in MIGRATING_VERSIONS:
             raise FleetError(
                 "The server is InfluxDB {0}, which does not migrate".format(version),
                 "0.8.0 to 0.8.3; 0.8.4 removed the migration",
@@ -251,127 +275,139 @@ class Migration(object):
                 version=version,
             )
 
-    def _refuse_raft(self):
+    def _require_databases(self):
         # type: () -> None
-        """A server without a raft directory creates an empty one, and then has no databases."""
+        """Refuse a server that has old shards but no database, or lacks one of the option databases."""
         known = self._client.databases()
-        missing = sorted(set(self._databases) - set(known))
         expected = "all databases of 0.7, because shards are marked even if some are skipped"
+        # A server without a raft directory creates an empty one, and then has no databases.
         if self._marks and not known:
-            found = "The server has no databases, but {0} of 0.7".format(plural(len(self._marks), "shard"))
-            raise _failure("raft-missing", found, expected)
-        if missing:
-            found = "The server is missing {0}; it has {1}".format(name_list(missing, SHOWN), name_list(known, SHOWN))
-            raise FleetError(
-                found, expected, "correct databases, or check that [raft] dir is the one of 0.7", reason="raft-missing"
-            )
+            message = "The server has no databases, but {0} of 0.7".format(plural(len(self._marks), "shard"))
+            raise _failure("raft-missing", message, expected)
 
-    def _refuse_names(self):
+        missing = sorted(set(self._databases) - set(known))
+        if missing:
+            message = "The server is missing {0}; it has {1}".format(name_list(missing, SHOWN), name_list(known, SHOWN))
+            remedy = "correct databases, or check that [raft] dir is the one of 0.7"
+            raise FleetError(message, expected, remedy, reason="raft-missing")
+
+    def _refuse_unmigratable(self):
         # type: () -> None
-        """The server skips most of these series without an error."""
-        names = [] if self._skips_names else self._unmigratable(self._storage.old_shards())
-        if names:
+        """Refuse series whose names 0.8 cannot migrate. The server would skip most of them without an error."""
+        if self._skips_unmigratable:
+            return
+        unmigratable = self._unmigratable(self._storage.old_shards())
+        if unmigratable:
+            names = [u"{0} (database {1})".format(series.name, series.database) for series in unmigratable]
             raise FleetError(
-                "0.8 does not migrate these series: "
-                + name_list([u"{1} (database {0})".format(*name) for name in names]),
+                "0.8 does not migrate these series: " + name_list(names),
                 "no backslash, double quote or tilde in a series name, and no tilde in a column name",
                 "copy their points to other names with 0.7; set skip_unmigratable to migrate without them",
                 reason="series-names",
             )
 
-    def _refuse_log(self):
+    def _require_log(self):
         # type: () -> None
         """Require a log before the start, because the verification needs it."""
-        if not self._log.is_usable:
-            found = "{0} has no line of level INFO" if self._log.exists else "There is no log {0}"
-            remedy = "set log_file to the [logging] file of the server, whose level must be info"
-            raise FleetError(
-                found.format(self._log.path), "the only record of migration errors", remedy, reason="log-missing"
-            )
+        if self._log.is_usable:
+            return
+        if self._log.exists:
+            message = "{0} has no line of level INFO".format(self._log.path)
+        else:
+            message = "There is no log {0}".format(self._log.path)
+        remedy = "set log_file to the [logging] file of the server, whose level must be info"
+        raise FleetError(message, "the only record of migration errors", remedy, reason="log-missing")
 
-    def _refuse_lost(self):
+    def _require_running(self):
         # type: () -> None
-        """Fail if shards are unmarked and no migration is running."""
-        if self._log.begun < self._awaited:
+        """Fail unless the awaited migration is running, or still has time to appear in the log."""
+        if self._log.begun < self._awaited_count:
             if self._clock() - self._began > START_LIMIT:
                 raise _failure(
                     "not-started",
                     "The server accepted the request, but {0} shows no migration".format(self._log.path),
                     "a line Starting Migration within {0:.0f} seconds".format(START_LIMIT),
                 )
-        elif self._log.run is None:
+            return
+
+        if self._log.run is None:
+            progress = "it had migrated {0} of {1}".format(len(self._marked()), plural(len(self._marks), "shard"))
             raise _failure(
                 "interrupted",
-                "{0} shows no migration since the server was started, and {1}".format(self._log.path, self._counted()),
+                "{0} shows no migration since the server was started, and {1}".format(self._log.path, progress),
                 "no restart during the migration",
             )
-        elif self._log.has_ended(self._marks):
-            raise self._unmarked_error(self._unmarked(), self._log.run.errors)
 
-    def _unmarked_error(self, unmarked, errors):
-        # type: (List[str], List[str]) -> FleetError
-        """Return the error for a migration that ended with unmarked shards."""
-        lines = errors + self._errors(unmarked)
-        return _failure(
-            "unmarked",
-            "The migration ended without {0}{1}".format(name_list(unmarked, SHOWN), _lines(lines)),
-            "a file MIGRATED with the line done. in each of them; one that holds anything else has to be removed",
-            unmarked=unmarked,
-            lines=lines,
-        )
+        if self._log.has_ended(self._marks):
+            unmarked = self._unmarked()
+            lines = self._log.run.errors + self._error_lines(unmarked)
+            raise _failure(
+                "unmarked",
+                "The migration ended without {0}{1}".format(name_list(unmarked, SHOWN), _quote_lines(lines)),
+                "a file MIGRATED with the line done. in each of them; one that holds anything else has to be removed",
+                unmarked=unmarked,
+                lines=lines,
+            )
 
     def _verify(self):
         # type: () -> None
         """Require, for every marked shard, a logged migration of at least one database without errors."""
         marked = self._marked()
-        unlogged = [name for name in marked if name not in self._log.attempts]
+        unlogged = [shard_id for shard_id in marked if shard_id not in self._log.attempts]
         if unlogged:
             raise _failure(
                 "log-missing",
                 "{0} does not show the migration of the marked {1}".format(self._log.path, name_list(unlogged, SHOWN)),
                 "the log since the migration began, because a marker alone is not reliable",
             )
-        empty = [name for name in marked if not self._log.attempts[name].databases]
-        if empty:
-            raise _failure(
-                "raft-missing",
-                "The server marked {0} without migrating anything, because it had no databases".format(
-                    name_list(empty, SHOWN)
-                ),
-                "a line Done migrating for each database",
-            )
-        failed = [name for name in marked if self._errors([name])]
-        if failed:
-            lines = self._errors(failed)
-            raise _failure(
-                "log-errors",
-                "The log has {0} in the migration of {1}{2}".format(
-                    plural(len(lines), "error"), name_list(failed, SHOWN), _lines(lines)
-                ),
-                "no errors, because the server also marks failed shards",
-                lines=lines,
-            )
 
-    def _errors(self, names):
+        empty = [shard_id for shard_id in marked if not self._log.attempts[shard_id].databases]
+        if empty:
+            template = "The server marked {0} without migrating anything, because it had no databases"
+            message = template.format(name_list(empty, SHOWN))
+            raise _failure("raft-missing", message, "a line Done migrating for each database")
+
+        failed = [shard_id for shard_id in marked if self._error_lines([shard_id])]
+        if failed:
+            lines = self._error_lines(failed)
+            template = "The log has {0} in the migration of {1}{2}"
+            message = template.format(plural(len(lines), "error"), name_list(failed, SHOWN), _quote_lines(lines))
+            raise _failure("log-errors", message, "no errors, because the server also marks failed shards", lines=lines)
+
+    def _error_lines(self, shard_ids):
         # type: (List[str]) -> List[str]
-        lines = [line for name in names if name in self._log.attempts for line in self._log.attempts[name].errors]
-        if not (lines and self._skips_names):
+        """Return the logged errors of these shards. With skip_unmigratable, those that it explains are left out."""
+        lines = []
+        for shard_id in shard_ids:
+            if shard_id in self._log.attempts:
+                lines += self._log.attempts[shard_id].errors
+        if not lines or not self._skips_unmigratable:
             return lines
-        expected = expected_errors(
-            self._unmigratable([shard for shard in self._storage.old_shards() if shard["id"] in names])
-        )
-        return [line for line in lines if not any(text in to_text(line) for text in expected)]
+
+        shards = [shard for shard in self._storage.old_shards() if shard["id"] in shard_ids]
+        expected = expected_errors(self._unmigratable(shards))
+        unexpected = []
+        for line in lines:
+            if not any(fragment in to_text(line) for fragment in expected):
+                unexpected.append(line)
+        return unexpected
 
     def _unmigratable(self, shards):
-        # type: (List[Dict[str, Any]]) -> List[Tuple[str, str]]
-        return read_indexes(shards, [to_text(name) for name in self._client.databases()])[1]
+        # type: (List[Dict[str, Any]]) -> List[Series]
+        """Return the series in these old shards that 0.8 does not migrate."""
+        databases = [to_text(name) for name in self._client.databases()]
+        return read_indexes(shards, databases).unmigratable
 
 
-def _failure(reason, found, expected, **facts):
+def _failure(reason, message, expected, **facts):
     # type: (str, str, str, Any) -> FleetError
-    return FleetError(found, expected, REMEDIES[reason], reason=reason, **facts)
+    """Return an error with the remedy for its reason."""
+    return FleetError(message, expected, REMEDIES[reason], reason=reason, **facts)
 
 
-def _lines(lines):
+def _quote_lines(lines):
     # type: (List[str]) -> str
-    return ": " + "; ".join(to_native(line) for line in lines[:SHOWN]) if lines else ""
+    """Return the first log lines as the end of a message, after a colon. Without lines, return ""."""
+    if not lines:
+        return ""
+    return ": " + "; ".join(to_native(line) for line in lines[:SHOWN])

@@ -4,8 +4,13 @@
 
 """Validates and compares the regular expressions of shard spaces.
 
-The server accepts /text/, /text/i and text, and matches anywhere in a series name. Only expressions of literals, dots, simple classes
-and anchors can be compared.
+The server accepts /text/, /text/i and text, and matches anywhere in a series name. It compiles with Go, for which
+Python's compiler stands in here: syntax that only Python has is rejected, and an expression with syntax that only Go
+has is not compiled at all.
+
+Two expressions are compared by their shapes: a fixed sequence of characters, each from a set, and optional anchors. So
+only literals, dots, simple classes, anchors, and .* at either end can be compared. For anything else the relation is
+"unknown", unless the two are written alike or one of them matches everything.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -20,7 +25,9 @@ from ansible.module_utils.common.text.converters import to_native, to_text
 from ..._errors import FleetError
 
 try:
-    from typing import Any, FrozenSet, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Callable, FrozenSet, List, Optional, Set  # noqa: F401 (read by type comments)
+
+    Characters = Optional[FrozenSet[int]]  # code points, or None for any character
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -34,51 +41,62 @@ TOKEN = re.compile(
     r"|\[(?P<class>[^\]\\^\[][^\]\\\[]*)\]",
     re.UNICODE,
 )
-ALL = re.compile(r"^\^?\.[*+]\$?$|^\^?\.$")
+CLASS_ITEM = re.compile(u"(?P<first>.)-(?P<last>.)|(?P<single>.)", re.DOTALL)
+MATCHES_EVERYTHING = re.compile(r"^\^?\.[*+]\$?$|^\^?\.$")
+NON_ASCII = re.compile(u"[^\\x00-\\x7f]")
+CASE_BIT = 32
+"""The bit in which an ASCII letter differs from its other case."""
 
+Pattern = collections.namedtuple("Pattern", ["text", "ignores_case"])
+"""What the server compiles of an expression."""
 Shape = collections.namedtuple("Shape", ["start", "sets", "end"])
-"""A sequence of code point sets (None: any), optionally anchored at either end."""
+"""sets: the Characters at each position. start and end: whether the sequence is anchored there."""
+_Token = collections.namedtuple("_Token", ["kind", "characters"])
+"""kind: "start" (^), "end" ($), "gap" (.*), or "set" for one position. Only a set has characters."""
 
-EVERYTHING = Shape(False, (), False)
+EVERYTHING = Shape(start=False, sets=(), end=False)
 
 
 def parts_of(regex):
-    # type: (str) -> Tuple[str, bool]
+    # type: (str) -> Pattern
     """Return the pattern that the server compiles, and whether it ignores case."""
     text = to_text(regex)
     if not text.startswith(u"/"):
-        return text, False
-    return (text[1:-2], True) if text.endswith(u"/i") else (text[1:-1], False)
+        return Pattern(text, ignores_case=False)
+    if text.endswith(u"/i"):
+        return Pattern(text[1:-2], ignores_case=True)
+    return Pattern(text[1:-1], ignores_case=False)
 
 
 def query_regex(regex):
     # type: (str) -> str
     """Return the expression between slashes, for a query."""
-    pattern, ignores_case = parts_of(regex)
-    return u"/{0}/{1}".format(re.sub(r"\\?/", r"\\/", pattern), u"i" * ignores_case)
+    pattern = parts_of(regex)
+    with_escaped_slashes = re.sub(r"\\?/", r"\\/", pattern.text)
+    flags = u"i" if pattern.ignores_case else u""
+    return u"/{0}/{1}".format(with_escaped_slashes, flags)
 
 
 def check_regex(regex):
     # type: (str) -> None
     """Reject an expression that is invalid or that the server would misread."""
     text = to_text(regex)
-    if text.startswith(u"/") and (len(text) < 2 or text == u"/i" or not text.endswith((u"/", u"/i"))):
-        raise _bad(
-            regex, "it begins with a slash and does not end with / or /i, so that the server would cut off its end"
-        )
-    pattern = parts_of(regex)[0]
+    if text.startswith(u"/") and not text[1:].endswith((u"/", u"/i")):
+        why = "it begins with a slash and does not end with / or /i, so that the server would cut off its end"
+        raise _invalid_regex(regex, why)
+    pattern = parts_of(regex).text
     if not pattern:
-        raise _bad(regex, "it is empty")
+        raise _invalid_regex(regex, "it is empty")
     if UNSUPPORTED_IN_GO.search(pattern):
-        raise _bad(regex, "Go does not support look-arounds, conditionals, comments or backreferences")
+        raise _invalid_regex(regex, "Go does not support look-arounds, conditionals, comments or backreferences")
     if not GO_ONLY.search(pattern):
         try:
             re.compile(pattern)
         except re.error as error:
-            raise _bad(regex, str(error))
+            raise _invalid_regex(regex, str(error))
 
 
-def _bad(regex, why):
+def _invalid_regex(regex, why):
     # type: (str, str) -> FleetError
     return FleetError(
         "The regex {0!r} is invalid: {1}".format(to_native(regex), why),
@@ -93,111 +111,174 @@ def relation(first, second):
     """Return how the first expression relates to the second: same, covers, within, overlaps, disjoint or unknown."""
     if parts_of(first) == parts_of(second):
         return "same"
-    left, right = shape(first), shape(second)
-    if EVERYTHING in (left, right):
-        return "same" if left == right else "covers" if left == EVERYTHING else "within"
+    left = shape(first)
+    right = shape(second)
+    if left == EVERYTHING:
+        return "same" if right == EVERYTHING else "covers"
+    if right == EVERYTHING:
+        return "within"
     if left is None or right is None:
         return "unknown"
     if not _intersect(left, right):
         return "disjoint"
-    covers, within = _covers(left, right), _covers(right, left)
+
+    covers = _covers(left, right)
+    is_within = _covers(right, left)
+    if covers and is_within:
+        return "same"
     if covers:
-        return "same" if within else "covers"
-    if within:
+        return "covers"
+    if is_within:
         return "within"
-    return "unknown" if None in (covers, within) else "overlaps"
+    if covers is None or is_within is None:
+        return "unknown"
+    return "overlaps"
 
 
 def shape(regex):
     # type: (str) -> Optional[Shape]
     """Parse an expression. Return None if it cannot be compared."""
-    pattern, ignore_case = parts_of(regex)
-    if ALL.match(pattern):
+    pattern = parts_of(regex)
+    if MATCHES_EVERYTHING.match(pattern.text):
         return EVERYTHING
-    if ignore_case and re.search(u"[^\\x00-\\x7f]", pattern):
+    if pattern.ignores_case and NON_ASCII.search(pattern.text):
         return None
-    kinds, sets = _tokens(pattern, ignore_case)
-    start, end = kinds[:1] == ["start"], kinds[-1:] == ["end"]
-    kinds, sets = kinds[start : len(kinds) - end], sets[start : len(sets) - end]
-    opened, closed = kinds[:1] == ["gap"], kinds[-1:] == ["gap"]
-    kinds, sets = kinds[opened : len(kinds) - closed], sets[opened : len(sets) - closed]
-    if not any(sets) or set(kinds) - {"set"}:
+    tokens = _tokenize(pattern)
+    if tokens is None:
         return None
-    return Shape(start and not opened, tuple(sets), end and not closed)
 
+    is_start_anchored = _strip(tokens, 0, "start")
+    is_end_anchored = _strip(tokens, -1, "end")
+    # .* at either end cancels the anchor there.
+    if _strip(tokens, 0, "gap"):
+        is_start_anchored = False
+    if _strip(tokens, -1, "gap"):
+        is_end_anchored = False
 
-def _tokens(pattern, ignore_case):
-    # type: (str, bool) -> Tuple[List[str], List[Any]]
-    """Return the token types (set, gap, start, end), and the code points of the sets."""
-    kinds = []  # type: List[str]
-    sets = []  # type: List[Any]
-    position = 0
-    while position < len(pattern):
-        found = TOKEN.match(pattern, position)
-        if not found:
-            return ["other"], [None]
-        position = found.end()
-        kind = str(found.lastgroup)
-        kinds.append(kind if kind in ("gap", "start", "end") else "set")
-        sets.append(_points(kind, found.group(kind), ignore_case) if kinds[-1] == "set" else None)
-    return kinds, sets
-
-
-def _points(kind, text, ignore_case):
-    # type: (str, str, bool) -> Optional[FrozenSet[int]]
-    if kind == "any":
+    if any(token.kind != "set" for token in tokens):
         return None
-    points = set()  # type: Set[int]
-    for found in re.finditer(u"(.)-(.)|(.)", text if kind == "class" else u"", re.DOTALL):
-        first, last = found.group(1) or found.group(3), found.group(2) or found.group(3)
-        points.update(range(ord(first), ord(last) + 1))
-    if kind != "class":
-        points.add(ord(text))
-    if ignore_case:
-        points.update([point ^ 32 for point in points if chr(point).isalpha()])
-    return frozenset(points)
+    sets = tuple(token.characters for token in tokens)
+    names_a_character = any(sets)
+    if not names_a_character:
+        return None
+    return Shape(is_start_anchored, sets, is_end_anchored)
 
 
-def _covers(one, two):
-    # type: (Shape, Shape) -> Optional[bool]
-    """Return whether the first matches everything that the second does; None if unknown."""
-    if (one.start and not two.start) or (one.end and not two.end):
-        return False
-    if any(_fits(one, two, place, _within) for place in _offsets(one, len(two.sets))):
+def _strip(tokens, index, kind):
+    # type: (List[_Token], int, str) -> bool
+    """Remove the first (index 0) or last (-1) token if it is of a kind, and return whether it was."""
+    if tokens and tokens[index].kind == kind:
+        del tokens[index]
         return True
+    return False
+
+
+def _tokenize(pattern):
+    # type: (Pattern) -> Optional[List[_Token]]
+    """Return the tokens of a pattern, or None if it has any other syntax."""
+    tokens = []
+    position = 0
+    while position < len(pattern.text):
+        match = TOKEN.match(pattern.text, position)
+        if not match:
+            return None
+        position = match.end()
+        syntax = str(match.lastgroup)
+        if syntax in ("gap", "start", "end"):
+            tokens.append(_Token(syntax, None))
+        else:
+            tokens.append(_Token("set", _characters(syntax, match.group(syntax), pattern.ignores_case)))
+    return tokens
+
+
+def _characters(syntax, text, ignores_case):
+    # type: (str, str, bool) -> Characters
+    """Return what one position matches. syntax: the name of its group in TOKEN."""
+    if syntax == "any":
+        return None
+    code_points = _class_code_points(text) if syntax == "class" else {ord(text)}
+    if ignores_case:
+        letters = [point for point in code_points if chr(point).isalpha()]
+        code_points.update(letter ^ CASE_BIT for letter in letters)
+    return frozenset(code_points)
+
+
+def _class_code_points(text):
+    # type: (str) -> Set[int]
+    """Return the code points of a class, given without its brackets."""
+    code_points = set()
+    for match in CLASS_ITEM.finditer(text):
+        if match.group("single"):
+            code_points.add(ord(match.group("single")))
+        else:
+            code_points.update(range(ord(match.group("first")), ord(match.group("last")) + 1))
+    return code_points
+
+
+def _covers(general, specific):
+    # type: (Shape, Shape) -> Optional[bool]
+    """Return whether the first shape matches every name that the second does; None if that is unknown."""
+    if general.start and not specific.start:
+        return False
+    if general.end and not specific.end:
+        return False
+    if _fits_somewhere(general, specific, _is_subset):
+        return True
+    if general.start or general.end:
+        return False
+
+    is_literal = all(characters and len(characters) == 1 for characters in specific.sets)
+    has_no_dot = all(general.sets)
+    if is_literal and has_no_dot:
+        return False
     # An unanchored expression might still match every name, at different offsets.
-    is_plain = all(two.sets) and all(len(points) == 1 for points in two.sets) and all(one.sets)
-    return False if one.start or one.end or is_plain else None
+    return None
 
 
-def _intersect(one, two):
+def _intersect(first, second):
     # type: (Shape, Shape) -> bool
-    """Return whether some name matches both."""
-    for bound, other in ((one, two), (two, one)):
-        if bound.start and bound.end:
-            return any(_fits(other, bound, place, _share) for place in _offsets(other, len(bound.sets)))
-    starts = zip(one.sets, two.sets) if one.start and two.start else ()
-    ends = zip(reversed(one.sets), reversed(two.sets)) if one.end and two.end else ()
-    return all(_share(points, other) for pairs in (starts, ends) for points, other in pairs)
+    """Return whether some name matches both shapes."""
+    # A shape with both anchors is the whole name, so the other one has to fit into it.
+    if first.start and first.end:
+        return _fits_somewhere(second, first, _share_a_character)
+    if second.start and second.end:
+        return _fits_somewhere(first, second, _share_a_character)
+
+    # Otherwise a name can be long enough for both, and only the positions that both anchor can conflict.
+    aligned = []
+    if first.start and second.start:
+        aligned += list(zip(first.sets, second.sets))
+    if first.end and second.end:
+        aligned += list(zip(reversed(first.sets), reversed(second.sets)))
+    return all(_share_a_character(characters, others) for characters, others in aligned)
 
 
-def _offsets(inner, length):
-    # type: (Shape, int) -> List[int]
-    """Return the offsets that a shape's anchors allow in a sequence of this length."""
-    last = length - len(inner.sets)
-    return [place for place in range(last + 1) if not (inner.start and place) and not (inner.end and place != last)]
+def _fits_somewhere(inner, outer, agree):
+    # type: (Shape, Shape, Callable[[Characters, Characters], bool]) -> bool
+    """Return whether inner can be laid over outer so that agree(outer's set, inner's set) holds at each position.
+
+    Only the offsets that inner's anchors allow are tried.
+    """
+    last_offset = len(outer.sets) - len(inner.sets)
+    for offset in range(last_offset + 1):
+        if inner.start and offset != 0:
+            continue
+        if inner.end and offset != last_offset:
+            continue
+        if all(agree(outer_set, inner_set) for outer_set, inner_set in zip(outer.sets[offset:], inner.sets)):
+            return True
+    return False
 
 
-def _fits(inner, outer, place, agree):
-    # type: (Shape, Shape, int, Any) -> bool
-    return all(agree(outer.sets[place + index], points) for index, points in enumerate(inner.sets))
+def _is_subset(characters, others):
+    # type: (Characters, Characters) -> bool
+    if others is None:
+        return True
+    return characters is not None and characters <= others
 
 
-def _within(points, other):
-    # type: (Optional[FrozenSet[int]], Optional[FrozenSet[int]]) -> bool
-    return other is None or (points is not None and points <= other)
-
-
-def _share(points, other):
-    # type: (Optional[FrozenSet[int]], Optional[FrozenSet[int]]) -> bool
-    return points is None or other is None or bool(points & other)
+def _share_a_character(characters, others):
+    # type: (Characters, Characters) -> bool
+    if characters is None or others is None:
+        return True
+    return bool(characters & others)

@@ -4,14 +4,21 @@
 
 """Manages and checks the shard spaces of InfluxDB 0.8.
 
-A series goes to the first space whose regular expression matches its name, and the newest space comes first. If none matches, the
-server creates a catch-all space "default", which then shadows all others.
+A series goes to the first space whose regular expression matches its name, and the newest space comes first. If none
+matches, the server creates a catch-all space "default", which then shadows all others.
+
+Queries read a series from its first space only, and removing a space destroys its data. So without force, a change is
+refused if it hides all of another space that has shards, or removes a space that has some. A partial overlap, and a
+retention that deletes existing shards, only warn. A change counts once the server shows it.
+
+Shadowing is judged by the expressions (shard_regex.py), not by the series that exist. Some pairs cannot be compared.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import json
 import re
 import time
@@ -25,7 +32,11 @@ from .client import CHANGES_SPACES, HAS_SPACES, parse_version, require_legacy, s
 from .shard_regex import EVERYTHING, check_regex, parts_of, relation, shape
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Container, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+
+    Finding = Dict[str, Any]
+    Space = Dict[str, Any]  # with the module's field names
+    SpacesByDatabase = Dict[str, Space]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -39,7 +50,8 @@ NAMES = (
     ("split", "split"),
 )
 """The module's field names and the server's."""
-VALUES = tuple(name for name, _server in NAMES[2:])
+VALUES = tuple(name for name, _server_name in NAMES if name not in ("name", "database"))
+"""The fields that can be set."""
 DEFAULTS = {
     "retention_policy": "inf",
     "shard_duration": "7d",
@@ -47,7 +59,9 @@ DEFAULTS = {
     "split": 1,
 }  # type: Dict[str, Any]
 
-DURATION = re.compile(r"^([0-9]+(?:\.[0-9]+)?)(u|ms|s|m|h|d|w|y)$")
+FOREVER = ("", "inf")
+"""The retention policies without a limit."""
+DURATION = re.compile(r"^(?P<number>[0-9]+(?:\.[0-9]+)?)(?P<unit>u|ms|s|m|h|d|w|y)$")
 MICROSECONDS = {
     "u": 1,
     "ms": 1000,
@@ -62,45 +76,64 @@ MICROSECONDS = {
 PAUSES = (0, 0.1, 0.4, 1.5, 3, 5)
 """Seconds before each attempt to read a change back."""
 
+_FindingType = collections.namedtuple("_FindingType", ["kind", "severity", "template"])
+"""In the template, {0} is the space that the finding is about, and {1} the other space, if there is one."""
+UNREACHABLE = _FindingType(
+    "unreachable",
+    "error",
+    "no series ever goes to {0}: {1} comes first and matches all that it matches. Create the less specific space first",
+)
+OVERLAP_FINDINGS = {
+    "within": _FindingType(
+        "overlap", "info", "series that match {1} go there instead of to {0}, because {1} comes first"
+    ),
+    "overlaps": _FindingType("overlap", "warning", "a series that both match goes to {1}, which comes before {0}"),
+    "unknown": _FindingType("unknown", "info", "it is unknown whether {1} takes series from {0}, which comes after it"),
+}
+"""By the relation of an earlier space's expression to that of a later one."""
+
 
 def duration(text, option):
     # type: (str, str) -> Fraction
-    """Return a duration in microseconds. Reject values that the server reads as nanoseconds or crashes on."""
-    found = DURATION.match(to_native(text))
-    if not found or not Fraction(found.group(1)):
-        raise FleetError(
-            "{0} is {1!r}".format(option, to_native(text)),
-            "a number above 0 and one of the units u, ms, s, m, h, d, w, y, such as 7d"
-            + ", or inf" * (option == "retention_policy"),
-            "correct {0}".format(option),
-            reason="duration",
-        )
-    return Fraction(found.group(1)) * MICROSECONDS[found.group(2)]
+    """Return an option's duration in microseconds. Reject values that the server reads as nanoseconds or crashes on."""
+    match = DURATION.match(to_native(text))
+    if match:
+        number = Fraction(match.group("number"))
+        if number > 0:
+            return number * MICROSECONDS[match.group("unit")]
+
+    expected = "a number above 0 and one of the units u, ms, s, m, h, d, w, y, such as 7d"
+    if option == "retention_policy":
+        expected += ", or inf"
+    message = "{0} is {1!r}".format(option, to_native(text))
+    raise FleetError(message, expected, "correct {0}".format(option), reason="duration")
 
 
 def retention(text):
     # type: (str) -> Optional[Fraction]
-    return None if text in ("", "inf") else duration(text, "retention_policy")
+    """Return a retention policy in microseconds, or None if it keeps data forever."""
+    return None if text in FOREVER else duration(text, "retention_policy")
 
 
 def shard_duration(text):
     # type: (str) -> Fraction
+    """Return a shard duration in microseconds. An empty one is the server's default."""
     return duration(text or DEFAULTS["shard_duration"], "shard_duration")
 
 
-def from_server(found):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
-    return {name: found[server] for name, server in NAMES}
+def from_server(server_space):
+    # type: (Dict[str, Any]) -> Space
+    return {name: server_space[server_name] for name, server_name in NAMES}
 
 
 def to_server(space):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
-    return {server: space[name] for name, server in NAMES}
+    # type: (Space) -> Dict[str, Any]
+    return {server_name: space[name] for name, server_name in NAMES}
 
 
 def normalized(space):
-    # type: (Dict[str, Any]) -> Tuple[Any, ...]
-    """Normalize a space for comparison: 7d equals 168h, and cpu equals /cpu/."""
+    # type: (Space) -> Tuple[Any, ...]
+    """Return a key that is equal for spaces with equivalent values: 7d equals 168h, and cpu equals /cpu/."""
     return (
         parts_of(space["regex"]),
         _parsed_or_text(retention, space["retention_policy"]),
@@ -110,10 +143,19 @@ def normalized(space):
     )
 
 
+def _are_equivalent(space, other):
+    # type: (Optional[Space], Optional[Space]) -> bool
+    """Return whether two spaces have equivalent values, or neither exists."""
+    if space is None or other is None:
+        return space is None and other is None
+    return normalized(space) == normalized(other)
+
+
 def same_length(spaces):
-    # type: (List[Dict[str, Any]]) -> bool
+    # type: (List[Space]) -> bool
     """Return whether the spaces have one shard duration. If not, queries across them miss shards."""
-    return len({_parsed_or_text(shard_duration, space["shard_duration"]) for space in spaces}) < 2
+    durations = {_parsed_or_text(shard_duration, space["shard_duration"]) for space in spaces}
+    return len(durations) <= 1
 
 
 def _parsed_or_text(function, text):
@@ -131,7 +173,7 @@ class ShardSpace(object):
     def __init__(self, client, databases, name):
         # type: (Any, List[str], str) -> None
         for part in databases + [name]:
-            segment(part)
+            segment(part)  # fails for a name that cannot be sent in a URL
         self._client = client
         self._databases = sorted({to_text(database) for database in databases})
         self._name = to_text(name)
@@ -141,82 +183,75 @@ class ShardSpace(object):
     def present(self, values, check_mode, force=False):
         # type: (Dict[str, Any], bool, bool) -> Dict[str, Any]
         """Create or update the space. Omitted values stay unchanged, or get the server's defaults."""
-        before = self._find()
+        before = self._read_existing()
         after = {database: self._wanted(database, before.get(database), values) for database in self._databases}
-        differing = [database for database in self._databases if after[database] is not before.get(database)]
-        if differing:
-            require_valid(self._client, [after[database] for database in differing])
-        if any(database in before for database in differing):
-            self._refuse_change()
-        found = self._findings(after) if differing else []
+        differing = [database for database in self._databases if after[database] != before.get(database)]
+        if not differing:
+            return dict(self._result(before, after), warnings=[])
+
+        require_valid(self._client, [after[database] for database in differing])
+        updated = [after[database] for database in differing if database in before]
+        if updated:
+            self._require_changeable()
+        predicted = self._predict_findings(after)
         if not force:
-            self._refuse_hiding(found)
-        warnings = self._expiring([after[database] for database in differing if database in before])
-        words = "The shard space {0} hides the existing points that it matches in the space {1}"
-        shadowed = [] if force else self._shadowed(found, "overlap", "unknown")
-        warnings += [words.format(self._of(database), to_native(name)) for database, name in shadowed]
-        if differing and not check_mode:
+            self._refuse_hiding(predicted)
+        warnings = self._expiry_warnings(updated)
+        if not force:
+            warnings += self._overlap_warnings(predicted)
+        warnings += _finding_warnings(predicted, check_mode)
+
+        if not check_mode:
             for database in differing:
-                send = self._client.change_space if database in before else self._client.create_space
-                send(database, to_server(after[database]))
-            after = self._seen(after)
-        # In check mode, the server does not show the catch-all of an earlier task.
-        serious = [
-            one for one in found if one["severity"] != "info" and not (check_mode and one["kind"] == "no-catch-all")
-        ]
-        return dict(
-            self._result(before, after), warnings=warnings + sorted({"Shard spaces: " + one["text"] for one in serious})
-        )
-
-    def _expiring(self, spaces):
-        # type: (List[Dict[str, Any]]) -> List[str]
-        """Warn of the existing shards that the server deletes under the new retention policies."""
-        kept = {space["database"]: retention(space["retention_policy"]) for space in spaces}
-        limits = {database: time.time() - float(age) / MICROSECONDS["s"] for database, age in kept.items() if age}
-        shards = [one for one in self._client.shards() if one["spaceName"] == self._name] if limits else []
-        old = [one for one in shards if one["endTime"] < limits.get(one["database"], one["endTime"])]
-        words = "With this retention_policy, the server deletes {0} of the shard space {1} within minutes"
-        return (
-            [words.format(plural(len(old), "shard"), self._of(*sorted({one["database"] for one in old})))]
-            if old
-            else []
-        )
-
-    def _findings(self, after):
-        # type: (Dict[str, Dict[str, Any]]) -> List[Dict[str, Any]]
-        """Judge the requested space among the existing ones."""
-        shown = [
-            after.get(one["database"], one) if one["name"] == self._name else one
-            for one in ordered(self._client.spaces())
-        ]
-        spaces = [space for space in after.values() if space not in shown] + shown
-        return findings(spaces, [to_native(database) for database in self._databases], None)
+                if database in before:
+                    self._client.change_space(database, to_server(after[database]))
+                else:
+                    self._client.create_space(database, to_server(after[database]))
+            after = self._read_back(after)
+        return dict(self._result(before, after), warnings=warnings)
 
     def absent(self, force, check_mode):
         # type: (bool, bool) -> Dict[str, Any]
-        before = self._find()
+        """Remove the space. Without force, it must have no shards."""
+        before = self._read_existing()
         if before:
             self._refuse_loss(before, force)
-        if before and not check_mode:
-            for database in before:
-                self._client.remove_space(database, self._name)
-            self._seen({})
+            if not check_mode:
+                for database in before:
+                    self._client.remove_space(database, self._name)
+                self._read_back({})
         return self._result(before, {})
 
-    def _wanted(self, database, before, values):
-        # type: (str, Optional[Dict[str, Any]], Dict[str, Any]) -> Dict[str, Any]
-        """Return the requested space, or the existing one if it is equivalent."""
-        wanted = dict(before or dict(DEFAULTS, regex=""), name=self._name, database=database, **values)
-        return before if before and normalized(before) == normalized(wanted) else wanted
+    def _read_existing(self):
+        # type: () -> SpacesByDatabase
+        """Return this space in those of the databases that have it."""
+        namesakes = [from_server(space) for space in self._client.spaces() if space["name"] == self._name]
+        return {space["database"]: space for space in namesakes if space["database"] in self._databases}
 
-    def _find(self):
-        # type: () -> Dict[str, Dict[str, Any]]
-        """Return the existing spaces by database."""
-        present = [from_server(one) for one in self._client.spaces() if one["name"] == self._name]
-        return {space["database"]: space for space in present if space["database"] in self._databases}
+    def _wanted(self, database, existing, values):
+        # type: (str, Optional[Space], Dict[str, Any]) -> Space
+        """Return the requested space, or the existing one if it is equivalent."""
+        base = existing or dict(DEFAULTS, regex="")
+        wanted = dict(base, name=self._name, database=database, **values)
+        if existing and _are_equivalent(existing, wanted):
+            return existing
+        return wanted
+
+    def _predict_findings(self, wanted):
+        # type: (SpacesByDatabase) -> List[Finding]
+        """Return the findings that the databases will have with the requested space."""
+        existing = []
+        for space in ordered(self._client.spaces()):
+            if space["name"] == self._name and space["database"] in wanted:
+                existing.append(wanted[space["database"]])
+            else:
+                existing.append(space)
+        # A new space comes first.
+        new = [space for space in wanted.values() if space not in existing]
+        return findings(new + existing, [to_native(database) for database in self._databases], None)
 
     def _result(self, before, after):
-        # type: (Dict[str, Dict[str, Any]], Dict[str, Dict[str, Any]]) -> Dict[str, Any]
+        # type: (SpacesByDatabase, SpacesByDatabase) -> Dict[str, Any]
         return {
             "changed": before != after,
             "before": [before[database] for database in self._databases if database in before],
@@ -224,33 +259,80 @@ class ShardSpace(object):
             "diff": {"before": before, "after": after},
         }
 
-    def _seen(self, wanted):
-        # type: (Dict[str, Dict[str, Any]]) -> Dict[str, Dict[str, Any]]
-        """Read the spaces back after a change. A follower applies it some time after the leader has accepted it."""
+    def _read_back(self, wanted):
+        # type: (SpacesByDatabase) -> SpacesByDatabase
+        """Return the spaces once the server shows them as wanted. Fail if it does not."""
+        # A follower applies a change some time after the leader has accepted it.
         for pause in PAUSES:
             time.sleep(pause)
-            found = self._find()
-            pairs = [(database, found.get(database), wanted.get(database)) for database in self._databases]
-            wrong = [one for one in pairs if (one[1] and normalized(one[1])) != (one[2] and normalized(one[2]))]
-            if not wrong:
-                return found
-        database, present, expected = wrong[0]
+            shown = self._read_existing()
+            differing = [name for name in self._databases if not _are_equivalent(shown.get(name), wanted.get(name))]
+            if not differing:
+                return shown
+
+        database = differing[0]
+        template = "The server accepted the change of the shard space {0}, but shows {1}"
         raise FleetError(
-            "The server accepted the change of the shard space {0}, but shows {1}".format(
-                self._of(database), _shown(present)
-            ),
-            _shown(expected),
+            template.format(self._label(database), _describe(shown.get(database))),
+            _describe(wanted.get(database)),
             "check the server's log, and whether another client changes its shard spaces",
             reason="no-effect",
         )
 
-    def _of(self, *databases):
+    def _label(self, *databases):
         # type: (str) -> str
+        """Name this space in some databases, for a message."""
         return to_native(u"{0} of {1}".format(self._name, u", ".join(databases)))
+
+    # Warnings
+
+    def _expiry_warnings(self, spaces):
+        # type: (List[Space]) -> List[str]
+        """Warn of the existing shards that the server deletes under the new retention policies."""
+        oldest_kept = {}  # Unix time, by database
+        for space in spaces:
+            microseconds = retention(space["retention_policy"])
+            if microseconds is not None:
+                oldest_kept[space["database"]] = time.time() - float(microseconds) / MICROSECONDS["s"]
+        if not oldest_kept:
+            return []
+
+        shards = self._shards_in(oldest_kept)
+        expired = [shard for shard in shards if shard["endTime"] < oldest_kept[shard["database"]]]
+        if not expired:
+            return []
+        databases = sorted({shard["database"] for shard in expired})
+        template = "With this retention_policy, the server deletes {0} of the shard space {1} within minutes"
+        return [template.format(plural(len(expired), "shard"), self._label(*databases))]
+
+    def _overlap_warnings(self, predicted):
+        # type: (List[Finding]) -> List[str]
+        """Warn of the spaces with data from which this one takes, or may take, some series."""
+        template = "The shard space {0} hides the existing points that it matches in the space {1}"
+        shadowed = self._shadowed_with_data(predicted, ("overlap", "unknown"))
+        return [template.format(self._label(database), to_native(name)) for database, name in shadowed]
+
+    def _shards_in(self, databases):
+        # type: (Container[str]) -> List[Dict[str, Any]]
+        """Return the shards of this space in some databases, as the server lists them."""
+        shards = self._client.shards()
+        return [shard for shard in shards if shard["spaceName"] == self._name and shard["database"] in databases]
+
+    def _shadowed_with_data(self, predicted, kinds):
+        # type: (List[Finding], Tuple[str, ...]) -> List[Tuple[str, str]]
+        """Return database and name of each space with shards that has a finding of these kinds because of this one."""
+        shadowed = set()
+        for finding in predicted:
+            if finding["kind"] in kinds and finding["by"] == self._name:
+                shadowed.add((finding["database"], finding["space"]))
+        if not shadowed:
+            return []
+        with_data = {(shard["database"], shard["spaceName"]) for shard in self._client.shards()}
+        return sorted(shadowed & with_data)
 
     # Refusals
 
-    def _refuse_change(self):
+    def _require_changeable(self):
         # type: () -> None
         if parse_version(self._version) < CHANGES_SPACES:
             raise FleetError(
@@ -261,50 +343,51 @@ class ShardSpace(object):
                 version=self._version,
             )
 
-    def _shadowed(self, found, *kinds):
-        # type: (List[Dict[str, Any]], str) -> List[Tuple[str, str]]
-        """Return database and name of the spaces with data that this one comes before. Queries read a series from its first space only."""
-        hidden = {(one["database"], one["space"]) for one in found if one["kind"] in kinds and one["by"] == self._name}
-        return sorted(
-            hidden & {(one["database"], one["spaceName"]) for one in (self._client.shards() if hidden else ())}
-        )
-
-    def _refuse_hiding(self, found):
-        # type: (List[Dict[str, Any]]) -> None
-        holding = self._shadowed(found, "unreachable")
-        if holding:
-            raise FleetError(
-                "The shard space {0} would hide all data of the space {1}".format(
-                    self._of(holding[0][0]), to_native(holding[0][1])
-                ),
-                remedy="check name and regex; force accepts it",
-                reason="data",
-            )
+    def _refuse_hiding(self, predicted):
+        # type: (List[Finding]) -> None
+        """Refuse to make a space with data unreachable. Queries read a series from its first space only."""
+        hidden = self._shadowed_with_data(predicted, ("unreachable",))
+        if hidden:
+            database, name = hidden[0]
+            template = "The shard space {0} would hide all data of the space {1}"
+            message = template.format(self._label(database), to_native(name))
+            raise FleetError(message, remedy="check name and regex; force accepts it", reason="data")
 
     def _refuse_loss(self, spaces, force):
-        # type: (Dict[str, Dict[str, Any]], bool) -> None
-        holding = [
-            one["database"]
-            for one in self._client.shards()
-            if one["spaceName"] == self._name and one["database"] in spaces
-        ]
-        if holding and not force:
-            shards = len(holding)
+        # type: (SpacesByDatabase, bool) -> None
+        """Refuse to remove a space that has shards, unless force is set."""
+        shards = self._shards_in(spaces)
+        if shards and not force:
+            databases = sorted({shard["database"] for shard in shards})
             raise FleetError(
-                "The shard space {0} holds {1}".format(self._of(*sorted(set(holding))), plural(shards, "shard")),
+                "The shard space {0} holds {1}".format(self._label(*databases), plural(len(shards), "shard")),
                 "an empty space, because removal destroys its data",
                 "set force if that data is to be destroyed",
                 reason="data",
-                shards=shards,
+                shards=len(shards),
             )
 
 
+def _finding_warnings(predicted, check_mode):
+    # type: (List[Finding], bool) -> List[str]
+    """Return the sorted, distinct texts of the findings that are more than information."""
+    warnings = set()
+    for finding in predicted:
+        if finding["severity"] == "info":
+            continue
+        # In check mode, the server does not show the catch-all of an earlier task.
+        if check_mode and finding["kind"] == "no-catch-all":
+            continue
+        warnings.add("Shard spaces: " + finding["text"])
+    return sorted(warnings)
+
+
 def require_valid(client, spaces):
-    # type: (Any, List[Dict[str, Any]]) -> None
+    # type: (Any, List[Space]) -> None
     """Reject values that the server would misread or reject with an unclear error. 0.7 can be asked too."""
-    present = client.databases()
+    databases = client.databases()
     for space in spaces:
-        _refuse_unknown(present, space["database"])
+        _require_database(databases, space["database"])
         check_regex(space["regex"])
         retention(space["retention_policy"])
         shard_duration(space["shard_duration"])
@@ -316,23 +399,26 @@ def require_valid(client, spaces):
                     "correct it",
                     reason=name.replace("_", "-"),
                 )
-    wanted = max([1] + [space["replication_factor"] for space in spaces])
-    servers = len(client.servers()) if wanted > 1 else 1
-    if wanted > servers:
+
+    most_replicas = max([1] + [space["replication_factor"] for space in spaces])
+    if most_replicas == 1:
+        return
+    server_count = len(client.servers())
+    if most_replicas > server_count:
         raise FleetError(
-            "replication_factor is {0}, and the cluster has {1}".format(wanted, plural(servers, "server")),
+            "replication_factor is {0}, and the cluster has {1}".format(most_replicas, plural(server_count, "server")),
             "no more replicas than servers",
             "lower it, or bring the other servers into the cluster first",
             reason="replication-factor",
         )
 
 
-def _shown(space):
-    # type: (Optional[Dict[str, Any]]) -> str
+def _describe(space):
+    # type: (Optional[Space]) -> str
     return json.dumps(space, sort_keys=True) if space else "no such space"
 
 
-def _refuse_unknown(databases, database):
+def _require_database(databases, database):
     # type: (List[str], str) -> None
     if to_native(database) not in databases:
         raise FleetError(
@@ -352,109 +438,118 @@ def read_spaces(client, database, data_age):
     require_legacy(client.version(), HAS_SPACES)
     databases = client.databases()
     if database is not None:
-        _refuse_unknown(databases, database)
+        _require_database(databases, database)
         databases = [database]
     spaces = [space for space in ordered(client.spaces()) if to_native(space["database"]) in databases]
     return {"changed": False, "spaces": spaces, "findings": findings(spaces, databases, data_age)}
 
 
-def ordered(found):
-    # type: (List[Dict[str, Any]]) -> List[Dict[str, Any]]
+def ordered(server_spaces):
+    # type: (List[Dict[str, Any]]) -> List[Space]
     """Return the spaces with the module's field names, sorted by database and then in evaluation order."""
-    return sorted((from_server(one) for one in found), key=lambda space: to_text(space["database"]))
+    spaces = [from_server(space) for space in server_spaces]
+    return sorted(spaces, key=lambda space: to_text(space["database"]))
 
 
 def findings(spaces, databases, data_age):
-    # type: (List[Dict[str, Any]], List[str], Optional[str]) -> List[Dict[str, Any]]
-    """Return the problems of the databases' spaces. data_age: the age of the oldest data."""
+    # type: (List[Space], List[str], Optional[str]) -> List[Finding]
+    """Return the problems of the databases' spaces, which are in evaluation order. data_age: of the oldest data."""
     age = duration(data_age, "data_age") if data_age else None
-    result = []  # type: List[Dict[str, Any]]
+    all_findings = []  # type: List[Finding]
     for database in databases:
-        mine = [space for space in spaces if to_native(space["database"]) == database]
-        found = [
-            one for place, space in enumerate(mine) for one in _shadowing(mine[:place], space) + _expiry(space, age)
-        ]
-        unreached = [one["space"] for one in found if one["kind"] == "unreachable"]
-        result += (
-            found + _catch_all(database, mine) + _lengths([space for space in mine if space["name"] not in unreached])
-        )
-    return result
+        database_spaces = [space for space in spaces if to_native(space["database"]) == database]
+        all_findings += _database_findings(database, database_spaces, age)
+    return all_findings
 
 
-def _shadowing(earlier, space):
-    # type: (List[Dict[str, Any]], Dict[str, Any]) -> List[Dict[str, Any]]
-    """Report the earlier spaces that shadow this one, up to the first that shadows it completely."""
-    result = []
+def _database_findings(database, spaces, data_age):
+    # type: (str, List[Space], Optional[Fraction]) -> List[Finding]
+    problems = []  # type: List[Finding]
+    for index, space in enumerate(spaces):
+        problems += _shadowing_findings(spaces[:index], space)
+        if data_age is not None and _expires_within(space, data_age):
+            problems.append(_expiry_finding(space))
+
+    if not any(shape(space["regex"]) == EVERYTHING for space in spaces):
+        problems.append(_no_catch_all_finding(database, has_spaces=bool(spaces)))
+
+    unreachable_names = [finding["space"] for finding in problems if finding["kind"] == UNREACHABLE.kind]
+    reachable = [space for space in spaces if space["name"] not in unreachable_names]
+    if not same_length(reachable):
+        problems.append(_lengths_finding(reachable))
+    return problems
+
+
+def _shadowing_findings(earlier, space):
+    # type: (List[Space], Space) -> List[Finding]
+    """Report the first earlier space that shadows this one completely, or else each one that may do so in part."""
+    overlaps = []
     for other in earlier:
-        found = relation(other["regex"], space["regex"])
-        if found in ("same", "covers"):
-            return [
-                _finding(
-                    "unreachable",
-                    "error",
-                    space,
-                    other,
-                    "no series ever goes to {0}: {1} comes first and matches all that it matches. Create the less specific space first",
-                )
-            ]
-        if found in OVERLAP_FINDINGS:
-            kind, severity, words = OVERLAP_FINDINGS[found]
-            result.append(_finding(kind, severity, space, other, words))
-    return result
+        how = relation(other["regex"], space["regex"])
+        if how in ("same", "covers"):
+            return [_finding(UNREACHABLE, space, other)]
+        if how in OVERLAP_FINDINGS:
+            overlaps.append(_finding(OVERLAP_FINDINGS[how], space, other))
+    return overlaps
 
 
-OVERLAP_FINDINGS = {
-    "within": ("overlap", "info", "series that match {1} go there instead of to {0}, because {1} comes first"),
-    "overlaps": ("overlap", "warning", "a series that both match goes to {1}, which comes before {0}"),
-    "unknown": ("unknown", "info", "it is unknown whether {1} takes series from {0}, which comes after it"),
-}
-
-
-def _finding(kind, severity, space, other, words):
-    # type: (str, str, Dict[str, Any], Optional[Dict[str, Any]], str) -> Dict[str, Any]
+def _finding(finding_type, space, other=None):
+    # type: (_FindingType, Space, Optional[Space]) -> Finding
+    """Return a finding about a space. other: the space that causes it."""
+    labels = [_name_and_regex(space)]
+    if other:
+        labels.append(_name_and_regex(other))
     return {
-        "kind": kind,
-        "severity": severity,
+        "kind": finding_type.kind,
+        "severity": finding_type.severity,
         "database": space["database"],
         "space": space["name"],
-        "by": other and other["name"],
-        "text": words.format(*("{0} ({1})".format(one["name"], one["regex"]) for one in (space, other) if one)),
+        "by": other["name"] if other else None,
+        "text": finding_type.template.format(*labels),
     }
 
 
-def _expiry(space, age):
-    # type: (Dict[str, Any], Optional[Fraction]) -> List[Dict[str, Any]]
+def _name_and_regex(space):
+    # type: (Space) -> str
+    return "{0} ({1})".format(space["name"], space["regex"])
+
+
+def _expires_within(space, age):
+    # type: (Space, Fraction) -> bool
+    """Return whether a space keeps data for less than so many microseconds. An unparsable retention does not."""
     kept = _parsed_or_text(retention, space["retention_policy"])
-    if age is None or not isinstance(kept, Fraction) or kept >= age:
-        return []
-    words = "{{0}} keeps data for {0}: older data is deleted minutes after its migration".format(
-        space["retention_policy"]
-    )
-    return [_finding("expires", "error", space, None, words)]
+    return isinstance(kept, Fraction) and kept < age
 
 
-def _lengths(spaces):
-    # type: (List[Dict[str, Any]]) -> List[Dict[str, Any]]
-    if same_length(spaces):
-        return []
-    other = next(space for space in spaces if not same_length([space, spaces[-1]]))
-    words = "shards of {{0}} last {0}, those of {{1}} {1}: a time range query across both misses whole shards"
-    lengths = [space["shard_duration"] or DEFAULTS["shard_duration"] for space in (spaces[-1], other)]
-    return [_finding("lengths", "warning", spaces[-1], other, words.format(*lengths))]
+def _expiry_finding(space):
+    # type: (Space) -> Finding
+    # The double braces leave a placeholder for _finding().
+    text = "{{0}} keeps data for {0}: older data is deleted minutes after its migration"
+    return _finding(_FindingType("expires", "error", text.format(space["retention_policy"])), space)
 
 
-def _catch_all(database, spaces):
-    # type: (str, List[Dict[str, Any]]) -> List[Dict[str, Any]]
-    if any(shape(space["regex"]) == EVERYTHING for space in spaces):
-        return []
-    words = "the first series that no space matches makes the server create a space default (/.*/, inf, 7d)"
-    return [
-        {
-            "kind": "no-catch-all",
-            "severity": "warning" if spaces else "info",
-            "database": database,
-            "space": None,
-            "by": None,
-            "text": words + (", which comes before all others: create one for /.*/ first" if spaces else ""),
-        }
-    ]
+def _lengths_finding(spaces):
+    # type: (List[Space]) -> Finding
+    """Return a finding about the last space, and the first one whose shard duration differs from it."""
+    last = spaces[-1]
+    other = next(space for space in spaces if not same_length([space, last]))
+    last_length = last["shard_duration"] or DEFAULTS["shard_duration"]
+    other_length = other["shard_duration"] or DEFAULTS["shard_duration"]
+    # The double braces leave placeholders for _finding().
+    text = "shards of {{0}} last {0}, those of {{1}} {1}: a time range query across both misses whole shards"
+    return _finding(_FindingType("lengths", "warning", text.format(last_length, other_length)), last, other)
+
+
+def _no_catch_all_finding(database, has_spaces):
+    # type: (str, bool) -> Finding
+    text = "the first series that no space matches makes the server create a space default (/.*/, inf, 7d)"
+    if has_spaces:
+        text += ", which comes before all others: create one for /.*/ first"
+    return {
+        "kind": "no-catch-all",
+        "severity": "warning" if has_spaces else "info",
+        "database": database,
+        "space": None,
+        "by": None,
+        "text": text,
+    }

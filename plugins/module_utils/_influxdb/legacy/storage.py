@@ -34,9 +34,11 @@ STORAGE_ARGUMENTS = {
     "log_file": {"type": "path", "default": "/opt/influxdb/shared/log.txt"},
 }
 
-OLD, NEW = "shard_db", "shard_db_v2"
+OLD = "shard_db"
+NEW = "shard_db_v2"
 MARKER = "MIGRATED"
 DONE = b"done.\n"
+SMALL_FILE_BYTES = 100
 
 
 class Storage(object):
@@ -54,9 +56,11 @@ class Storage(object):
     def require(self):
         # type: () -> None
         """Fail if this is not a data directory, which would otherwise look like one without shards."""
-        if not (any(os.path.isdir(os.path.join(self._data, "db", name)) for name in (OLD, NEW)) or self.has_raft()):
-            found = "There are no shards in {0}/db".format(path_text(self._data))
-            raise FleetError(found, "the parent of [storage] dir and [raft] dir", "correct data_dir", reason="data-dir")
+        has_shard_directory = any(os.path.isdir(os.path.join(self._data, "db", name)) for name in (OLD, NEW))
+        if has_shard_directory or self.has_raft():
+            return
+        message = "There are no shards in {0}/db".format(path_text(self._data))
+        raise FleetError(message, "the parent of [storage] dir and [raft] dir", "correct data_dir", reason="data-dir")
 
     def old_shards(self):
         # type: () -> List[Dict[str, Any]]
@@ -70,29 +74,38 @@ class Storage(object):
 
     def record_verified(self):
         # type: () -> None
-        """Note that the log confirms every marker, because it may be rotated away. Without write access, the log stays the only record."""
+        """Note in each 0.7 shard that the log confirms its marker, because the log may be rotated away.
+
+        Without write access, the log stays the only record.
+        """
         for path in self._shards(OLD):
-            if os.access(path, os.W_OK) and not os.path.lexists(_confirmation(path)):
-                os.close(os.open(_confirmation(path), os.O_CREAT | os.O_EXCL, 0o644))
+            if not os.access(path, os.W_OK):
+                continue
+            confirmation = _confirmation_path(path)
+            if not os.path.lexists(confirmation):
+                os.close(os.open(confirmation, os.O_CREAT | os.O_EXCL, 0o644))
 
     def is_verified(self):
         # type: () -> bool
-        return all(_is_marked(path) and os.path.isfile(_confirmation(path)) for path in self._shards(OLD))
+        """Return whether every 0.7 shard has a marker that record_verified() has noted. True without such shards."""
+        return all(_is_marked(path) and os.path.isfile(_confirmation_path(path)) for path in self._shards(OLD))
 
     def new_shards(self):
         # type: () -> List[Dict[str, Any]]
+        """Return the 0.8 shards, sorted by id, each with its storage engine."""
         return [dict(describe_shard(path), engine=_engine(path)) for path in self._shards(NEW)]
 
     def _shards(self, name):
         # type: (str) -> List[str]
+        """Return the paths of the directories in db/OLD or db/NEW."""
         directory = os.path.join(self._data, "db", name)
-        return [
-            os.path.join(directory, one) for one in list_dir(directory) if os.path.isdir(os.path.join(directory, one))
-        ]
+        paths = [os.path.join(directory, entry) for entry in list_dir(directory)]
+        return [path for path in paths if os.path.isdir(path)]
 
 
 def describe_shard(path):
     # type: (str) -> Dict[str, Any]
+    """Return id, path and size of a shard's directory. The id is its name, such as "00001"."""
     return {
         "id": path_text(os.path.basename(path)),
         "path": path_text(path),
@@ -105,24 +118,28 @@ def _is_marked(path):
     return _content(os.path.join(path, MARKER)) == DONE
 
 
-def _confirmation(path):
+def _confirmation_path(path):
     # type: (str) -> str
-    return os.path.join(path, "VERIFIED-{0:.3f}".format(os.path.getmtime(os.path.join(path, MARKER))))
+    """Return the path of the file that confirms a shard's current marker. A newer marker needs another one."""
+    marked_at = os.path.getmtime(os.path.join(path, MARKER))
+    return os.path.join(path, "VERIFIED-{0:.3f}".format(marked_at))
 
 
 def _engine(path):
     # type: (str) -> str
-    return to_native(_content(os.path.join(path, "type")) or b"leveldb", errors="surrogate_or_replace").strip()
+    name = _content(os.path.join(path, "type")) or b"leveldb"
+    return to_native(name, errors="surrogate_or_replace").strip()
 
 
 def file_sizes(directory):
     # type: (str) -> Iterator[Tuple[str, int]]
-    """Yield name and size of each file. A running server may remove files meanwhile."""
-    for where, _directories, names in os.walk(directory):
+    """Yield name and size of each file below a directory."""
+    for parent, _directories, names in os.walk(directory):
         for name in names:
-            found = status(os.path.join(where, name), False)
-            if found:
-                yield path_text(name), found.st_size
+            file_status = status(os.path.join(parent, name), False)
+            # A running server may have removed the file meanwhile.
+            if file_status:
+                yield path_text(name), file_status.st_size
 
 
 def _content(path):
@@ -132,6 +149,6 @@ def _content(path):
         return None
     try:
         with io.open(path, "rb") as stream:
-            return stream.read(100)
+            return stream.read(SMALL_FILE_BYTES)
     except EnvironmentError as error:
         raise unreadable(path, error)
