@@ -2,11 +2,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Query every member of a cluster and list its health problems."""
+"""Query every member of a cluster and list its health problems.
+
+/_up alone proves little: a node with another cookie or name reports ok. So the members' views of /_membership are
+compared with each other, with the given addresses and, if they are known, with the expected names. With the option
+databases, the shard ranges are also checked for replicas that are unavailable, uneven or single.
+
+Whatever cannot be read of a member or a database is a problem. Only a cluster without any response is an error.
+Whether the replicas hold the same data is not seen here, but in sync.py.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
+
+import collections
 
 from ansible.module_utils.common.text.converters import to_native
 
@@ -19,109 +29,143 @@ from .node import read_node
 try:
     from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 
-    Found = Dict[str, Any]
+    Json = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 GATHER = ["up", "membership", "name", "maintenance", "replication"]
 
+Membership = collections.namedtuple("Membership", ["connected", "members"])
+"""One node's all_nodes and cluster_nodes."""
+
+Range = collections.namedtuple("Range", ["database", "bounds", "nodes"])
+"""A shard range of a database, and the set of nodes that hold a replica."""
+
 
 def read_cluster(params, connect):
-    # type: (Dict[str, Any], Callable[[Dict[str, Any]], Any]) -> Found
+    # type: (Json, Callable[[Json], Any]) -> Json
     """Return the result of cloudant_cluster_info."""
     targets = connection.targets(params, "nodes")
     clients = [connect(target) for target in targets]
     nodes = [_read_member(client, target) for client, target in zip(clients, targets)]
     reached = [node for node in nodes if node["reached"]]
     if not reached:
-        raise FleetError(
-            "No cluster member responds. {0}".format(nodes[0]["error"]), reason=nodes[0]["reason"], nodes=nodes
-        )
+        first = nodes[0]
+        raise FleetError("No cluster member responds. {0}".format(first["error"]), reason=first["reason"], nodes=nodes)
     problems = member_problems(nodes, params["members"])
-    found = {"nodes": nodes, "names": names(reached), "versions": _versions(reached)}  # type: Found
+    names = _known_names(reached)
+    result = {"nodes": nodes, "names": names, "versions": _hosts_by_version(reached)}  # type: Json
     if params["databases"]:
-        best = best_observer(reached)
-        in_service = available(best, reached)
-        databases, unreadable = read_databases(clients[nodes.index(best)], set(found["names"]) - in_service)
-        found["databases"] = databases
+        observer = _best_observer(reached)
+        in_service = _in_service(observer, reached)
+        databases, unreadable = _read_databases(clients[nodes.index(observer)], set(names) - in_service)
+        result["databases"] = databases
         problems += unreadable
-        problems += _short_of_copies(databases, in_service)
-        problems += _uneven(databases)
-        if len(found["names"]) > 1:
-            problems += _without_another_copy(databases)
-    return dict(found, problems=problems)
+        problems += _unavailable_replicas(databases, in_service)
+        problems += _uneven_replicas(databases)
+        if len(names) > 1:
+            problems += _single_replicas(databases)
+    result["problems"] = problems
+    return result
 
 
 def _read_member(client, target):
-    # type: (Any, Dict[str, Any]) -> Found
+    # type: (Any, Json) -> Json
     """Return a node's state or its error."""
 
     def read():
-        # type: () -> Found
-        found = read_node(client, target["host"], GATHER, target.get("name"))
-        membership = found.pop("membership")
-        return dict(found, **membership)
+        # type: () -> Json
+        state = read_node(client, target["host"], GATHER, target.get("name"))
+        membership = state.pop("membership")
+        return dict(state, **membership)
 
     return connection.query_server(target, read)
 
 
-def names(reached):
-    # type: (List[Found]) -> List[str]
-    """Every name that any node knows, connected or not."""
-    return sorted(_union(reached, "all_nodes") | _union(reached, "cluster_nodes"))
-
-
-def _union(reached, key):
-    # type: (List[Found], str) -> Set[str]
-    return {name for node in reached for name in node[key]}
-
-
-def _versions(reached):
-    # type: (List[Found]) -> Dict[str, List[str]]
-    found = {}  # type: Dict[str, List[str]]
+def _connected(reached):
+    # type: (List[Json]) -> Set[str]
+    """Return the names to which any node is connected, including its own."""
+    names = set()  # type: Set[str]
     for node in reached:
-        found.setdefault(node["version"], []).append(node["host"])
-    return found
+        names.update(node["all_nodes"])
+    return names
+
+
+def _members(reached):
+    # type: (List[Json]) -> Set[str]
+    """Return the names that any node lists as members."""
+    names = set()  # type: Set[str]
+    for node in reached:
+        names.update(node["cluster_nodes"])
+    return names
+
+
+def _known_names(reached):
+    # type: (List[Json]) -> List[str]
+    """Return every name that any node knows, connected or not."""
+    return sorted(_connected(reached) | _members(reached))
+
+
+def _hosts_by_version(reached):
+    # type: (List[Json]) -> Dict[str, List[str]]
+    hosts = {}  # type: Dict[str, List[str]]
+    for node in reached:
+        hosts.setdefault(node["version"], []).append(node["host"])
+    return hosts
+
+
+def _is_up(node):
+    # type: (Json) -> bool
+    return node["up"]["status"] == "ok"
+
+
+def _problem(problem_id, message, nodes=(), databases=()):
+    # type: (str, str, Iterable[str], Iterable[str]) -> Json
+    return {
+        "id": problem_id,
+        "message": message.rstrip(".") + ".",
+        "nodes": sorted(nodes),
+        "databases": sorted(databases),
+    }
+
+
+def _name_or_host(node):
+    # type: (Json) -> str
+    return node["name"] or node["host"]
+
+
+def _listed(names):
+    # type: (Iterable[str]) -> str
+    return name_list(sorted(names)) or "none"
+
+
+# Members
 
 
 def member_problems(nodes, expected):
-    # type: (List[Found], Optional[List[str]]) -> List[Found]
+    # type: (List[Json], Optional[List[str]]) -> List[Json]
     """List membership problems. expected holds the Erlang names, if known."""
     reached = [node for node in nodes if node["reached"]]
     problems = [_unreached(node) for node in nodes if not node["reached"]]
     problems += [_unnamed(node) for node in reached if node["name"] is None]
-    problems += _repeated(reached)
-    problems += _down(reached)
-    problems += _differing(reached)
-    problems += _non_members(reached)
-    problems += _miscounted(nodes, reached)
-    problems += _changed(reached, expected)
-    problems += [_not_up(node) for node in reached if node["up"]["status"] != "ok"]
+    problems += _repeated_names(reached)
+    problems += _down_members(reached)
+    problems += _differing_membership(reached)
+    problems += _connected_non_members(reached)
+    problems += _wrong_member_count(nodes, reached)
+    if expected is not None:
+        problems += _changed_members(reached, expected)
+    problems += [_not_up(node) for node in reached if not _is_up(node)]
     return problems
 
 
-def _problem(name, message, nodes=(), databases=()):
-    # type: (str, str, Iterable[str], Iterable[str]) -> Found
-    return {"id": name, "message": message.rstrip(".") + ".", "nodes": sorted(nodes), "databases": sorted(databases)}
-
-
-def _called(node):
-    # type: (Found) -> str
-    return node["name"] or node["host"]
-
-
-def _list(found):
-    # type: (Iterable[str]) -> str
-    return name_list(sorted(found)) or "none"
-
-
 def _unreached(node):
-    # type: (Found) -> Found
+    # type: (Json) -> Json
     return _problem("member-unreached", node["error"], [node["host"]])
 
 
 def _unnamed(node):
-    # type: (Found) -> Found
+    # type: (Json) -> Json
     message = (
         "{0} does not report its Erlang name, and no unique member has this address. "
         "What to do: name the host as the Erlang name does"
@@ -129,221 +173,235 @@ def _unnamed(node):
     return _problem("name-unknown", message.format(node["host"]), [node["host"]])
 
 
-def _repeated(reached):
-    # type: (List[Found]) -> List[Found]
-    hosts = {}  # type: Dict[str, List[str]]
+def _repeated_names(reached):
+    # type: (List[Json]) -> List[Json]
+    addresses_by_name = {}  # type: Dict[str, List[str]]
     for node in reached:
         if node["name"]:
-            hosts.setdefault(node["name"], []).append("{0}:{1}".format(node["host"], node["port"]))
+            address = "{0}:{1}".format(node["host"], node["port"])
+            addresses_by_name.setdefault(node["name"], []).append(address)
     message = (
         "{0} responds at more than one address: {1}. What to do: give each node's own address, not a load balancer's"
     )
-    return [
-        _problem("name-repeated", message.format(name, _list(found)), [name])
-        for name, found in sorted(hosts.items())
-        if len(found) > 1
-    ]
+    problems = []
+    for name, addresses in sorted(addresses_by_name.items()):
+        if len(addresses) > 1:
+            problems.append(_problem("name-repeated", message.format(name, _listed(addresses)), [name]))
+    return problems
 
 
-def _down(reached):
-    # type: (List[Found]) -> List[Found]
-    down = _union(reached, "cluster_nodes") - _union(reached, "all_nodes")
+def _down_members(reached):
+    # type: (List[Json]) -> List[Json]
+    down = _members(reached) - _connected(reached)
     if not down:
         return []
     message = (
-        "Members that no node is connected to: {0}. What to do: start them; a member that was renamed or is gone for good "
-        "has to be removed from the cluster"
+        "Members that no node is connected to: {0}. "
+        "What to do: start them; a member that was renamed or is gone for good has to be removed from the cluster"
     )
-    return [_problem("member-down", message.format(_list(down)), down)]
+    return [_problem("member-down", message.format(_listed(down)), down)]
 
 
-def _differing(reached):
-    # type: (List[Found]) -> List[Found]
-    """A node with a changed cookie looks healthy and accepts writes, but has no peers."""
-    views = {}  # type: Dict[Tuple[Any, ...], List[str]]
+def _differing_membership(reached):
+    # type: (List[Json]) -> List[Json]
+    """Report nodes that disagree on who is connected, or on who is a member."""
+    # A node with a changed cookie looks healthy and accepts writes, but has no peers.
+    nodes_by_membership = {}  # type: Dict[Membership, List[str]]
     for node in reached:
-        views.setdefault((tuple(node["all_nodes"]), tuple(node["cluster_nodes"])), []).append(_called(node))
-    if len(views) < 2:
+        membership = Membership(tuple(node["all_nodes"]), tuple(node["cluster_nodes"]))
+        nodes_by_membership.setdefault(membership, []).append(_name_or_host(node))
+    if len(nodes_by_membership) < 2:
         return []
-    said = "; ".join(
-        "seen from {0}, connected: {1}, members: {2}".format(_list(group), _list(view[0]), _list(view[1]))
-        for view, group in sorted(views.items())
-    )
+    view = "seen from {0}, connected: {1}, members: {2}"
+    views = []
+    for membership, names in sorted(nodes_by_membership.items()):
+        views.append(view.format(_listed(names), _listed(membership.connected), _listed(membership.members)))
     message = (
         "The nodes do not agree: {0}. What to do: compare their Erlang cookies and names, and the network between them"
     )
-    return [_problem("membership-differs", message.format(said), [_called(node) for node in reached])]
+    return [_problem("membership-differs", message.format("; ".join(views)), [_name_or_host(node) for node in reached])]
 
 
-def _non_members(reached):
-    # type: (List[Found]) -> List[Found]
-    strangers = _union(reached, "all_nodes") - _union(reached, "cluster_nodes")
-    if not strangers:
+def _connected_non_members(reached):
+    # type: (List[Json]) -> List[Json]
+    non_members = _connected(reached) - _members(reached)
+    if not non_members:
         return []
     message = "Connected nodes that are not members: {0}. What to do: stop them, or add them to the cluster"
-    return [_problem("member-unknown", message.format(_list(strangers)), strangers)]
+    return [_problem("member-unknown", message.format(_listed(non_members)), non_members)]
 
 
-def _miscounted(nodes, reached):
-    # type: (List[Found], List[Found]) -> List[Found]
-    members = _union(reached, "cluster_nodes")
+def _wrong_member_count(nodes, reached):
+    # type: (List[Json], List[Json]) -> List[Json]
+    """Report a cluster with more or fewer members than addresses were given."""
+    members = _members(reached)
     if len(members) == len(nodes):
         return []
     message = (
         "The cluster has {0} ({1}), but nodes lists {2}. What to do: give the address of every member; "
         "a node that rejoined with another name counts twice"
-    )
-    queried = {node["name"] for node in reached}
-    return [
-        _problem(
-            "member-count-differs",
-            message.format(plural(len(members), "member"), _list(members), len(nodes)),
-            members - queried,
-        )
-    ]
+    ).format(plural(len(members), "member"), _listed(members), len(nodes))
+    not_queried = members - {node["name"] for node in reached}
+    return [_problem("member-count-differs", message, not_queried)]
 
 
-def _changed(reached, expected):
-    # type: (List[Found], Optional[List[str]]) -> List[Found]
-    if expected is None or sorted(expected) == names(reached):
+def _changed_members(reached, expected):
+    # type: (List[Json], List[str]) -> List[Json]
+    names = _known_names(reached)
+    if sorted(expected) == names:
         return []
-    lost, new = set(expected) - set(names(reached)), set(names(reached)) - set(expected)
+    lost = set(expected) - set(names)
+    new = set(names) - set(expected)
     message = "The membership has changed: lost {0}, new {1}. What to do: compare -name in vm.args"
-    return [_problem("members-changed", message.format(_list(lost), _list(new)), lost | new)]
+    return [_problem("members-changed", message.format(_listed(lost), _listed(new)), lost | new)]
 
 
 def _not_up(node):
-    # type: (Found) -> Found
+    # type: (Json) -> Json
+    name = _name_or_host(node)
     status = node["up"]["status"]
-    message = "/_up of {0} reports {1}. What to do: {2}"
     if status in ("maintenance_mode", "nolb"):
+        problem_id = "in-maintenance"
         remedy = "find out who set it, and take the node out of maintenance"
-        return _problem("in-maintenance", message.format(_called(node), status, remedy), [_called(node)])
-    remedy = "wait until the node is ready"
-    return _problem("member-not-ready", message.format(_called(node), status, remedy), [_called(node)])
+    else:
+        problem_id = "member-not-ready"
+        remedy = "wait until the node is ready"
+    return _problem(problem_id, "/_up of {0} reports {1}. What to do: {2}".format(name, status, remedy), [name])
 
 
-def best_observer(reached):
-    # type: (List[Found]) -> Found
-    """Return the node in service with the most connections."""
-    return max(reached, key=lambda node: (node["up"]["status"] == "ok", len(node["all_nodes"])))
+# Databases
 
 
-def available(observer, reached):
-    # type: (Found, List[Found]) -> Set[str]
-    """Return the members that are connected and in service."""
-    return set(observer["all_nodes"]) - {node["name"] for node in reached if node["up"]["status"] != "ok"}
+def _best_observer(reached):
+    # type: (List[Json]) -> Json
+    """Return the node with the most connections, among those in service if there are any."""
+    candidates = [node for node in reached if _is_up(node)] or reached
+    return max(candidates, key=lambda node: len(node["all_nodes"]))
 
 
-def read_databases(client, out):
-    # type: (Any, Set[str]) -> Tuple[List[Found], List[Found]]
+def _in_service(observer, reached):
+    # type: (Json, List[Json]) -> Set[str]
+    """Return the nodes that are connected to the observer, except those whose /_up does not report ok."""
+    not_up = {node["name"] for node in reached if not _is_up(node)}
+    return set(observer["all_nodes"]) - not_up
+
+
+def _read_databases(client, out_of_service):
+    # type: (Any, Set[str]) -> Tuple[List[Json], List[Json]]
     """Return each database's shards and security, and problems for unreadable ones. Three requests for each database.
 
-    A problem names the members that are out of service (out) if their absence explains it.
+    A problem names the members that are out of service if their absence explains it.
     """
     try:
-        listed = client.all_dbs()
+        names = client.all_dbs()
     except FleetError as error:
         if error.facts["reason"] == "node-down":
-            return [], [_problem("database-unreadable", str(error), out)]
+            return [], [_problem("database-unreadable", str(error), out_of_service)]
         return [], [_problem("database-unreadable", str(error))]
-    databases, unreadable = [], []  # type: List[Found], List[Found]
-    for name in sorted(listed):
+    databases = []
+    problems = []
+    for name in sorted(names):
         try:
-            databases.append(client.unless_deleted(name, lambda database: _read_database(client, database)))
+            database = client.unless_deleted(name, lambda listed: _read_database(client, listed))
         except FleetError as error:
-            unreadable.append(_problem("database-unreadable", str(error), _sole_holders(client, name, out), [name]))
-    databases = [database for database in databases if database]
-    if not databases and not unreadable and _hides_databases(client):  # an empty list would pass every check
-        unreadable.append(
-            _problem("database-unreadable", "{0} lists no database, although its shard map has some".format(client.url))
-        )
-    return databases, unreadable
-
-
-def _hides_databases(client):
-    # type: (Any) -> bool
-    """Return whether /_all_dbs lists none of the databases in the shard map, which the API exposes from 3.0."""
-    if client.api() < NODE_PROXY:
-        return False
-    mapped = set(client.shard_maps())
-    return bool(mapped) and mapped.isdisjoint(client.all_dbs())
-
-
-def _sole_holders(client, name, out):
-    # type: (Any, str, Set[str]) -> Set[str]
-    """Return the members out of service that have all replicas of one of the database's ranges."""
-    if not out:
-        return set()
-    try:
-        ranges = client.shards(name)
-    except FleetError:
-        return set()
-    holders = set()  # type: Set[str]
-    for replicas in ranges.values():
-        if set(replicas) <= out:
-            holders.update(replicas)
-    return holders
+            responsible = _holders_of_unavailable_ranges(client, name, out_of_service)
+            problems.append(_problem("database-unreadable", str(error), responsible, [name]))
+            continue
+        if database:
+            databases.append(database)
+    # An empty list would pass every check.
+    if not databases and not problems and _hides_databases(client):
+        message = "{0} lists no database, although its shard map has some".format(client.url)
+        problems.append(_problem("database-unreadable", message))
+    return databases, problems
 
 
 def _read_database(client, name):
-    # type: (Any, str) -> Found
+    # type: (Any, str) -> Json
     shards = client.shards(name)
     if not shards or not all(shards.values()):
         raise FleetError("{0} lists no replica for a range of {1}".format(client.url, to_native(name)), reason="server")
     return {
         "name": name,
-        "n": max(len(copies) for copies in shards.values()),
+        "n": max(len(nodes) for nodes in shards.values()),
         "shards": shards,
         "security": client.security(name),
         "disk_format": client.database(name).get("disk_format_version"),
     }
 
 
-def _short_of_copies(databases, there):
-    # type: (List[Found], Set[str]) -> List[Found]
-    """Report ranges with a replica outside the available members (there)."""
-    short = [(database, shard) for database, shard in _ranges(databases) if set(database["shards"][shard]) - there]
-    if not short:
+def _hides_databases(client):
+    # type: (Any) -> bool
+    """Return whether /_all_dbs lists none of the databases in the shard map."""
+    if client.api() < NODE_PROXY:  # the clustered port does not expose the shard map
+        return False
+    mapped = set(client.shard_maps())
+    return bool(mapped) and mapped.isdisjoint(client.all_dbs())
+
+
+def _holders_of_unavailable_ranges(client, database, out_of_service):
+    # type: (Any, str, Set[str]) -> Set[str]
+    """Return the members out of service that have all replicas of one of the database's ranges."""
+    if not out_of_service:
+        return set()
+    try:
+        ranges = client.shards(database)
+    except FleetError:
+        return set()
+    holders = set()  # type: Set[str]
+    for nodes in ranges.values():
+        if set(nodes) <= out_of_service:
+            holders.update(nodes)
+    return holders
+
+
+def _unavailable_replicas(databases, in_service):
+    # type: (List[Json], Set[str]) -> List[Json]
+    """Report the ranges that have a replica on a node that is not in service."""
+    degraded = []
+    unavailable_nodes = set()  # type: Set[str]
+    for database in databases:
+        for bounds, nodes in sorted(database["shards"].items()):
+            unavailable = set(nodes) - in_service
+            if unavailable:
+                degraded.append(Range(database["name"], bounds, set(nodes)))
+                unavailable_nodes.update(unavailable)
+    if not degraded:
         return []
-    database, shard = short[0]
-    copies = set(database["shards"][shard])
+    example = degraded[0]
+    available_count = len(example.nodes & in_service)
     message = (
         "Shard ranges with unavailable replicas: {0}, among them {1} of {2}, with {3} of {4}. "
         "What to do: restore the members, and wait until they have caught up"
-    ).format(len(short), shard, to_native(database["name"]), len(copies & there), len(copies))
-    gone = {name for database, shard in short for name in database["shards"][shard]} - there
-    return [_problem("shard-copies-missing", message, gone, {database["name"] for database, _shard in short})]
+    ).format(len(degraded), example.bounds, to_native(example.database), available_count, len(example.nodes))
+    names = {shard_range.database for shard_range in degraded}
+    return [_problem("shard-copies-missing", message, unavailable_nodes, names)]
 
 
-def _uneven(databases):
-    # type: (List[Found]) -> List[Found]
+def _uneven_replicas(databases):
+    # type: (List[Json]) -> List[Json]
     """Report databases whose ranges have different numbers of replicas."""
-    names = {
-        database["name"] for database, shard in _ranges(databases) if len(database["shards"][shard]) < database["n"]
-    }
+    names = set()
+    for database in databases:
+        if any(len(nodes) < database["n"] for nodes in database["shards"].values()):
+            names.add(database["name"])
     if not names:
         return []
     message = (
         "Databases with uneven numbers of replicas: {0}. "
         "What to do: add the missing replicas to the shard map, and wait until they have caught up"
     )
-    return [_problem("shard-copies-uneven", message.format(_list(names)), databases=names)]
+    return [_problem("shard-copies-uneven", message.format(_listed(names)), databases=names)]
 
 
-def _ranges(databases):
-    # type: (List[Found]) -> List[Tuple[Found, str]]
-    return [(database, shard) for database in databases for shard in sorted(database["shards"])]
-
-
-def _without_another_copy(databases):
-    # type: (List[Found]) -> List[Found]
+def _single_replicas(databases):
+    # type: (List[Json]) -> List[Json]
     """Report databases with a single replica."""
-    single = {database["name"] for database in databases if database["n"] == 1}
-    if not single:
+    names = {database["name"] for database in databases if database["n"] == 1}
+    if not names:
         return []
     message = (
         "Databases with a single replica: {0}. They are unavailable while their node is out of service. "
         "What to do: accept that, or add replicas first"
     )
-    return [_problem("shard-copy-single", message.format(_list(single)), databases=single)]
+    return [_problem("shard-copy-single", message.format(_listed(names)), databases=names)]

@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Record a node's shard replicas locally and replay them elsewhere. Before 3.0, shards are exposed only on loopback."""
+"""Record a node's shard replicas on the node, and replay the recording elsewhere.
+
+Before 3.0, CouchDB exposes shards only on the node-local port, which listens on loopback.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -12,20 +15,21 @@ from ..._errors import FleetError
 from ..._http import connection
 from ..api.api import api_version
 from ..api.client import NODE_LOCAL_ARGUMENTS
-from .sync import PAIR_KEYS, Node, sequence
+from .replicas import PAIR_KEYS, Node, pair_of, sequence
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 
-    from .sync import Copy  # noqa: F401
+    from .replicas import Replica  # noqa: F401
 
-    Found = Dict[str, Any]
+    Json = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 LOOPBACK = "127.0.0.1"
+CLUSTERED_PORT = 5984
 ON_NODE_ARGUMENTS = dict(
-    connection.arguments(5984),
+    connection.arguments(CLUSTERED_PORT),
     host={"type": "str", "default": LOOPBACK},
     node_local_host={"type": "str", "default": LOOPBACK},
     name={"type": "str"},
@@ -35,83 +39,92 @@ ARGUMENTS = dict(ON_NODE_ARGUMENTS, sole={"type": "bool", "default": False})
 
 
 def named_node(client, params):
-    # type: (Any, Found) -> Tuple[Node, Found]
-    """Return the node, which must have an Erlang name, and its state."""
+    # type: (Any, Json) -> Tuple[Node, Json]
+    """Return the node and its state. Fail if its Erlang name is unknown."""
     node = Node(client, params["host"], params["port"], params["name"])
-    found = node.observe()
+    state = node.observe()
     if node.name is None:
+        problem = "The node at {0} does not report its Erlang name, and no unique member has the address {1}"
         raise FleetError(
-            "The node at {0} does not report its Erlang name, and no unique member has the address {1}".format(
-                client.url, params["host"]
-            ),
+            problem.format(client.url, params["host"]),
             "a name, which identifies its replicas",
             "set name to that of -name in vm.args of the node",
             reason="name",
         )
-    return node, found
+    return node, state
 
 
 def record(client, params):
-    # type: (Any, Found) -> Found
-    """Return everything that a sync check reads from this node."""
-    node, found = named_node(client, params)
+    # type: (Any, Json) -> Json
+    """Return everything that a sync check reads from this node. A missing replica is left out."""
+    node, state = named_node(client, params)
     maps = client.shard_maps()
-    copies = [(shard, _copy(node, shard)) for shard in held(maps, node.name, params["sole"])]
+    shards = {}
+    for shard in shards_of_node(maps, node.name, only_unreplicated=params["sole"]):
+        replica = node.replica(shard)
+        if replica is not None:
+            shards[shard] = _record_replica(node, shard, replica)
     return {
         "host": params["host"],
         "port": params["port"],
         "name": node.name,
         "welcome": client.welcome(),
-        "up": found["up"],
-        "membership": {key: found[key] for key in ("all_nodes", "cluster_nodes")},
-        "internal_replication_jobs": found["internal_replication_jobs"],
+        "up": state["up"],
+        "membership": {"all_nodes": state["all_nodes"], "cluster_nodes": state["cluster_nodes"]},
+        "internal_replication_jobs": state["internal_replication_jobs"],
         "maps": maps,
-        "shards": {shard: copy for shard, copy in copies if copy},
+        "shards": shards,
     }
 
 
-def held(maps, name, sole):
-    # type: (Dict[str, Found], str, bool) -> List[str]
-    """List the node's shards; with sole, only the unreplicated ones."""
-    own = [(shard, nodes) for ranges in maps.values() for shard, nodes in ranges.values() if name in nodes]
-    return sorted(shard for shard, nodes in own if not sole or nodes == [name])
+def shards_of_node(maps, name, only_unreplicated):
+    # type: (Dict[str, Json], str, bool) -> List[str]
+    """Return the sorted names of the shards that the maps assign to a node."""
+    shards = []
+    for ranges in maps.values():
+        for shard, nodes in ranges.values():
+            if only_unreplicated and nodes != [name]:
+                continue
+            if name in nodes:
+                shards.append(shard)
+    return sorted(shards)
 
 
-def _copy(node, shard):
-    # type: (Node, str) -> Optional[Found]
-    copy = node.copy(shard)
-    if copy is None:
-        return None
+def _record_replica(node, shard, replica):
+    # type: (Node, str, Replica) -> Json
     return {
-        "uuid": copy.uuid,
-        "update_seq": copy.seq,
-        "documents": copy.documents,
-        "disk_format": copy.disk_format,
-        "checkpoints": _newest(copy, node.checkpoints(shard)),
+        "uuid": replica.uuid,
+        "update_seq": replica.seq,
+        "documents": replica.documents,
+        "disk_format": replica.disk_format,
+        "checkpoints": _newest_checkpoints(replica, node.checkpoints(shard)),
         "last_seq": node.last_seq(shard),
     }
 
 
-def _newest(copy, entries):
-    # type: (Copy, List[Found]) -> List[Found]
+def _newest_checkpoints(replica, checkpoints):
+    # type: (Replica, List[Json]) -> List[Json]
     """Return the newest checkpoint of each pair that includes this replica."""
-    found = {}  # type: Dict[Tuple[Any, ...], int]
-    for entry in entries:
-        pair = tuple(entry.get(key) for key in PAIR_KEYS)
-        if (copy.node, copy.uuid) in (pair[:2], pair[2:]):
-            found[pair] = max(found.get(pair, 0), sequence(entry.get("source_seq")))
-    return [dict(zip(PAIR_KEYS, pair), source_seq=reached) for pair, reached in found.items()]
+    seq_by_pair = {}  # type: Dict[Tuple[Any, ...], int]
+    for checkpoint in checkpoints:
+        pair = pair_of(checkpoint)
+        source_node, source_uuid, target_node, target_uuid = pair
+        is_source = source_node == replica.node and source_uuid == replica.uuid
+        is_target = target_node == replica.node and target_uuid == replica.uuid
+        if is_source or is_target:
+            seq_by_pair[pair] = max(seq_by_pair.get(pair, 0), sequence(checkpoint.get("source_seq")))
+    return [dict(zip(PAIR_KEYS, pair), source_seq=seq) for pair, seq in seq_by_pair.items()]
 
 
 class RecordedClient(object):
-    """A Client that replays a recording, which may be replaced between polls."""
+    """A Client that replays a result of record(), which may be replaced between polls."""
 
     def __init__(self, recording):
-        # type: (Found) -> None
+        # type: (Json) -> None
         self.recording = recording
 
     def welcome(self):
-        # type: () -> Found
+        # type: () -> Json
         return self.recording["welcome"]
 
     def api(self):
@@ -119,7 +132,7 @@ class RecordedClient(object):
         return api_version(self.welcome())
 
     def up(self):
-        # type: () -> Found
+        # type: () -> Json
         return self.recording["up"]
 
     def membership(self):
@@ -131,29 +144,30 @@ class RecordedClient(object):
         return self.recording["name"]
 
     def system(self, _node):
-        # type: (str) -> Found
+        # type: (str) -> Json
         return {"internal_replication_jobs": self.recording["internal_replication_jobs"]}
 
     def shard_maps(self):
-        # type: () -> Dict[str, Found]
+        # type: () -> Dict[str, Json]
         return self.recording["maps"]
 
     def shard_info(self, _node, shard):
-        # type: (str, str) -> Found
-        copy = self._copy(shard)
-        return dict(copy, doc_count=copy["documents"], disk_format_version=copy["disk_format"])
+        # type: (str, str) -> Json
+        replica = self._replica(shard)
+        return dict(replica, doc_count=replica["documents"], disk_format_version=replica["disk_format"])
 
     def shard_checkpoints(self, _node, shard):
-        # type: (str, str) -> List[Found]
-        return [{"history": self._copy(shard)["checkpoints"]}]
+        # type: (str, str) -> List[Json]
+        return [{"history": self._replica(shard)["checkpoints"]}]
 
     def shard_last_seq(self, _node, shard):
         # type: (str, str) -> Optional[int]
-        return self._copy(shard)["last_seq"]
+        return self._replica(shard)["last_seq"]
 
-    def _copy(self, shard):
-        # type: (str) -> Found
-        copies = self.recording["shards"]
-        if shard not in copies:
+    def _replica(self, shard):
+        # type: (str) -> Json
+        """Return a recorded replica. A missing one fails with the same reason as on a server."""
+        replicas = self.recording["shards"]
+        if shard not in replicas:
             raise FleetError("{0} has no replica of {1}".format(self.recording["name"], shard), reason="not-found")
-        return copies[shard]
+        return replicas[shard]

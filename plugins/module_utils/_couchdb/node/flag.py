@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read and set the maintenance flag, over HTTP or with CAST."""
+"""Read and set the maintenance flag, over HTTP or with CAST, Cloudant Local's administration tool."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -15,6 +15,8 @@ from .node import KEY, SECTIONS, read_flags
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+
+    Flag = Dict[str, Optional[str]]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -23,9 +25,14 @@ VALUES = {"enabled": "true", "disabled": "false", "nolb": "nolb"}
 
 CAST_REPLIES = {"The node is IN maintenance mode.": "IN", "The node is OUT of maintenance mode.": "OUT"}
 CAST_OPTIONS = {"IN": "--true", "OUT": "--false"}
+QUOTED_CHARACTERS = 300
+"""How much of the end of CAST's output an error quotes."""
 
 Method = collections.namedtuple("Method", ["section", "predicted", "apply", "restore"])
-"""A method to set a state. section is None for CAST, and predicted is the resulting flag."""
+"""One method to set a state.
+
+section is None for CAST. predicted is the resulting flag. apply() sets it, and restore() sets the former value.
+"""
 
 
 class HttpFlag(object):
@@ -36,44 +43,50 @@ class HttpFlag(object):
         self._client = client
         self._name = name
         self._section = section
-        self.persistent = True
+        self.is_persistent = True
 
     def read(self):
-        # type: () -> Dict[str, Optional[str]]
+        # type: () -> Flag
         return read_flags(self._client, self._name)
 
-    def ways(self, state, flag):
-        # type: (str, Dict[str, Optional[str]]) -> List[Method]
-        """Return a method for each section that lacks the value, starting with those that have the key."""
+    def methods(self, state, flag):
+        # type: (str, Flag) -> List[Method]
+        """Return a method for each section that lacks the state's value, starting with those that have the key."""
         sections = SECTIONS if self._section == "auto" else (self._section,)
-        found_first = sorted(sections, key=lambda section: flag[section] is None)
-        return [self._way(section, state, flag) for section in found_first if flag[section] != VALUES[state]]
+        with_key = [section for section in sections if flag[section] is not None]
+        without_key = [section for section in sections if flag[section] is None]
+        value = VALUES[state]
+        return [self._method(section, value, flag) for section in with_key + without_key if flag[section] != value]
 
-    def _way(self, section, state, flag):
-        # type: (str, str, Dict[str, Optional[str]]) -> Method
+    def _method(self, section, value, flag):
+        # type: (str, str, Flag) -> Method
         predicted = dict(flag)
-        predicted[section] = VALUES[state]
+        predicted[section] = value
         return Method(
-            section, predicted, lambda: self._set(section, VALUES[state]), lambda: self._set(section, flag[section])
+            section=section,
+            predicted=predicted,
+            apply=lambda: self._set(section, value),
+            restore=lambda: self._set(section, flag[section]),
         )
 
     def _set(self, section, value):
         # type: (str, Optional[str]) -> None
-        """Fall back to memory if CouchDB cannot write its ini file, as when Puppet owns it."""
+        """Set the key, or remove it with None: in the ini file if possible, and otherwise only in memory."""
         try:
             self._client.set_config(self._name, section, KEY, value)
-            self.persistent = True
+            self.is_persistent = True
         except FleetError as error:
             if error.facts.get("reason") != "server":
                 raise
+            # CouchDB cannot write its ini file, as when Puppet owns it.
             self._client.set_config(self._name, section, KEY, value, persist=False)
-            self.persistent = False
+            self.is_persistent = False
 
 
 class CastFlag(object):
     """The flag as CAST reports it: IN or OUT."""
 
-    persistent = True
+    is_persistent = True
 
     def __init__(self, path, run):
         # type: (str, Callable[[List[str]], Any]) -> None
@@ -81,33 +94,37 @@ class CastFlag(object):
         self._run = run
 
     def read(self):
-        # type: () -> Dict[str, Optional[str]]
+        # type: () -> Flag
         return {"cast": self._run_cast()}
 
-    def ways(self, state, flag):
-        # type: (str, Dict[str, Optional[str]]) -> List[Method]
+    def methods(self, state, flag):
+        # type: (str, Flag) -> List[Method]
+        """Return CAST's only method, or none if it already reports the state."""
         wanted = "IN" if state == "enabled" else "OUT"
         if flag["cast"] == wanted:
             return []
-        restore = CAST_OPTIONS[flag["cast"] or "OUT"]
-        return [
-            Method(
-                None, {"cast": wanted}, lambda: self._run_cast(CAST_OPTIONS[wanted]), lambda: self._run_cast(restore)
-            )
-        ]
+        restoring_option = CAST_OPTIONS[flag["cast"] or "OUT"]
+        method = Method(
+            section=None,
+            predicted={"cast": wanted},
+            apply=lambda: self._run_cast(CAST_OPTIONS[wanted]),
+            restore=lambda: self._run_cast(restoring_option),
+        )
+        return [method]
 
     def _run_cast(self, *options):
         # type: (str) -> str
+        """Run "cast node maintenance", and return IN or OUT. Fail unless it succeeds with exactly one known reply."""
         argv = [self._path, "node", "maintenance"] + list(options)
         result = self._run(argv)
-        replies = [CAST_REPLIES[line.strip()] for line in result.out.splitlines() if line.strip() in CAST_REPLIES]
-        if result.rc != 0 or len(replies) != 1:
-            raise FleetError(
-                "{0} exited with {1}: {2}".format(
-                    " ".join(argv), result.rc, (result.err.strip() or result.out.strip() or "nothing")[-300:]
-                ),
-                " or ".join(sorted(CAST_REPLIES)),
-                "run it by hand as root; check cast_path",
-                reason="cast",
-            )
-        return replies[0]
+        lines = [line.strip() for line in result.out.splitlines()]
+        replies = [CAST_REPLIES[line] for line in lines if line in CAST_REPLIES]
+        if result.rc == 0 and len(replies) == 1:
+            return replies[0]
+        output = result.err.strip() or result.out.strip()
+        raise FleetError(
+            "{0} exited with {1}: {2}".format(" ".join(argv), result.rc, output[-QUOTED_CHARACTERS:] or "nothing"),
+            " or ".join(sorted(CAST_REPLIES)),
+            "run it by hand as root; check cast_path",
+            reason="cast",
+        )

@@ -2,12 +2,23 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Set maintenance mode, and wait until /_up, the peers and the load balancers show it."""
+"""Set maintenance mode, and wait until /_up, the peers and the load balancers show it.
+
+Which section holds the flag depends on the product, so /_up decides: a change that it does not follow is undone, and
+the next section is tried. Outside check mode, success means that every observer has seen the wanted state.
+
+A flag that takes a node out of service is set only if every observer responds first. A serving node is drained in the
+mode nolb before it enters maintenance mode (CAST cannot do that), and gets its former flag back if a load balancer
+keeps it in rotation. If the observers miss the final state, the call fails and the flag stays set.
+
+Peers and load balancers that are not given as options are not seen.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import re
 
 from ..._errors import FleetError, problem_of
@@ -16,13 +27,17 @@ from ..._http import connection
 from ..api.client import ARGUMENTS as SERVER
 from ..api.client import connect_locally
 from .flag import VALUES, CastFlag, HttpFlag
-from .node import SECTIONS, own_name
+from .node import SECTIONS, erlang_host, own_name
 from .observer import STATUS, Balancer, Node, Observation, Peer, is_effective
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Union  # noqa: F401 (read by type comments)
 
-    Found = Dict[str, Any]
+    from .flag import Method  # noqa: F401
+
+    Json = Dict[str, Any]
+    Clock = Callable[[], float]
+    Sleep = Callable[[float], Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -50,19 +65,24 @@ ARGUMENTS = dict(SERVER, **_OPTIONS)
 EFFECT_LIMIT = 5.0
 """Seconds for /_up to follow the flag. It does so at once if the section is right."""
 
-# Errors that a retry cannot fix.
-PERMANENT = ("credentials", "tls", "library", "backend", "match")
+PERMANENT_REASONS = ("credentials", "tls", "library", "backend", "match")
+"""The reasons of errors that a retry cannot fix."""
 
-ADDRESS = re.compile(r"^[0-9.]*$|.*:")
-"""Matches an IP address or an empty string."""
+IP_ADDRESS_OR_EMPTY = re.compile(r"^[0-9.]*$|.*:")
+HOST_AND_PORT = re.compile(r"(?:\[(.+)\]|([^:]+))(?::(\d+))?$")
+
+Server = collections.namedtuple("Server", ["host", "port"])
+"""How a load balancer may know the node. host is a name or an address, and port is None if it was not given."""
+
+Target = collections.namedtuple("Target", ["flag", "name", "client"])
+"""The node to change: its flag, its Erlang name, and a client for its own /_up. With CAST, name can be None."""
 
 
 class Maintenance(object):
-    """The maintenance mode of one node. wait and interval are in seconds."""
+    """The maintenance mode of one node. The first observer is the node itself. wait and interval are in seconds."""
 
     def __init__(self, flag, observers, clock, sleep, wait, interval):
-        # type: (Any, List[Any], Callable[[], float], Callable[[float], Any], float, float) -> None
-        """The first observer is the node itself."""
+        # type: (Union[HttpFlag, CastFlag], List[Any], Clock, Sleep, float, float) -> None
         self._flag = flag
         self._node = observers[0]
         self._observers = observers
@@ -72,48 +92,56 @@ class Maintenance(object):
         self._interval = interval
 
     def ensure(self, state, check_mode):
-        # type: (str, bool) -> Found
-        """Set the state. Leaving service requires every observer to be reachable; returning to service does not."""
-        before = self._read()
-        ways = self._ways(state, before)
-        observations = self._read_state(state, None, tolerant=state == "disabled" or not ways)
+        # type: (str, bool) -> Json
+        """Set the state, wait until every observer sees it, and return the module's result."""
+        before = self._read_node()
+        methods = self._methods(state, before)
+        # Leaving service requires every observer to be reachable. Returning to service does not.
+        leaves_service = state != "disabled" and bool(methods)
+        observations = self._observe_all(state, section=None, tolerates_errors=not leaves_service)
         if check_mode:
-            return _predicted(state, before, ways, _seen(observations))
+            return _predicted_result(state, before, methods, _seen(observations))
+
         start = self._clock()
+        deadline = start + self._wait
         if state == "enabled" and before["status"] == "ok":
-            self._leave_balancers(before, start + self._wait)
-        way = self._change(state, before, ways)
-        section = way.section if way else _holder(state, before["flag"])
-        observations = self._wait_for_all(state, section, start + self._wait)
-        if not _agree(observations):
-            facts = {"changed": way is not None, "before": before, "section": section, "seen": _seen(observations)}
+            self._drain(before, deadline)
+        changed = bool(methods)
+        if changed:
+            section = self._apply_first_effective(state, before, methods).section
+        else:
+            section = _section_with_value(state, before["flag"])
+
+        observations = self._wait_for_all(state, section, deadline)
+        if not _all_agree(observations):
+            facts = {"changed": changed, "before": before, "section": section, "seen": _seen(observations)}
             raise _not_seen(state, self._wait, observations, facts)
-        after = self._read()
-        return _result(
-            way is not None, before, after, section, _seen(observations), self._clock() - start, self._flag.persistent
-        )
+        after = self._read_node()
+        seconds = self._clock() - start
+        return _result(changed, before, after, section, _seen(observations), seconds, self._flag.is_persistent)
 
-    def _leave_balancers(self, before, deadline):
-        # type: (Found, float) -> None
-        """Drain the node while it still serves, and undo that if a balancer keeps it in rotation."""
-        ways = (
-            self._flag.ways("nolb", before["flag"]) if any(one.kind == "balancers" for one in self._observers) else []
-        )
-        if not ways:
+    def _drain(self, before, deadline):
+        # type: (Json, float) -> None
+        """Take the node out of the load balancers while it still serves. Undo that and fail if it is not seen."""
+        if not any(observer.kind == "balancers" for observer in self._observers):
             return
-        way = self._change("nolb", before, ways)
-        observations = self._wait_for_all("nolb", way.section, deadline)
-        if not _agree(observations):
-            way.restore()
-            raise _not_left(self._wait, observations, before)
+        methods = self._flag.methods("nolb", before["flag"])
+        if not methods:
+            return
+        method = self._apply_first_effective("nolb", before, methods)
+        observations = self._wait_for_all("nolb", method.section, deadline)
+        if not _all_agree(observations):
+            method.restore()
+            raise _not_drained(self._wait, observations, before)
 
-    def _read(self):
-        # type: () -> Found
-        """Return status and flag. The status is None if only a peer responds."""
-        return dict(self._up(), flag=self._flag.read())
+    def _read_node(self):
+        # type: () -> Json
+        """Return status and code of /_up, and the flag."""
+        return dict(self._read_up(), flag=self._flag.read())
 
-    def _up(self):
-        # type: () -> Found
+    def _read_up(self):
+        # type: () -> Json
+        """Return status and code of /_up. Both are None if the node is unreachable; a peer may still reach it."""
         try:
             return self._node.up()
         except FleetError as error:
@@ -121,98 +149,108 @@ class Maintenance(object):
                 raise
             return {"status": None, "code": None}
 
-    def _ways(self, state, before):
-        # type: (str, Found) -> List[Any]
-        """Return the methods to try, or [] if the state is already set."""
+    def _methods(self, state, before):
+        # type: (str, Json) -> List[Method]
+        """Return the methods to try, or [] if the state is already set. Fail if the flag is set without effect."""
         if is_effective(state, before["status"]):
             return []
-        ways = self._flag.ways(state, before["flag"])
-        if not ways and before["status"] is not None:
-            raise _no_effect(state, before, [])
-        return ways
+        methods = self._flag.methods(state, before["flag"])
+        if not methods and before["status"] is not None:
+            raise _no_effect(state, before, tried=[])
+        return methods
 
-    def _change(self, state, before, ways):
-        # type: (str, Found, List[Any]) -> Any
-        """Try each method, undoing those without effect. Return the one that may have worked."""
-        for way in ways:
-            way.apply()
-            status = self._settled_status(state)
+    def _apply_first_effective(self, state, before, methods):
+        # type: (str, Json, List[Method]) -> Method
+        """Try each method, undoing those without effect, and return the one that stays. Fail if none does."""
+        for method in methods:
+            method.apply()
+            status = self._wait_for_effect(state)
+            # Without a response from /_up, the method may have worked.
             if status is None or is_effective(state, status):
-                return way
-            way.restore()
-        if ways:
-            raise _no_effect(state, before, ways)
-        return None
+                return method
+            method.restore()
+        raise _no_effect(state, before, tried=methods)
 
-    def _settled_status(self, state):
+    def _wait_for_effect(self, state):
         # type: (str) -> Optional[str]
+        """Poll /_up until it follows the flag, for at most EFFECT_LIMIT seconds. Return the last status."""
         deadline = self._clock() + min(EFFECT_LIMIT, self._wait)
         while True:
-            status = self._up()["status"]
+            status = self._read_up()["status"]
             if is_effective(state, status) or self._clock() >= deadline:
                 return status
             self._sleep(self._interval)
 
     def _wait_for_all(self, state, section, deadline):
-        # type: (str, Optional[str], float) -> List[Tuple[Any, Observation]]
-        """Poll until all observers see the state, or until the deadline."""
+        # type: (str, Optional[str], float) -> List[Observation]
+        """Poll until all observers see the state, or until the deadline. Return the last observations."""
         while True:
-            observations = self._read_state(state, section)
-            if _agree(observations) or self._clock() >= deadline:
+            observations = self._observe_all(state, section, tolerates_errors=True)
+            if _all_agree(observations) or self._clock() >= deadline:
                 return observations
             self._sleep(self._interval)
 
-    def _read_state(self, state, section, tolerant=True):
-        # type: (str, Optional[str], bool) -> List[Tuple[Any, Observation]]
-        return [(observer, _observe(observer, state, section, tolerant)) for observer in self._observers]
+    def _observe_all(self, state, section, tolerates_errors):
+        # type: (str, Optional[str], bool) -> List[Observation]
+        """Query each observer. With tolerates_errors, an error that a retry may fix counts as disagreement."""
+        observations = []
+        for observer in self._observers:
+            try:
+                observation = observer.observe(state, section)
+            except FleetError as error:
+                if not tolerates_errors or error.facts.get("reason") in PERMANENT_REASONS:
+                    raise
+                observation = Observation(observer.kind, False, observer.record_of_failure(error), problem_of(error))
+            observations.append(observation)
+        return observations
 
 
-def _observe(observer, state, section, tolerant):
-    # type: (Any, str, Optional[str], bool) -> Observation
-    """Query an observer. If tolerant, a transient error counts as disagreement."""
-    try:
-        return observer.observe(state, section)
-    except FleetError as error:
-        if not tolerant or error.facts.get("reason") in PERMANENT:
-            raise
-        return Observation(False, observer.unreachable(error), problem_of(error))
+def _all_agree(observations):
+    # type: (List[Observation]) -> bool
+    return all(observation.agrees for observation in observations)
 
 
-def _agree(observations):
-    # type: (List[Tuple[Any, Observation]]) -> bool
-    return all(observation.agrees for _observer, observation in observations)
+def _section_with_value(state, flag):
+    # type: (str, Dict[str, Optional[str]]) -> Optional[str]
+    """Return the first section that holds the value of the state, or None."""
+    for section in SECTIONS:
+        if flag.get(section) == VALUES[state]:
+            return section
+    return None
+
+
+# Results and errors
 
 
 def _seen(observations):
-    # type: (List[Tuple[Any, Observation]]) -> Found
-    seen = {"node": None, "peers": [], "balancers": []}  # type: Found
-    for observer, observation in observations:
-        if observer.kind == "node":
+    # type: (List[Observation]) -> Json
+    """Return the observers' records, for the key seen of a result."""
+    seen = {"node": None, "peers": [], "balancers": []}  # type: Json
+    for observation in observations:
+        if observation.kind == "node":
             seen["node"] = observation.record
         else:
-            seen[observer.kind].append(observation.record)
+            seen[observation.kind].append(observation.record)
     return seen
 
 
-def _holder(state, flag):
-    # type: (str, Dict[str, Optional[str]]) -> Optional[str]
-    """Return the section that holds the value of the state."""
-    return next((section for section in SECTIONS if flag.get(section) == VALUES[state]), None)
+def _predicted_result(state, before, methods, seen):
+    # type: (str, Json, List[Method], Json) -> Json
+    """Return the result for check mode, which assumes that the first method works."""
+    if not methods:
+        section = _section_with_value(state, before["flag"])
+        return _result(changed=False, before=before, after=before, section=section, seen=seen, seconds=0)
+    method = methods[0]
+    http_status = 200 if state == "disabled" else 404
+    after = {"status": STATUS[state], "code": http_status, "flag": method.predicted}
+    return _result(changed=True, before=before, after=after, section=method.section, seen=seen, seconds=0)
 
 
-def _predicted(state, before, ways, seen):
-    # type: (str, Found, List[Any], Found) -> Found
-    if not ways:
-        return _result(False, before, before, _holder(state, before["flag"]), seen, 0)
-    after = {"status": STATUS[state], "code": 200 if state == "disabled" else 404, "flag": ways[0].predicted}
-    return _result(True, before, after, ways[0].section, seen, 0)
-
-
-def _result(changed, before, after, section, seen, seconds, persistent=True):
-    # type: (bool, Found, Found, Optional[str], Found, float, bool) -> Found
+def _result(changed, before, after, section, seen, seconds, is_persistent=True):
+    # type: (bool, Json, Json, Optional[str], Json, float, bool) -> Json
     return {
         "changed": changed,
-        "persistent": persistent,
+        "persistent": is_persistent,
         "before": before,
         "after": after,
         "section": section,
@@ -222,12 +260,14 @@ def _result(changed, before, after, section, seen, seconds, persistent=True):
     }
 
 
-def _no_effect(state, before, ways):
-    # type: (str, Found, List[Any]) -> FleetError
-    tried = " and ".join("by cast" if way.section is None else "in section {0}".format(way.section) for way in ways)
-    done = "was set {0}, and restored".format(tried) if ways else "is set already: {0}".format(_flag(before))
+def _no_effect(state, before, tried):
+    # type: (str, Json, List[Method]) -> FleetError
+    if tried:
+        history = "was set {0}, and restored".format(" and ".join(_describe_method(method) for method in tried))
+    else:
+        history = "is set already: {0}".format(_describe_flag(before["flag"]))
     return FleetError(
-        "The flag has no effect: it {0}, but /_up reports {1}".format(done, before["status"]),
+        "The flag has no effect: it {0}, but /_up reports {1}".format(history, before["status"]),
         "/_up reports {0}".format(STATUS[state]),
         "see the log of the node, and which section its version reads",
         reason="no-effect",
@@ -236,23 +276,30 @@ def _no_effect(state, before, ways):
     )
 
 
-def _flag(before):
-    # type: (Found) -> str
-    return ", ".join("{0} {1}".format(name, value or "not set") for name, value in sorted(before["flag"].items()))
+def _describe_method(method):
+    # type: (Method) -> str
+    if method.section is None:
+        return "by cast"
+    return "in section {0}".format(method.section)
+
+
+def _describe_flag(flag):
+    # type: (Dict[str, Optional[str]]) -> str
+    return ", ".join("{0} {1}".format(section, value or "not set") for section, value in sorted(flag.items()))
 
 
 def _disagreements(observations):
-    # type: (List[Tuple[Any, Observation]]) -> str
-    return "; ".join(observation.words for _observer, observation in observations if not observation.agrees)
+    # type: (List[Observation]) -> str
+    return "; ".join(observation.description for observation in observations if not observation.agrees)
 
 
-def _not_left(wait, observations, before):
-    # type: (float, List[Tuple[Any, Observation]], Found) -> FleetError
+def _not_drained(wait, observations, before):
+    # type: (float, List[Observation], Json) -> FleetError
     return FleetError(
         "The node was not drained within {0} seconds: {1}".format(wait, _disagreements(observations)),
         "balancers that check /_up",
-        "set 'option httpchk GET /_up' and 'http-check disable-on-404' in the backend of HAProxy. The node is unchanged and served all"
-        " the time",
+        "set 'option httpchk GET /_up' and 'http-check disable-on-404' in the backend of HAProxy. "
+        "The node is unchanged and served all the time",
         reason="not-seen",
         changed=False,
         before=before,
@@ -261,115 +308,137 @@ def _not_left(wait, observations, before):
 
 
 def _not_seen(state, wait, observations, facts):
-    # type: (str, float, List[Tuple[Any, Observation]], Found) -> FleetError
+    # type: (str, float, List[Observation], Json) -> FleetError
+    disagreements = _disagreements(observations)
+    in_balancers = "UP" if state == "disabled" else "out"
+    flag_outcome = "stays set" if facts["changed"] else "was not touched"
+    expected = "/_up reports {0}, peers see the same flag, and balancers show the server {1}"
     return FleetError(
-        "Maintenance mode is not {0} everywhere after {1} seconds: {2}".format(
-            state, wait, _disagreements(observations)
-        ),
-        "/_up reports {0}, peers see the same flag, and balancers show the server {1}".format(
-            STATUS[state], "UP" if state == "disabled" else "out"
-        ),
-        "find out why; the flag {0}. wait is in seconds".format("stays set" if facts["changed"] else "was not touched"),
+        "Maintenance mode is not {0} everywhere after {1} seconds: {2}".format(state, wait, disagreements),
+        expected.format(STATUS[state], in_balancers),
+        "find out why; the flag {0}. wait is in seconds".format(flag_outcome),
         reason="not-seen",
         **facts
     )
 
 
+# From a module's parameters to the flag and the observers
+
+
 def prepare(params, connect, run, clock, sleep):
-    # type: (Found, Callable[[Found], Any], Callable[[List[str]], Any], Callable[[], float], Callable[[float], Any]) -> Maintenance
+    # type: (Json, Callable[[Json], Any], Callable[[List[str]], Any], Clock, Sleep) -> Maintenance
     """Build a Maintenance from module parameters."""
-    place = dict(params, **_address(params["up"], params))
+    # host and port can be those of a peer. The option up then has the address of the node itself.
+    node_params = _with_address(params, params["up"])
     if params["via"] == "cast":
-        flag, name, client = _by_cast(params, place, run)
+        target = _target_by_cast(params, node_params, run)
     else:
-        flag, name, client = _by_http(params, place, connect)
-    observers = [Node(client)] + _peers(params, name, connect) + _balancers(params, place, name)
-    return Maintenance(flag, observers, clock, sleep, params["wait"], params["interval"])
+        target = _target_by_http(params, node_params, connect)
+    observers = [Node(target.client)]  # type: List[Any]
+    observers += _peers(params, target.name, connect)
+    observers += _balancers(params, node_params, target.name)
+    return Maintenance(target.flag, observers, clock, sleep, params["wait"], params["interval"])
 
 
-def _address(given, params):
-    # type: (Optional[Found], Found) -> Found
-    given = given or {"host": params["host"], "port": None}
-    return {"host": given["host"], "port": given["port"] or params["port"]}
+def _with_address(params, address):
+    # type: (Json, Optional[Json]) -> Json
+    """Return a copy of the parameters with the host and, if it has one, the port of an optional address."""
+    if not address:
+        return dict(params)
+    return dict(params, host=address["host"], port=address["port"] or params["port"])
 
 
-def _by_http(params, place, connect):
-    # type: (Found, Found, Callable[[Found], Any]) -> Tuple[Any, str, Any]
-    contact = connect(params)
-    name = params["node"] or own_name(contact, params["host"])
+def _target_by_http(params, node_params, connect):
+    # type: (Json, Json, Callable[[Json], Any]) -> Target
+    flag_client = connect(params)
+    name = params["node"] or own_name(flag_client, params["host"])
     if name is None:
         raise FleetError(
-            "{0} does not report its Erlang name, and no unique member has this address".format(contact.url),
+            "{0} does not report its Erlang name, and no unique member has this address".format(flag_client.url),
             "a name, by which its configuration is reached",
             "set node to the name that /_membership shows for it",
             reason="name",
         )
-    client = connect(place)
+    node_client = connect(node_params)
     if params["node"] or params["up"]:
-        _check_name(client, name, place["host"])
-    return HttpFlag(contact, name, params["section"]), name, client
+        _check_name(node_client, name, node_params["host"])
+    return Target(HttpFlag(flag_client, name, params["section"]), name, node_client)
 
 
 def _check_name(client, name, host):
     # type: (Any, str, str) -> None
-    """Fail if a different node responds at the address."""
+    """Fail if a different node responds at the address. No response, or no name, passes."""
     try:
-        found = own_name(client, host)
+        responding = own_name(client, host)
     except FleetError as error:
         if error.facts.get("reason") != "unreachable":
             raise
         return
-    if found not in (None, name):
+    if responding is not None and responding != name:
         raise FleetError(
-            "The node at {0} is {1}".format(client.url, found),
+            "The node at {0} is {1}".format(client.url, responding),
             "{0}, the node to change".format(name),
             "set up to the address of that node, or correct node",
             reason="name",
         )
 
 
-def _by_cast(params, place, run):
-    # type: (Found, Found, Callable[[List[str]], Any]) -> Tuple[Any, Optional[str], Any]
+def _target_by_cast(params, node_params, run):
+    # type: (Json, Json, Callable[[List[str]], Any]) -> Target
     if params["state"] == "nolb":
         raise FleetError("cast does not support nolb", "enabled or disabled", "set via to http", reason="cast")
     if params["observers"] and not params["node"]:
         raise FleetError(
             "cast does not report the node's Erlang name", "the name, for the observers", "set node", reason="name"
         )
-    return CastFlag(params["cast_path"], run), params["node"], connect_locally(place)
+    return Target(CastFlag(params["cast_path"], run), params["node"], connect_locally(node_params))
 
 
 def _peers(params, name, connect):
-    # type: (Found, Any, Callable[[Found], Any]) -> List[Any]
-    places = [_address(observer, params) for observer in params["observers"]]
-    return [Peer(connect(dict(params, **place)), name, place["host"], place["port"]) for place in places]
+    # type: (Json, str, Callable[[Json], Any]) -> List[Peer]
+    peers = []
+    for address in params["observers"]:
+        peer_params = _with_address(params, address)
+        peers.append(Peer(connect(peer_params), name, peer_params["host"], peer_params["port"]))
+    return peers
 
 
-def _balancers(params, place, name):
-    # type: (Found, Found, Optional[str]) -> List[Any]
-    """Match the node's server by address, or else by a given name or the Erlang host name."""
-    given = [_server(text) for text in params["server"]]
-    host, port = next((pair for pair in given if ADDRESS.match(pair[0])), (place["host"], place["port"]))
-    erlang = (name or "").partition("@")[2]
-    names = [pair[0] for pair in given] + ([] if ADDRESS.match(erlang) else [erlang, erlang.split(".")[0]])
+def _balancers(params, node_params, name):
+    # type: (Json, Json, Optional[str]) -> List[Balancer]
+    """Return the balancers. Each finds the node's server by address, or else by a given name or the Erlang host."""
+    servers = [_server(text) for text in params["server"]]
+    addresses = [server for server in servers if IP_ADDRESS_OR_EMPTY.match(server.host)]
+    address = addresses[0] if addresses else Server(node_params["host"], node_params["port"])
+
+    names = [server.host for server in servers]
+    host_name = erlang_host(name or "")
+    if not IP_ADDRESS_OR_EMPTY.match(host_name):
+        short_name = host_name.split(".")[0]
+        names += [host_name, short_name]
+
+    def choose(rows):
+        # type: (List[Json]) -> Json
+        return haproxy.match(rows, address.host, address.port, names)
+
     return [
-        Balancer(_page(balancer, params), balancer["backend"], lambda rows: haproxy.match(rows, host, port, names))
-        for balancer in params["balancers"]
+        Balancer(_statistics_params(balancer, params), balancer["backend"], choose) for balancer in params["balancers"]
     ]
 
 
 def _server(text):
-    # type: (str) -> Tuple[str, Optional[int]]
-    """A name or address, with or without a port: "db1", "10.0.0.1:5984", "[::1]:5984", "::1"."""
-    found = re.match(r"(?:\[(.+)\]|([^:]+))(?::(\d+))?$", text)
-    if not found:
-        return text, None
-    return found.group(1) or found.group(2), int(found.group(3)) if found.group(3) else None
+    # type: (str) -> Server
+    """Parse a name or address, with or without a port: "db1", "10.0.0.1:5984", "[::1]:5984", "::1"."""
+    match = HOST_AND_PORT.match(text)
+    if not match:  # an IPv6 address without brackets
+        return Server(text, None)
+    bracketed_host, plain_host, port = match.groups()
+    host = bracketed_host or plain_host
+    return Server(host, int(port) if port else None)
 
 
-def _page(balancer, params):
-    # type: (Found, Found) -> Found
-    """Convert a balancer to the parameters of haproxy.read."""
+def _statistics_params(balancer, params):
+    # type: (Json, Json) -> Json
+    """Convert an entry of the option balancers to the parameters of haproxy.read."""
     return {
         "url": balancer["stats_url"],
         "socket": None,

@@ -12,38 +12,51 @@ from ..._haproxy.statistics import resolve
 from ..api.client import release
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Set  # noqa: F401 (read by type comments)
 
     from ..api.client import Client  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-# CouchDB reads the flag in the first, some of Cloudant's documentation sets it in the second.
 SECTIONS = ("couchdb", "cloudant")
+"""CouchDB reads the maintenance flag in the first section. Some of Cloudant's documentation sets it in the second."""
 KEY = "maintenance_mode"
 
 NODE_API = (2, 0)
 """The first version with /_node/{name}/. Cloudant Local has it from 1.1.0."""
 
+NEED_ERLANG_NAME = ("name", "maintenance", "replication")
+"""The values of the option gather that need the node's Erlang name."""
+
 
 def own_name(client, host, resolve=resolve):
     # type: (Client, str, Callable[[str], List[str]]) -> Optional[str]
-    """Return the Erlang name that the node reports, or else that of the only member at this host."""
+    """Return the Erlang name that the node reports, or else that of the only member at this host, or None.
+
+    The only connected member is the node itself, whatever its address.
+    """
     name = client.node_name()
     if name is not None:
         return name
-    members = client.membership()["all_nodes"]
-    addresses = set([host.lower()] + resolve(host))
-    own = (
-        [member for member in members if addresses & set(_addresses(member, resolve))] if len(members) > 1 else members
-    )
-    return own[0] if len(own) == 1 else None
+    candidates = client.membership()["all_nodes"]
+    own_addresses = _addresses(host, resolve)
+    if len(candidates) > 1:
+        candidates = [member for member in candidates if own_addresses & _addresses(erlang_host(member), resolve)]
+    if len(candidates) == 1:
+        return candidates[0]
+    return None
 
 
-def _addresses(member, resolve):
-    # type: (str, Callable[[str], List[str]]) -> List[str]
-    host = member.partition("@")[2]
-    return [host.lower()] + resolve(host)
+def erlang_host(name):
+    # type: (str) -> str
+    """Return the host in an Erlang name: "db1" for "couchdb@db1"."""
+    return name.partition("@")[2]
+
+
+def _addresses(host, resolve):
+    # type: (str, Callable[[str], List[str]]) -> Set[str]
+    """Return a host's name and its IP addresses."""
+    return set([host.lower()] + resolve(host))
 
 
 def read_flags(client, name):
@@ -55,41 +68,45 @@ def read_flags(client, name):
 def read_node(client, host, gather, name=None):
     # type: (Client, str, List[str], Optional[str]) -> Dict[str, Any]
     """Return the result of cloudant_node_info. name is the fallback Erlang name."""
-    welcome = client.welcome()
-    found = _version(welcome)
+    info = _product_info(client.welcome())
     if "up" in gather:
-        found["up"] = client.up()
+        info["up"] = client.up()
     if "membership" in gather:
-        found["membership"] = client.membership()
-    if set(gather) & {"name", "maintenance", "replication"}:
-        found.update(_of_name(client, own_name(client, host) or name, gather))
+        info["membership"] = client.membership()
+    if any(part in NEED_ERLANG_NAME for part in gather):
+        erlang_name = own_name(client, host) or name
+        info.update(_read_by_name(client, erlang_name, gather))
     if "javascript" in gather:
-        found["javascript_engine"] = client.javascript_engine()
+        info["javascript_engine"] = client.javascript_engine()
     if "databases" in gather:
-        found["database_count"] = len(client.all_dbs())
-    return found
+        info["database_count"] = len(client.all_dbs())
+    return info
 
 
-def _version(welcome):
+def _product_info(welcome):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    found = release(welcome)
+    product = release(welcome)
     return {
-        "product": found["product"],
-        "version": found["version"],
-        "vendor": found["vendor"],
-        "api_version": found["api"],
+        "product": product["product"],
+        "version": product["version"],
+        "vendor": product["vendor"],
+        "api_version": product["api"],
         "uuid": welcome.get("uuid"),
         "features": welcome.get("features", []),
     }
 
 
-def _of_name(client, name, gather):
+def _read_by_name(client, name, gather):
     # type: (Client, Optional[str], List[str]) -> Dict[str, Any]
-    """Read the parts that need the Erlang name."""
-    found = {"name": name}  # type: Dict[str, Any]
-    subject = name if client.api() >= NODE_API else None
+    """Return the name, and the parts below /_node/{name}/. Those are None if the name or that API is missing."""
+    info = {"name": name}  # type: Dict[str, Any]
+    has_node_api = client.api() >= NODE_API
     if "maintenance" in gather:
-        found["maintenance"] = read_flags(client, subject) if subject else None
+        info["maintenance"] = None
+        if has_node_api and name:
+            info["maintenance"] = read_flags(client, name)
     if "replication" in gather:
-        found["internal_replication_jobs"] = client.system(subject)["internal_replication_jobs"] if subject else None
-    return found
+        info["internal_replication_jobs"] = None
+        if has_node_api and name:
+            info["internal_replication_jobs"] = client.system(name)["internal_replication_jobs"]
+    return info

@@ -4,120 +4,185 @@
 
 """Bring a node's _security objects up to date with those of the other replicas.
 
-A node that is down misses changes of _security. CouchDB repairs that in the background, unseen by the sync checkpoints, and only by
-majority, so never with two replicas. Until then the node grants access that was revoked.
+A node that is down misses changes of _security. CouchDB repairs that in the background, unseen by the sync checkpoints,
+and only by majority, so never with two replicas. Until then the node grants access that was revoked.
 
-_security has neither revisions nor a conditional write, so a write from here could overwrite a client's. It therefore goes only to a
-node in maintenance mode, only after two identical readings, and is always followed by another reading. Peers are never written to.
+_security has neither revisions nor a conditional write, so a write from here could overwrite a client's. It therefore
+goes only to a node in maintenance mode, only if all peers agree, only after two identical readings, and is always
+followed by another reading. Otherwise CouchDB's own repair is triggered. Peers are never written to, and a peer that
+differs from a majority that includes the node is not reported. Before 3.0, no shard can be written from here.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import functools
 
 from ..._errors import FleetError
 from ..api.client import NODE_PROXY
 
 try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterable, List, Optional, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
 INTERVAL = 0.2
+"""Seconds between two rounds of readings."""
 MIN_ROUNDS = 6
 """Enough to repair a database, and to repair it again if that overwrote a client's change."""
+
+Reading = collections.namedtuple("Reading", ["own", "peers"])
+"""A database's _security objects: the node's by shard (before 3.0, by database), and a list with one for each peer."""
 
 
 class SecuritySync(object):
     """Compares one node with its peers.
 
-    clients maps the Erlang name of every member to its client. In the disputed databases, the node's object may be the newer one.
+    clients maps the Erlang name of every member to its client. In the disputed databases, the node's object may be the
+    newer one, so it is never overwritten from here.
     """
 
     def __init__(self, clients, node, check_mode, disputed=()):
         # type: (Dict[str, Any], str, bool, Iterable[str]) -> None
         self._clients = clients
         self._node = node
-        self._own = clients[node]
+        self._own_client = clients[node]
         self._check_mode = check_mode
         self._disputed = set(disputed)
-        self._maps = None  # type: Optional[Dict[str, Any]]
-        self._readings = {}  # type: Dict[str, Any]
+        self._exposes_shards = False
+        self._maps = {}  # type: Dict[str, Any]
+        self._unconfirmed = {}  # type: Dict[str, Reading]
         self._updated = set()  # type: Set[str]
 
     def run(self, wait, clock, sleep):
         # type: (float, Callable[[], float], Callable[[float], Any]) -> Dict[str, Any]
-        """Recheck differing databases for up to wait seconds, because clients may be changing them."""
-        if self._own.api() >= NODE_PROXY:
-            self._maps = self._own.shard_maps()
-        pending = self._differing(self._own.all_dbs() if self._maps is None else sorted(self._maps), True)
-        deadline, rounds, last = clock() + wait, 1, False
-        while pending and not last:
+        """Repair what can be repaired, and return the result of cloudant_security_sync.
+
+        Clients may be changing the databases that differ, so those are read again for wait seconds, and in at least
+        MIN_ROUNDS rounds. The last round only reads.
+        """
+        # Before 3.0, the clustered port exposes neither the shard map nor the shards.
+        self._exposes_shards = self._own_client.api() >= NODE_PROXY
+        if self._exposes_shards:
+            self._maps = self._own_client.shard_maps()
+            databases = sorted(self._maps)
+        else:
+            databases = self._own_client.all_dbs()
+
+        differing = self._run_round(databases, may_repair=True)
+        deadline = clock() + wait
+        rounds = 1
+        is_last_round = False
+        while differing and not is_last_round:
             sleep(INTERVAL)
             rounds += 1
-            last = rounds >= MIN_ROUNDS and clock() >= deadline
-            pending = self._differing(pending, not last)
+            is_last_round = rounds >= MIN_ROUNDS and clock() >= deadline
+            differing = self._run_round(differing, may_repair=not is_last_round)
         return {
             "changed": bool(self._updated),
             "updated": sorted(self._updated),
-            "differences": [
-                {"id": "security-changed", "database": name, "message": u"the replicas of {0} disagree".format(name)}
-                for name in pending
-            ],
+            "differences": [_difference(database) for database in differing],
         }
 
-    def _differing(self, databases, repair):
+    def _run_round(self, databases, may_repair):
         # type: (List[str], bool) -> List[str]
-        reconcile = functools.partial(self._reconcile, repair=repair)
-        return [name for name in databases if self._own.unless_deleted(name, reconcile)]
+        """Reconcile each database, and return those that differed and still exist."""
+        reconcile = functools.partial(self._reconcile, may_repair=may_repair)
+        differing = []
+        for database in databases:
+            if self._own_client.unless_deleted(database, reconcile):
+                differing.append(database)
+        return differing
 
-    def _reconcile(self, database, repair):
+    def _reconcile(self, database, may_repair):
         # type: (str, bool) -> bool
-        """Return whether the node lacked a majority for its object.
-
-        A peer can be the outlier: in a mixed cluster, each node gives a new database its own default_security.
-        """
-        try:
-            own, peers = self._read(database)
-        except FleetError as error:
-            if self._maps is not None and error.facts.get("reason") == "not-found":
-                # A client may have recreated the database, with other shards.
-                self._maps.update(self._own.shard_maps())
-            raise
-        stale = [shard for shard in own if 2 * (peers.count(own[shard]) + 1) <= len(peers) + 1]
-        if stale and self._readings.pop(database, None) != (own, peers):
-            self._readings[database] = own, peers
-        elif stale and repair:
-            self._repair(database, stale, peers)
-        return bool(stale)
+        """Return whether the node lacked a majority for its object. Repair that if the previous reading agrees."""
+        reading = self._read(database)
+        # A peer can be the outlier: in a mixed cluster, each node gives a new database its own default_security.
+        stale_shards = [shard for shard, security in reading.own.items() if not _has_majority(security, reading.peers)]
+        if not stale_shards:
+            return False
+        previous = self._unconfirmed.pop(database, None)
+        if reading != previous:
+            self._unconfirmed[database] = reading
+        elif may_repair:
+            self._repair(database, stale_shards, reading.peers)
+        return True
 
     def _read(self, database):
-        # type: (str) -> Tuple[Dict[str, Any], List[Any]]
-        """Return the node's objects by shard, and those of its peers. A node reads _security from its own shards if it has any."""
-        if self._maps is None:  # before 3.0 the clustered port does not expose shards
-            holders = {name for nodes in self._own.shards(database).values() for name in nodes}
-            own = {}
-            if self._node in holders:
-                own[database] = self._own.security(database)
-        else:
-            ranges = [
-                (shard, nodes)
-                for shard, nodes in self._maps[database].values()
-                if self._node in nodes and len(nodes) > 1
-            ]
-            own = {shard: self._own.node_local("GET", self._node, [shard, "_security"]) for shard, _nodes in ranges}
-            holders = {name for _shard, nodes in ranges for name in nodes}
-        return own, [self._clients[name].security(database) for name in sorted(holders - {self._node})]
+        # type: (str) -> Reading
+        if not self._exposes_shards:
+            return self._read_clustered(database)
+        try:
+            return self._read_shards(database)
+        except FleetError as error:
+            if error.facts.get("reason") == "not-found":
+                # A client may have recreated the database, with other shards.
+                self._maps.update(self._own_client.shard_maps())
+            raise
 
-    def _repair(self, database, shards, peers):
+    def _read_shards(self, database):
+        # type: (str) -> Reading
+        """Read each of the node's shards that has another replica, and the peers that hold those."""
+        own = {}
+        holders = set()  # type: Set[str]
+        for shard, nodes in self._maps[database].values():
+            if self._node in nodes and len(nodes) > 1:
+                own[shard] = self._own_client.node_local("GET", self._node, [shard, "_security"])
+                holders.update(nodes)
+        return Reading(own, self._read_peers(database, holders))
+
+    def _read_clustered(self, database):
+        # type: (str) -> Reading
+        """Read the database through each node that holds a part of it."""
+        holders = set()  # type: Set[str]
+        for nodes in self._own_client.shards(database).values():
+            holders.update(nodes)
+        own = {}
+        if self._node in holders:
+            own[database] = self._own_client.security(database)
+        return Reading(own, self._read_peers(database, holders))
+
+    def _read_peers(self, database, holders):
+        # type: (str, Set[str]) -> List[Any]
+        # A node reads _security from its own shards if it has any.
+        return [self._clients[peer].security(database) for peer in sorted(holders - {self._node})]
+
+    def _repair(self, database, shards, peer_objects):
         # type: (str, List[str], List[Any]) -> None
         """Copy the peers' object where that is safe, and otherwise start CouchDB's repair by majority."""
-        certain = database not in self._disputed and peers.count(peers[0]) == len(peers)
-        if certain and self._maps is not None and self._own.up()["status"] == "maintenance_mode":
-            self._updated.add(database)
+        if not self._is_safe_to_overwrite(database, peer_objects):
             if not self._check_mode:
-                for shard in shards:
-                    self._own.node_local("PUT", self._node, [shard, "_security"], body=peers[0])
-        elif not self._check_mode:
-            self._own.sync_shards(database)
+                self._own_client.sync_shards(database)
+            return
+        self._updated.add(database)
+        if not self._check_mode:
+            for shard in shards:
+                self._own_client.node_local("PUT", self._node, [shard, "_security"], body=peer_objects[0])
+
+    def _is_safe_to_overwrite(self, database, peer_objects):
+        # type: (str, List[Any]) -> bool
+        if database in self._disputed or not self._exposes_shards:
+            return False
+        if any(security != peer_objects[0] for security in peer_objects):
+            return False
+        return self._own_client.up()["status"] == "maintenance_mode"
+
+
+def _has_majority(security, peer_objects):
+    # type: (Any, List[Any]) -> bool
+    """Return whether more than half of the nodes, counting the node itself, have the node's object."""
+    agreeing = 1 + peer_objects.count(security)
+    total = 1 + len(peer_objects)
+    return 2 * agreeing > total
+
+
+def _difference(database):
+    # type: (str) -> Dict[str, str]
+    return {
+        "id": "security-changed",
+        "database": database,
+        "message": u"the replicas of {0} disagree".format(database),
+    }

@@ -126,10 +126,10 @@ def test_a_recording_responds_as_the_node_does(version):
     asked = Node(cluster.connect({"host": "10.0.0.3"}), "127.0.0.1", 5984, C)
     recorded = Node(copies.RecordedClient(record(cluster)), "127.0.0.1", 5984)
     assert recorded.observe() == asked.observe()
-    assert recorded.name == C and recorded.cloudant == (version == "2.0.0")
+    assert recorded.name == C and recorded.is_cloudant == (version == "2.0.0")
     assert recorded.maps() == json.loads(json.dumps(asked.maps()))
     for shard in (SHARD, Cluster.shard("none")):
-        assert recorded.copy(shard) == asked.copy(shard)
+        assert recorded.replica(shard) == asked.replica(shard)
         assert recorded.last_seq(shard) == asked.last_seq(shard)
         known = [
             [entry[key] for key in ("source_node", "target_node", "source_seq")]
