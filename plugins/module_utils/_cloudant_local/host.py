@@ -2,12 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Atomic host operations for the Cloudant Local installation."""
+"""The commands, file changes and signals by which the Cloudant Local installation acts on its host."""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import errno
 import io
 import os
@@ -28,15 +29,21 @@ from .._host.store import read_json, write_json
 from .._packages import installed
 
 try:
-    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
-
-    Owner = Tuple[int, int, int]
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 UNPACKED = 3
 """A copy of the installer and its content, in multiples of its size."""
 PAUSE = 0.5
+"""Seconds between two checks whether processes have ended."""
+SIGNAL_TIMEOUT = 10
+"""Seconds that processes get to end after each signal."""
+ELF_MAGIC = b"\x7fELF"
+
+Owner = collections.namedtuple("Owner", ["uid", "gid", "mode"])
+PRIVATE = Owner(uid=-1, gid=-1, mode=0o600)
+"""A file that only its creator, root, can read."""
 
 
 class Host(object):
@@ -47,15 +54,16 @@ class Host(object):
         self.query = query
         self.sleep = sleep
         self.log = Log(os.path.join(state_dir, "installer.log"))
-        self._running = os.path.join(state_dir, "installer.running")
+        self._running_path = os.path.join(state_dir, "installer.running")
         self._timeout = timeout
         self._root = root
         self._proc = proc
 
-    # Looking
+    # Inspecting
 
     def path(self, path):
         # type: (str) -> str
+        """Return an absolute path below root."""
         return self._root + path
 
     def package(self, name):
@@ -81,36 +89,40 @@ class Host(object):
     def execute(self, argv):
         # type: (List[str]) -> Result
         """Run and log a command in its own session, so that it survives a lost SSH connection."""
-        os.close(os.open(self.log.path, os.O_WRONLY | os.O_CREAT, 0o600))
-        position = self.log.position()
+        os.close(os.open(self.log.path, os.O_WRONLY | os.O_CREAT, 0o600))  # creates the log as a private file
+        log_start = self.log.position()
         with execution.self_extracting(argv) as command:
             process = launch(["setsid"] + command, self.log.path)
+            # After an interruption, wait_for_former() recognizes the process by its id and its start time.
             started = procfs.process(process.pid)
-            write_json(self._running, {"pid": process.pid, "ticks": started.ticks if started else 0, "command": argv})
+            start_ticks = started.ticks if started else 0
+            write_json(self._running_path, {"pid": process.pid, "ticks": start_ticks, "command": argv})
             code = finish(process, self._timeout)
             if code is None:
                 raise _still_running(" ".join(argv), self._timeout)
-        os.unlink(self._running)
-        return Result(code, self.log.text(position), "")
+        os.unlink(self._running_path)
+        return Result(code, self.log.text(log_start), "")
 
     def wait_for_former(self):
         # type: () -> None
         """Wait for a command that an interrupted call left running."""
-        found = read_json(self._running)
-        process = procfs.Process(found.get("pid", 0), found.get("ticks"), 0.0, False)
-        if not wait_until(lambda: not procfs.alive(process), self._timeout, self.sleep, PAUSE):
-            raise _still_running(" ".join(found["command"]), self._timeout)
+        record = read_json(self._running_path)
+        process = procfs.Process(record.get("pid", 0), record.get("ticks"), 0.0, False)
+        has_ended = wait_until(lambda: not procfs.alive(process), self._timeout, self.sleep, PAUSE)
+        if not has_ended:
+            raise _still_running(" ".join(record["command"]), self._timeout)
 
     def keep(self, paths, dest):
         # type: (List[str], str) -> None
+        """Back up the regular files below the paths into a directory."""
         copies.keep(paths, dest)
 
     def write(self, path, content, owner=None):
         # type: (str, Any, Optional[Owner]) -> None
-        """Replace a file in one step. owner: uid, gid and mode; without it only root can read the file."""
+        """Replace a file in one step. Without an owner, only root can read it."""
         path = links.resolve(path)
         self._make_directory(os.path.dirname(path))
-        write_file(io.BytesIO(to_bytes(content)), path, owner or (-1, -1, 0o600))
+        write_file(io.BytesIO(to_bytes(content)), path, owner or PRIVATE)
         sync_path(os.path.dirname(path))
 
     def link(self, target, path):
@@ -129,10 +141,11 @@ class Host(object):
 
     def make_executable(self, path):
         # type: (str) -> None
-        os.chmod(path, stat.S_IMODE(os.stat(path).st_mode) | 0o100)
+        os.chmod(path, stat.S_IMODE(os.stat(path).st_mode) | stat.S_IXUSR)
 
     def signal(self, pid, number):
         # type: (int, int) -> None
+        """Send a signal to a process, unless it has ended."""
         try:
             os.kill(pid, number)
         except OSError as error:
@@ -141,21 +154,23 @@ class Host(object):
 
     def end(self, user):
         # type: (str) -> List[int]
-        """Send SIGTERM to a user's processes, then SIGKILL after ten seconds. Return the survivors."""
+        """Send SIGTERM to a user's processes, then SIGKILL after SIGNAL_TIMEOUT. Return the survivors."""
         for number in (signal.SIGTERM, signal.SIGKILL):
             for pid in self.processes(user):
                 self.signal(pid, number)
-            if wait_until(lambda: not self.processes(user), 10, self.sleep, PAUSE):
+            if wait_until(lambda: not self.processes(user), SIGNAL_TIMEOUT, self.sleep, PAUSE):
                 return []
         return self.processes(user)
 
     def _make_directory(self, path):
         # type: (str) -> None
         """Create a directory with its parent's owner and mode."""
-        if not os.path.isdir(path):
-            self._make_directory(os.path.dirname(path))
-            links.make_dirs(path, 0o700)
-            restore_owner(dict(ownership(os.path.dirname(path)), path=path, below=False))
+        if os.path.isdir(path):
+            return
+        parent = os.path.dirname(path)
+        self._make_directory(parent)
+        links.make_dirs(path, 0o700)
+        restore_owner(dict(ownership(parent), path=path, below=False))
 
 
 def read(path):
@@ -171,8 +186,8 @@ def read(path):
 
 def owner_of(path):
     # type: (str) -> Owner
-    found = os.stat(path)
-    return found.st_uid, found.st_gid, stat.S_IMODE(found.st_mode)
+    status = os.stat(path)
+    return Owner(status.st_uid, status.st_gid, stat.S_IMODE(status.st_mode))
 
 
 def check_installer(path):
@@ -183,14 +198,15 @@ def check_installer(path):
             "There is no file {0}".format(path), "the vendor's installer", "copy it to the node", reason="installer"
         )
     with io.open(path, "rb") as stream:
-        start = stream.read(4)
-    if not (start.startswith(b"#!") or start == b"\x7fELF"):
+        start = stream.read(len(ELF_MAGIC))
+    if not start.startswith((b"#!", ELF_MAGIC)):
         raise FleetError(
             "{0} is not an executable".format(path),
             "the vendor's installer, which begins with #! or is an ELF file",
             "copy the installer to the node again, and not the page or the archive around it",
             reason="installer",
         )
+    # Where nothing can be executed, the installer is copied or unpacked elsewhere.
     if execution.is_noexec(path) or execution.is_noexec(execution.TEMPORARY):
         execution.require_space(path, UNPACKED)
 

@@ -2,10 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Upgrade Cloudant Local by IBM's procedure, preserving the configuration.
+"""Upgrade Cloudant Local by IBM's procedure: back up the configuration, uninstall, install, and configure.
 
-A journal records each step. An interrupted step is undone and repeated. After the uninstallation has started, the
-configuration is read from the backup only.
+Nothing is uninstalled until the preconditions hold and the backup is verified and gives CAST the same input as the live
+files. After the uninstallation has started, the former configuration is read from the backup only.
+
+A journal records the start and the end of each later step. A call with the same id resumes: it skips the finished steps
+and repeats the interrupted one, an installation after uninstalling again. Another id is refused until then. Passwords,
+cookie and secret are masked in errors and notes once they have been read.
+
+There is no rollback, and the databases are neither backed up nor checked here.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -18,7 +24,6 @@ import pwd
 import re
 import time
 
-from .._couchdb.config import config
 from .._errors import FleetError
 from .._host import copies, execution
 from .._host.files import digest_of
@@ -26,6 +31,7 @@ from .._host.job import Lock
 from .._host.lock import private_dir
 from .._host.run_state import installation
 from .._host.store import read_json
+from .cast_input import masked, secrets
 from .host import check_installer, read
 from .node_types import BalancerNode, DatabaseNode
 
@@ -49,339 +55,413 @@ ARGUMENTS = {
 
 KINDS = {"db": DatabaseNode, "lb": BalancerNode}  # type: Dict[str, Any]
 EXTRACTED = "/root/cloudant"
+"""Where IBM's installer unpacks itself."""
 UNINSTALLER = EXTRACTED + "/uninstall/uninstall.bin"
 VERSION_FILE = EXTRACTED + "/version.txt"
 PURGE = {"dpkg": ["dpkg", "--force-remove-reinstreq", "--purge"], "rpm": ["rpm", "-e"]}
-BEGAN, ENDED = "began", "ended"
+
+# The steps, as the result and the journal name them. The backup is not in the journal.
+BACK_UP = "keep"
+UNINSTALL = "uninstall"
+INSTALL = "install"
+CONFIGURE = "configure"
+
+# The states of a step in the journal.
+BEGAN = "began"
+ENDED = "ended"
 
 
 class Installation(object):
-    """options: those of the module. now() is the time of day (epoch)."""
+    """options: those of the module. now() is the time of day (epoch).
+
+    The journal has id, former (the version before), steps (the state of each), stopped_at, downtime, and links (path
+    and target of the symbolic links in the configuration).
+    """
 
     def __init__(self, options, host, now=time.time):
         # type: (Dict[str, Any], Host, Callable[[], float]) -> None
         self._options = options
         self._host = host
         self._now = now
-        self._directory = os.path.join(options["state_dir"], "backup", options["id"], "cloudant")
-        self._path = os.path.join(options["state_dir"], "installer.json")
-        self._node = KINDS[options["kind"]](options, host, self._directory)
+        self._backup = os.path.join(options["state_dir"], "backup", options["id"], "cloudant")
+        self._journal_path = os.path.join(options["state_dir"], "installer.json")
+        self._node = KINDS[options["kind"]](options, host, self._backup)
         self._journal = {}  # type: Dict[str, Any]
-        self._done = []  # type: List[str]
+        self._steps_of_this_call = []  # type: List[str]
         self._notes = []  # type: List[str]
-        self._hidden = []  # type: List[str]
+        self._secrets = []  # type: List[str]
 
     def ensure(self, check_mode=False):
         # type: (bool) -> Dict[str, Any]
+        """Start or resume the upgrade under the installer's lock, and return the module's result."""
         if check_mode:
-            return self._explained(self._planned)
-        private_dir(self._options["state_dir"])
-        lock = Lock(os.path.join(self._options["state_dir"], "installer.lock"))
-        if not lock.take({"pid": os.getpid(), "id": self._options["id"]}, self._options["timeout"], self._host.sleep):
+            return self._with_explained_errors(self._plan)
+        state_dir = self._options["state_dir"]
+        timeout = self._options["timeout"]
+        private_dir(state_dir)
+        lock = Lock(os.path.join(state_dir, "installer.lock"))
+        holder = {"pid": os.getpid(), "id": self._options["id"]}
+        if not lock.take(holder, timeout, self._host.sleep):
             raise FleetError(
                 "Another installation runs on this node: {0}".format(lock.holder()),
-                "that it ends within {0} s".format(self._options["timeout"]),
+                "that it ends within {0} s".format(timeout),
                 "wait for it",
                 reason="busy",
             )
         try:
-            return self._explained(self._run)
+            return self._with_explained_errors(self._run)
         finally:
             lock.release()
 
-    # What is left to do
-
-    def _planned(self):
+    def _plan(self):
         # type: () -> Dict[str, Any]
-        if self._is_left():
-            self._check()
-            steps = self._journal["steps"]
-            self._done = [name for name in ("keep", "uninstall", "install", "configure") if steps.get(name) != ENDED]
-            self._done = self._done[1:] if self._begun() else self._done
+        """Return the result for check mode, with the steps that are left."""
+        if self._load_progress():
+            self._check_preconditions()
+            steps = [step for step in (UNINSTALL, INSTALL, CONFIGURE) if not self._has_ended(step)]
+            if not self._has_begun():
+                steps.insert(0, BACK_UP)
+            self._steps_of_this_call = steps
         return self._result()
 
     def _run(self):
         # type: () -> Dict[str, Any]
         self._host.wait_for_former()
-        if self._is_left():
-            self._check()
-            self._keep()
-            self._step("uninstall", self._uninstall)
-            self._step("install", self._install)
-            self._step("configure", self._configure)
+        if self._load_progress():
+            self._check_preconditions()
+            if not self._has_begun():
+                self._back_up()
+            self._run_step(UNINSTALL, self._uninstall)
+            self._run_step(INSTALL, self._install)
+            self._run_step(CONFIGURE, self._configure)
         return self._result()
 
-    def _is_left(self):
+    # What is left to do
+
+    def _load_progress(self):
         # type: () -> bool
-        """Return whether work remains. Fail if the upgrade can neither start nor resume."""
+        """Set the journal, and return whether work remains. Fail if the upgrade can neither start nor resume."""
         self._journal = self._read_journal()
-        if self._begun():
+        if self._has_begun():
             return True
-        package, release = self._host.package(self._node.package), self._release()
+        package = self._host.package(self._node.package)
+        extracted_version = self._extracted_version()
         if package["installed"]:
-            self._journal["former"] = release or package["upstream"]
-            self._refuse_older(self._journal["former"])
-            return bool(self._journal["former"] != self._options["version"])
-        if not copies.read(self._directory):
+            former = extracted_version or package["upstream"]
+            self._journal["former"] = former
+            self._refuse_downgrade(former)
+            return former != self._options["version"]
+        if not copies.read(self._backup):
+            problem = "The package {0} is not installed, and {1} holds no backup to resume from"
             raise FleetError(
-                "The package {0} is not installed, and {1} holds no backup to resume from".format(
-                    self._node.package, self._directory
-                ),
+                problem.format(self._node.package, self._backup),
                 "a node with Cloudant Local",
                 "correct kind, or id if an installation under another one was interrupted",
                 reason="package",
             )
-        self._journal["steps"]["uninstall"] = BEGAN
+        # A backup without the package counts as an interrupted uninstallation, although no journal says so.
+        self._journal["steps"][UNINSTALL] = BEGAN
         return True
 
     def _read_journal(self):
         # type: () -> Dict[str, Any]
-        wanted, begun = self._options["id"], installation(self._options["state_dir"])
-        if begun is None or begun["finished"]:
-            return {"id": wanted, "former": None, "steps": {}, "stopped_at": None, "downtime": None, "links": []}
-        saved = read_json(self._path)
-        if saved["id"] != wanted:
+        """Return the journal of an unfinished installation, or a new one. Fail if the unfinished one has another id."""
+        own_id = self._options["id"]
+        latest = installation(self._options["state_dir"])
+        if latest is None or latest["finished"]:
+            return {"id": own_id, "former": None, "steps": {}, "stopped_at": None, "downtime": None, "links": []}
+        journal = read_json(self._journal_path)
+        if journal["id"] != own_id:
             raise FleetError(
-                "The installation {0} of this node was interrupted".format(saved["id"]),
-                "that it finishes before {0} begins".format(wanted),
-                "run with id={0}".format(saved["id"]),
+                "The installation {0} of this node was interrupted".format(journal["id"]),
+                "that it finishes before {0} begins".format(own_id),
+                "run with id={0}".format(journal["id"]),
                 reason="unfinished",
-                stopped=saved["steps"].get("install") != ENDED,
+                stopped=journal["steps"].get(INSTALL) != ENDED,
             )
-        return saved
+        return journal
 
-    def _refuse_older(self, release):
+    def _refuse_downgrade(self, installed_version):
         # type: (str) -> None
         wanted = self._options["version"]
-        if _parts(release) > _parts(wanted):
+        if _version_numbers(installed_version) > _version_numbers(wanted):
             raise FleetError(
-                "Version {0} is installed, and {1} is older".format(release, wanted),
+                "Version {0} is installed, and {1} is older".format(installed_version, wanted),
                 "a newer version; downgrades are not supported",
                 "correct version",
                 reason="package",
             )
 
-    def _release(self):
+    def _extracted_version(self):
         # type: () -> Optional[str]
-        """Return the version in version.txt, which holds "1.1.0" or "cloudant-1.1.0-984"."""
+        """Return the version in version.txt, which holds "1.1.0" or "cloudant-1.1.0-984", or None."""
         path = self._host.path(VERSION_FILE)
-        found = re.search(r"\d+(\.\d+)+", read(path)) if os.path.isfile(path) else None
-        return found.group() if found else None
+        if not os.path.isfile(path):
+            return None
+        version = re.search(r"\d+(\.\d+)+", read(path))
+        return version.group() if version else None
 
-    def _begun(self):
+    def _has_begun(self):
         # type: () -> bool
-        return "uninstall" in self._journal["steps"]
+        """Return whether the uninstallation has started."""
+        return UNINSTALL in self._journal["steps"]
 
-    # Steps
+    def _has_ended(self, step):
+        # type: (str) -> bool
+        return self._journal["steps"].get(step) == ENDED
 
-    def _check(self):
+    # Before the uninstallation
+
+    def _check_preconditions(self):
         # type: () -> None
-        """Check the preconditions."""
-        if self._begun():
-            self._verify()
-        other = KINDS["lb" if self._options["kind"] == "db" else "db"].package
-        if self._host.package(other)["installed"]:
+        """Fail if a remaining step cannot work. Remember the secrets in CAST's input."""
+        if self._has_begun():
+            self._verify_backup()
+        other_kind = "lb" if self._options["kind"] == "db" else "db"
+        other_package = KINDS[other_kind].package
+        if self._host.package(other_package)["installed"]:
             raise FleetError(
-                "The package {0} is installed too".format(other),
+                "The package {0} is installed too".format(other_package),
                 "one kind of node: CAST uninstalls both",
                 "upgrade a node that is both by hand",
                 reason="package",
             )
-        if _uid(self._options["user"]) == 0:
+        # On a database node, the uninstallation ends all processes of this user.
+        if _is_root(self._options["user"]):
             raise FleetError("user is root", "the user of the database server", "correct user", reason="processes")
-        self._hidden = config.secrets(self._node.cast_input(self._begun()))
-        if self._journal["steps"].get("install") != ENDED:
+        self._secrets = secrets(self._node.cast_input(from_backup=self._has_begun()))
+        if not self._has_ended(INSTALL):
             check_installer(self._options["installer"])
 
-    def _verify(self):
+    def _verify_backup(self):
         # type: () -> None
-        if not copies.read(self._directory):
+        if not copies.read(self._backup):
             raise FleetError(
-                "There is no backup in {0}".format(self._directory), "the configuration of the node", "put them back"
+                "There is no backup in {0}".format(self._backup), "the configuration of the node", "put them back"
             )
-        copies.verify(self._directory)
+        copies.verify(self._backup)
 
-    def _keep(self):
+    def _back_up(self):
         # type: () -> None
-        """Back up the configuration, setting aside an outdated backup."""
-        if self._begun():
-            return
-        paths = [self._host.path(path) for path in self._node.paths]
-        if not _are_current(self._directory, paths):
-            if os.path.exists(self._directory):
-                self._host.rename(self._directory, "{0}.{1:d}".format(self._directory, int(self._now())))
-            self._host.keep(paths, self._directory)
-            self._done.append("keep")
-        self._verify()
-        if self._node.cast_input(True) != self._node.cast_input(False):
+        """Back up the configuration, setting aside an outdated backup. Fail unless it gives CAST the same input."""
+        directories = [self._host.path(directory) for directory in self._node.config_directories]
+        if not _is_current(self._backup, directories):
+            if os.path.exists(self._backup):
+                self._host.rename(self._backup, self._with_timestamp(self._backup))
+            self._host.keep(directories, self._backup)
+            self._steps_of_this_call.append(BACK_UP)
+        self._verify_backup()
+        if self._node.cast_input(from_backup=True) != self._node.cast_input(from_backup=False):
             raise FleetError(
-                "The configuration backup in {0} is incomplete".format(self._directory),
+                "The configuration backup in {0} is incomplete".format(self._backup),
                 "regular files for passwords, cookie and servers",
                 "replace the symbolic links with files",
                 reason="config",
             )
-        self._journal["links"] = [link for path in paths for link in _links(path)]
+        links = []  # type: List[List[str]]
+        for directory in directories:
+            links += _links(directory)
+        self._journal["links"] = links
 
-    def _step(self, name, action):
+    def _with_timestamp(self, path):
+        # type: (str) -> str
+        return "{0}.{1:d}".format(path, int(self._now()))
+
+    # The steps in the journal
+
+    def _run_step(self, step, action):
         # type: (str, Callable[[bool], None]) -> None
-        """Run an unfinished step. action receives whether this is a retry."""
-        steps = self._journal["steps"]
-        again = steps.get(name) == BEGAN
-        if steps.get(name) == ENDED:
+        """Run a step unless it has ended. action receives whether this is a retry."""
+        if self._has_ended(step):
             return
-        if name == "uninstall" and self._journal["stopped_at"] is None:
+        is_retry = self._journal["steps"].get(step) == BEGAN
+        # The downtime lasts from the first start of the uninstallation to the end of the installation.
+        if step == UNINSTALL and self._journal["stopped_at"] is None:
             self._journal["stopped_at"] = self._now()
-        self._mark(name, BEGAN)
-        action(again)
-        if name == "install":
-            self._journal["downtime"] = round(max(0.0, self._now() - self._journal["stopped_at"]), 3)
-        self._mark(name, ENDED)
-        self._done.append(name)
+        self._record(step, BEGAN)
+        action(is_retry)
+        if step == INSTALL:
+            downtime = self._now() - self._journal["stopped_at"]
+            self._journal["downtime"] = round(max(0.0, downtime), 3)
+        self._record(step, ENDED)
+        self._steps_of_this_call.append(step)
 
-    def _mark(self, name, state):
+    def _record(self, step, state):
         # type: (str, str) -> None
-        self._journal["steps"][name] = state
-        self._host.write(self._path, json.dumps(self._journal, sort_keys=True))
+        """Set the state of a step, and save the journal."""
+        self._journal["steps"][step] = state
+        self._host.write(self._journal_path, json.dumps(self._journal, sort_keys=True))
 
-    def _uninstall(self, again):
+    def _uninstall(self, is_retry):
         # type: (bool) -> None
-        """Remove the product and stop its processes. If CAST was interrupted, the package manager finishes."""
+        """Remove the product, run the uninstaller of its former installer, and end its processes."""
+        if is_retry:
+            self._finish_interrupted_dpkg()
+        self._remove_package(is_retry)
+        if os.path.exists(self._host.path(UNINSTALLER)):
+            if is_retry:  # an interrupted uninstaller need not succeed again
+                self._host.execute([UNINSTALLER])
+            else:
+                self._node.command([UNINSTALLER])
+        if self._options["kind"] == "db":
+            self._end_processes()
+
+    def _finish_interrupted_dpkg(self):
+        # type: () -> None
+        # An interrupted dpkg run would block other operations.
+        if self._host.package(self._node.package)["manager"] == "dpkg":
+            self._host.execute(["dpkg", "--configure", "-a"])
+
+    def _remove_package(self, is_retry):
+        # type: (bool) -> None
+        """Uninstall with CAST. If that fails after an interruption, the package manager finishes."""
         name = self._node.package
-        if again:
-            self._repair()
         package = self._host.package(name)
         if package["installed"]:
-            argv = [self._options["cast_path"], "system", "uninstall"]
-            removed = again and self._host.execute(argv).rc == 0
-            if not removed:
-                self._node.command(PURGE[package["manager"]] + [name] if again else argv)
+            cast_uninstall = [self._options["cast_path"], "system", "uninstall"]
+            if is_retry:
+                result = self._host.execute(cast_uninstall)
+                if result.rc != 0:
+                    self._node.command(PURGE[package["manager"]] + [name])
+            else:
+                self._node.command(cast_uninstall)
         if self._host.package(name)["installed"]:
             raise FleetError(
                 "{0} is still installed".format(name), "that it is gone", "uninstall it by hand", reason="command"
             )
-        if os.path.exists(self._host.path(UNINSTALLER)):
-            if not again:
-                self._node.command([UNINSTALLER])
-            else:
-                self._host.execute([UNINSTALLER])
-        self._end_processes()
-
-    def _repair(self):
-        # type: () -> None
-        """Finish an interrupted dpkg run, which would block other operations."""
-        if self._host.package(self._node.package)["manager"] == "dpkg":
-            self._host.execute(["dpkg", "--configure", "-a"])
 
     def _end_processes(self):
         # type: () -> None
-        left = self._host.end(self._options["user"]) if self._options["kind"] == "db" else []
-        if left:
+        user = self._options["user"]
+        survivors = self._host.end(user)
+        if survivors:
             raise FleetError(
-                "Processes of {0} do not end: {1}".format(self._options["user"], ", ".join(str(pid) for pid in left)),
+                "Processes of {0} do not end: {1}".format(user, ", ".join(str(pid) for pid in survivors)),
                 "none: the new version could not start beside them",
                 "kill them, or reboot the node",
                 reason="processes",
             )
 
-    def _install(self, again):
+    def _install(self, is_retry):
         # type: (bool) -> None
-        if again:
-            self._uninstall(again)
+        """Run IBM's installer, and install the node with CAST. A retry first removes what is half installed."""
+        if is_retry:
+            self._uninstall(is_retry=True)
         self._move_leftovers()
-        self._host.make_executable(self._options["installer"])
-        with execution.runnable(self._options["installer"]) as installer:
-            self._node.command([installer, "--", "-s"])
-        if self._release() != self._options["version"]:
-            raise FleetError(
-                "The installer brought {0}".format(self._release() or "no " + VERSION_FILE),
-                self._options["version"],
-                "use the installer of that version",
-                reason="installer",
-            )
-        cast_input = os.path.join(self._options["state_dir"], "installer.yaml")
-        try:
-            self._host.write(cast_input, json.dumps(self._node.cast_input(True)))
-            self._node.command(
-                [self._options["cast_path"], "system", "install"] + list(self._node.install) + ["-c", cast_input]
-            )
-        finally:
-            self._host.remove(cast_input)
+        self._run_installer()
+        self._install_with_cast()
 
     def _move_leftovers(self):
         # type: () -> None
         """Move an earlier installer's files aside, because the installer refuses to overwrite them."""
         path = self._host.path(EXTRACTED)
         if os.path.exists(path):
-            aside = "{0}.{1:d}".format(EXTRACTED, int(self._now()))
+            aside = self._with_timestamp(EXTRACTED)
             self._host.rename(path, self._host.path(aside))
             self._notes.append("leftover files in {0} were moved to {1}".format(EXTRACTED, aside))
 
-    def _configure(self, again):
+    def _run_installer(self):
+        # type: () -> None
+        """Run the installer in its silent mode, and fail unless it brings the wanted version."""
+        self._host.make_executable(self._options["installer"])
+        with execution.runnable(self._options["installer"]) as installer:
+            self._node.command([installer, "--", "-s"])
+        version = self._extracted_version()
+        if version != self._options["version"]:
+            raise FleetError(
+                "The installer brought {0}".format(version or "no " + VERSION_FILE),
+                self._options["version"],
+                "use the installer of that version",
+                reason="installer",
+            )
+
+    def _install_with_cast(self):
+        # type: () -> None
+        input_path = os.path.join(self._options["state_dir"], "installer.yaml")
+        argv = [self._options["cast_path"], "system", "install"]
+        argv += self._node.install_options
+        argv += ["-c", input_path]
+        try:
+            self._host.write(input_path, json.dumps(self._node.cast_input(from_backup=True)))  # JSON is valid YAML
+            self._node.command(argv)
+        finally:
+            self._host.remove(input_path)  # it holds secrets
+
+    def _configure(self, is_retry):
         # type: (bool) -> None
-        self._notes.extend(self._node.configure(again, self._journal["links"]))
+        self._notes.extend(self._node.configure(is_retry, self._journal["links"]))
 
     # Results
 
     def _result(self):
         # type: () -> Dict[str, Any]
         return {
-            "changed": bool(self._done),
+            "changed": bool(self._steps_of_this_call),
             "version": self._options["version"],
             "former": self._journal["former"],
-            "kept": self._directory,
-            "steps": self._done,
-            "notes": [config.masked(note, self._hidden) for note in self._notes],
+            "kept": self._backup,
+            "steps": self._steps_of_this_call,
+            "notes": [masked(note, self._secrets) for note in self._notes],
             "downtime": self._journal["downtime"],
         }
 
-    def _explained(self, action):
+    def _with_explained_errors(self, action):
         # type: (Callable[[], Dict[str, Any]]) -> Dict[str, Any]
         try:
             return action()
         except (FleetError, EnvironmentError) as error:
-            raise self._explanation(error)
+            raise self._explained(error)
 
-    def _explanation(self, error):
+    def _explained(self, error):
         # type: (Exception) -> FleetError
-        """Return the error with resume instructions and masked secrets."""
-        steps = self._journal.get("steps", {})
-        begun = "uninstall" in steps
-        going_on = (
-            " Running it again resumes; the configuration is kept in {0}".format(self._directory) if begun else ""
-        )
-        facts = {"stopped": begun and steps.get("install") != ENDED}  # type: Dict[str, Any]
-        facts["reason"] = "copies" if isinstance(error, FleetError) else "system"
-        facts.update(
-            getattr(error, "facts", {}), changed=begun or bool(self._done), steps=self._done, kept=self._directory
-        )
-        return FleetError(config.masked(str(error), self._hidden) + going_on, **facts)
+        """Return the error with masked secrets, the node's state, and how to resume."""
+        has_begun = UNINSTALL in self._journal.get("steps", {})  # the error may be that of reading the journal
+        message = masked(str(error), self._secrets)
+        if has_begun:
+            message += " Running it again resumes; the configuration is kept in {0}".format(self._backup)
+        facts = {"stopped": has_begun and not self._has_ended(INSTALL)}  # type: Dict[str, Any]
+        if isinstance(error, FleetError):
+            facts["reason"] = "copies"  # for the errors about the backup, which have no reason of their own
+            facts.update(error.facts)
+        else:
+            facts["reason"] = "system"
+        facts["changed"] = has_begun or bool(self._steps_of_this_call)
+        facts["steps"] = self._steps_of_this_call
+        facts["kept"] = self._backup
+        return FleetError(message, **facts)
 
 
-def _are_current(directory, paths):
+def _is_current(backup, directories):
     # type: (str, List[str]) -> bool
-    """Return whether the backup matches the current files."""
-    kept = copies.read(directory).get("files", [])
-    present = [found for path in paths for found in copies.regular_files(path)]
-    return bool(kept) and [(entry["path"], entry["sha256"]) for entry in kept] == [
-        (path, digest_of(path)) for path in present
-    ]
+    """Return whether a backup has exactly the regular files that the directories have now, and at least one."""
+    entries = copies.read(backup).get("files", [])
+    paths = []  # type: List[str]
+    for directory in directories:
+        paths += copies.regular_files(directory)
+    if not entries:
+        return False
+    in_backup = [(entry["path"], entry["sha256"]) for entry in entries]
+    on_disk = [(path, digest_of(path)) for path in paths]
+    return in_backup == on_disk
 
 
 def _links(directory):
     # type: (str) -> List[List[str]]
-    """List the symbolic links in a directory, which the backup omits."""
-    found = [os.path.join(base, name) for base, folders, files in os.walk(directory) for name in folders + files]
-    return [[path, os.readlink(path)] for path in sorted(found) if os.path.islink(path)]
+    """List path and target of the symbolic links in a directory, which the backup omits."""
+    paths = []  # type: List[str]
+    for parent, subdirectories, files in os.walk(directory):
+        paths += [os.path.join(parent, name) for name in subdirectories + files]
+    return [[path, os.readlink(path)] for path in sorted(paths) if os.path.islink(path)]
 
 
-def _parts(release):
+def _version_numbers(version):
     # type: (str) -> List[int]
-    return [int(number) for number in re.findall(r"\d+", release)]
+    return [int(number) for number in re.findall(r"\d+", version)]
 
 
-def _uid(user):
-    # type: (str) -> Optional[int]
+def _is_root(user):
+    # type: (str) -> bool
     try:
-        return pwd.getpwnam(user).pw_uid
+        return pwd.getpwnam(user).pw_uid == 0
     except KeyError:
-        return None
+        return False

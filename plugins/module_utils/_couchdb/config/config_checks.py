@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Preflight findings about a CouchDB node's configuration files."""
+"""Preflight findings about a CouchDB node's configuration files. Nothing is changed.
+
+Every node is checked for damage by an earlier release of this collection. A node that keeps its version is told if it
+still writes the former formats: the checksums and password hashes that 3.3 can read. Before a version change, the files
+must not make the package's scripts fail. An upgrade must be able to keep the former formats where a rollback needs
+them, and a rollback must not silently drop settings that were made since the upgrade.
+
+Only files are read. Settings in the server's memory are not seen, nor keys that no default.ini lists.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -12,141 +20,191 @@ import os
 
 from ..._errors import name_list
 from . import config, damage, defaults, erlang, ini, live_file, marked, package_scripts
-from .own_settings import FORMATS, FORMATS_FILE, READS_BOTH, OwnSettings, release
+from .own_settings import FORMATS, FORMATS_FILE, READS_BOTH, OwnSettings, backup_directory, release
 
 try:
-    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, List, Sequence, Set, Tuple  # noqa: F401 (read by type comments)
 
-    Findings = List[Dict[str, str]]
+    Finding = Dict[str, str]
+    Name = Tuple[str, str]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-
-def _finding(name, severity, message, remedy):
-    # type: (str, str, str, str) -> Findings
-    return [{"id": name, "severity": severity, "message": message, "remedy": remedy}]
+DAMAGE_CAUSE = "when the marked lines of an earlier release of this collection were removed"
 
 
 def check(params, scripts, arguments=()):
-    # type: (Dict[str, Any], List[str], Any) -> Findings
-    """Return the findings for a node that runs version, with these arguments, and is to run target."""
-    etc, state_dir, version, target = (params[key] for key in ("etc_dir", "state_dir", "version", "target"))
+    # type: (Dict[str, Any], List[str], Sequence[str]) -> List[Finding]
+    """Return the findings for a node that runs version, with these arguments, and is to run target.
+
+    scripts has the texts of the package scripts that the change may run.
+    """
+    etc = params["etc_dir"]
+    state_dir = params["state_dir"]
+    version = params["version"]
+    target = params["target"]
     own = OwnSettings(etc, state_dir)
-    found = _of_damage(etc, state_dir)
+    findings = _damage_findings(etc, state_dir)
     if version == target or not os.path.isdir(etc):
-        return found + _of_kept_formats(etc, own, version)
-    for path, fault in package_scripts.failures(etc, scripts):
-        message = "{0} has {1}, on which the package's script fails while the server is stopped".format(
-            path, fault.problem
-        )
-        found += _finding("package-script-fails", "error", message, fault.remedy)
+        return findings + _kept_formats_findings(etc, own, version)
+
+    findings += _script_findings(etc, scripts)
     if release(target) < release(version):
-        backup = os.path.join(state_dir, "backup", "couchdb-{0}-{1}".format(target, version), "files", etc.lstrip("/"))
-        return found + _of_newer_settings(etc, backup, ini.effective(own.planned(False), release(version)), target)
-    if not own.needs_formats(version, target, params["members"]):
-        return found
-    sources = erlang.ini_sources(arguments)
-    is_read = not sources or any(os.path.basename(one) == "default.d" for one in sources)
-    return found + _of_formats(ini.effective(own.planned(is_read), release(target)), own, target)
+        backup_etc = os.path.join(backup_directory(state_dir, target, version), "files", etc.lstrip("/"))
+        settings = ini.effective(own.planned(with_formats=False), release(version))
+        findings += _newer_settings_findings(etc, backup_etc, settings, target)
+    elif own.needs_formats(version, target, params["members"]):
+        settings = ini.effective(own.planned(with_formats=_reads_default_d(arguments)), release(target))
+        findings.append(_planned_formats_finding(settings, own, target))
+    return findings
 
 
-def _of_damage(etc, state_dir):
-    # type: (str, str) -> Findings
-    moved, lost = damage.find(etc, state_dir)
-    administrators, others = [key for section, key in moved if section == "admins"], [
-        name for name in moved if name[0] != "admins"
-    ]
-    cause = "when the marked lines of an earlier release of this collection were removed"
-    found = []  # type: Findings
+def _finding(finding_id, severity, message, remedy):
+    # type: (str, str, str, str) -> Finding
+    return {"id": finding_id, "severity": severity, "message": message, "remedy": remedy}
+
+
+def _damage_findings(etc, state_dir):
+    # type: (str, str) -> List[Finding]
+    moved, backup_by_lost_name = damage.find(etc, state_dir)
+    findings = []
+
+    administrators = [key for section, key in moved if section == "admins"]
     if administrators:
-        found += _finding(
-            "administrator-stray",
-            "blocker",
-            "Settings became server administrators, with their values as passwords, {0}: {1}".format(
-                cause, name_list(administrators)
-            ),
-            "DELETE /_node/_local/_config/admins/NAME on this node, set them again in their own section, and search the log for them",
+        message = "Settings became server administrators, with their values as passwords, {0}: {1}"
+        message = message.format(DAMAGE_CAUSE, name_list(administrators))
+        remedy = (
+            "DELETE /_node/_local/_config/admins/NAME on this node, set them again in their own section, "
+            "and search the log for them"
         )
-    if others:
-        message = "Settings fell into another section, where they have no effect, {0}: {1}".format(
-            cause, ini.labels(others)
-        )
-        found += _finding(
-            "settings-misplaced", "warning", message, "move them to [chttpd_auth] or [couchdb], and restart"
-        )
-    if lost:
-        message = "Settings were lost {0}: {1}".format(cause, ini.labels(sorted(lost)))
-        remedy = "set them again through /_node/_local/_config; their values are in {0}".format(
-            name_list(sorted(set(lost.values())))
-        )
-        found += _finding("settings-lost", "warning", message, remedy)
-    return found
+        findings.append(_finding("administrator-stray", "blocker", message, remedy))
+
+    misplaced = [(section, key) for section, key in moved if section != "admins"]
+    if misplaced:
+        message = "Settings fell into another section, where they have no effect, {0}: {1}"
+        message = message.format(DAMAGE_CAUSE, ini.labels(misplaced))
+        remedy = "move them to [chttpd_auth] or [couchdb], and restart"
+        findings.append(_finding("settings-misplaced", "warning", message, remedy))
+
+    if backup_by_lost_name:
+        backups = sorted(set(backup_by_lost_name.values()))
+        message = "Settings were lost {0}: {1}".format(DAMAGE_CAUSE, ini.labels(sorted(backup_by_lost_name)))
+        remedy = "set them again through /_node/_local/_config; their values are in {0}".format(name_list(backups))
+        findings.append(_finding("settings-lost", "warning", message, remedy))
+    return findings
 
 
-def _of_kept_formats(etc, own, version):
-    # type: (str, OwnSettings, str) -> Findings
+def _script_findings(etc, scripts):
+    # type: (str, List[str]) -> List[Finding]
+    message = "{0} has {1}, on which the package's script fails while the server is stopped"
+    findings = []
+    for path, fault in package_scripts.failures(etc, scripts):
+        findings.append(_finding("package-script-fails", "error", message.format(path, fault.problem), fault.remedy))
+    return findings
+
+
+def _kept_formats_findings(etc, own, version):
+    # type: (str, OwnSettings, str) -> List[Finding]
+    """Report a node that still has the former formats set, in a marked block or in our own file."""
     for path in config.ini_files(etc):
         if marked.keeps_formats(live_file.read(path)):
-            return _finding(
-                "format-marked",
-                "warning",
-                "{0} has a block marked by dbfleet.upgrade, into and after which CouchDB writes other settings".format(
-                    path
-                ),
-                "leave it to the next upgrade or rollback; by hand, delete only the lines of write_xxhash_checksums and "
-                "upgrade_hash_on_auth, never a section header",
-            )
-    return _format_former(own, version) if own.has_formats() and release(version) >= READS_BOTH else []
+            return [_marked_block_finding(path)]
+    if own.has_formats() and release(version) >= READS_BOTH:
+        return [_former_formats_finding(own, version)]
+    return []
 
 
-def _format_former(own, version):
-    # type: (OwnSettings, str) -> Findings
-    message = (
-        "CouchDB {0} writes the checksums and the weaker password hashes of 3.3, which cannot read the new ones".format(
-            version
-        )
+def _marked_block_finding(path):
+    # type: (str) -> Finding
+    return _finding(
+        "format-marked",
+        "warning",
+        "{0} has a block marked by dbfleet.upgrade, into and after which CouchDB writes other settings".format(path),
+        "leave it to the next upgrade or rollback; by hand, delete only the lines of write_xxhash_checksums and "
+        "upgrade_hash_on_auth, never a section header",
     )
+
+
+def _former_formats_finding(own, version):
+    # type: (OwnSettings, str) -> Finding
+    message = "CouchDB {0} writes the checksums and the weaker password hashes of 3.3, which cannot read the new ones"
     remedy = "once no node needs a rollback to 3.3 or earlier, delete {0} and restart".format(own.formats_file)
-    return _finding("format-former", "info", message, remedy)
+    return _finding("format-former", "info", message.format(version), remedy)
 
 
-def _of_formats(settings, own, target):
-    # type: (Dict[Tuple[str, str], str], OwnSettings, str) -> Findings
-    """The operator's own value of a key wins over ours. Any number of iterations is readable."""
-    names = [(("chttpd_auth", name[1]) if name[0] == "couch_httpd_auth" else name, value) for name, value in FORMATS]
-    overridden = [name for name, value in names if name[1] != "iterations" and defaults.lookup(settings, name) != value]
+def _reads_default_d(arguments):
+    # type: (Sequence[str]) -> bool
+    """Return whether a server with these arguments reads default.d, which -couch_ini can leave out."""
+    sources = erlang.ini_sources(arguments)
+    if not sources:
+        return True
+    return any(os.path.basename(source) == "default.d" for source in sources)
+
+
+def _planned_formats_finding(settings, own, target):
+    # type: (Dict[Name, str], OwnSettings, str) -> Finding
+    """Return a note that the target will write the former formats, or a blocker if its settings prevent that."""
+    overridden = _overridden_formats(settings)
     if not overridden:
-        return _format_former(own, target)
+        return _former_formats_finding(own, target)
+    message = "CouchDB {0} would not take {1} from {2}, and write what 3.3 cannot read"
     return _finding(
         "format-overridden",
         "blocker",
-        "CouchDB {0} would not take {1} from {2}, and write what 3.3 cannot read".format(
-            target, ini.labels(overridden), FORMATS_FILE
-        ),
-        "remove your own values until no node needs a rollback; if the server is started with -couch_ini, include default.d",
+        message.format(target, ini.labels(overridden), FORMATS_FILE),
+        "remove your own values until no node needs a rollback; if the server is started with -couch_ini, "
+        "include default.d",
     )
 
 
-def _of_newer_settings(etc, backup, settings, target):
-    # type: (str, str, Dict[Tuple[str, str], str], str) -> Findings
-    """Name the settings made since the upgrade that only the newer version's default.ini lists."""
-    old, new = (defaults.supported(live_file.read(os.path.join(one, "default.ini"))) for one in (backup, etc))
-    before = ini.effective([live_file.read(path) for path in config.ini_files(backup)], release(target))
-    known = {one for name in old for one in defaults.spellings(name)}
-    newer = (
-        {one for name in new if name not in old for one in defaults.spellings(name)} - known - {config.IN_MAINTENANCE}
-    )
-    ours = {(name[1], value) for name, value in FORMATS}
-    names = sorted(
-        name
-        for name in newer & set(settings)
-        if before.get(name) != settings[name] and (name[1], settings[name]) not in ours
-    )
-    if not old or not names:
+def _overridden_formats(settings):
+    # type: (Dict[Name, str]) -> List[Name]
+    """Return the settings of the former formats that do not have our value. The operator's own value wins over ours."""
+    overridden = []
+    for (section, key), value in FORMATS:
+        if key == "iterations":  # any number of iterations is readable
+            continue
+        # CouchDB prefers [chttpd_auth], and lookup() falls back from there to the section that we write.
+        preferred_section = "chttpd_auth" if section == "couch_httpd_auth" else section
+        name = (preferred_section, key)
+        if defaults.lookup(settings, name) != value:
+            overridden.append(name)
+    return overridden
+
+
+def _newer_settings_findings(etc, backup_etc, settings, target):
+    # type: (str, str, Dict[Name, str], str) -> List[Finding]
+    """Report the settings made since the upgrade that only the newer version's default.ini lists."""
+    old_keys = defaults.supported(live_file.read(os.path.join(backup_etc, "default.ini")))
+    new_keys = defaults.supported(live_file.read(os.path.join(etc, "default.ini")))
+    backup_texts = [live_file.read(path) for path in config.ini_files(backup_etc)]
+    before_upgrade = ini.effective(backup_texts, release(target))
+    if not old_keys:  # the backup has no default.ini to compare with
         return []
-    message = "CouchDB {0} does not have these settings, which were made since the upgrade: {1}".format(
-        target, ini.labels(names)
-    )
-    return _finding(
-        "settings-unsupported", "blocker", message, "remove them, or accept that they have no effect after the rollback"
-    )
+
+    only_in_newer = _all_spellings(new_keys - old_keys) - _all_spellings(old_keys)
+    only_in_newer.discard(config.IN_MAINTENANCE)
+    unsupported = []
+    for name, value in sorted(settings.items()):
+        if name in only_in_newer and before_upgrade.get(name) != value and not _is_former_format(name, value):
+            unsupported.append(name)
+    if not unsupported:
+        return []
+    message = "CouchDB {0} does not have these settings, which were made since the upgrade: {1}"
+    remedy = "remove them, or accept that they have no effect after the rollback"
+    return [_finding("settings-unsupported", "blocker", message.format(target, ini.labels(unsupported)), remedy)]
+
+
+def _all_spellings(names):
+    # type: (Iterable[Name]) -> Set[Name]
+    spellings = set()  # type: Set[Name]
+    for name in names:
+        spellings.update(defaults.spellings(name))
+    return spellings
+
+
+def _is_former_format(name, value):
+    # type: (Name, str) -> bool
+    """Return whether a setting has the key and the value of one of FORMATS, in whichever section."""
+    _section, key = name
+    return any(key == own_key and value == own_value for (_own_section, own_key), own_value in FORMATS)

@@ -2,12 +2,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Find the settings that were lost or moved when an earlier release of this collection, or its advice, removed marked lines."""
+"""Find the settings that were lost or moved when an earlier release of this collection removed marked lines.
+
+CouchDB writes settings into and after a marked block. Where the block was removed as a range of lines, by that release
+or on its advice, those inside were lost, and those after it fell into the section above.
+
+The removal is replayed on the local ini files of each backup. A setting is reported only while it is still missing, or
+still in the foreign section. Without a backup, a moved key is recognized by its name in default.ini, and a lost one is
+not seen. A name is a pair of section and key.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import glob
 import os
 
@@ -22,26 +31,35 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 BLOCK_SECTIONS = ("couchdb", "chttpd_auth")
 """The sections of the blocks. Their keys fell to the section above when the header went."""
-FREE_SECTIONS = ("httpd", "couch_httpd_auth", "chttpd") + BLOCK_SECTIONS
-"""Sections in which these keys can be meant."""
+PLAUSIBLE_SECTIONS = ("httpd", "couch_httpd_auth", "chttpd") + BLOCK_SECTIONS
+"""Sections in which an operator can have meant these keys."""
 CLEAN_EDITS = "edited_by_key"
-"""Marks a backup whose blocks were removed by key afterwards."""
+"""The file that marks a backup whose blocks were removed by key afterwards."""
+
+Damage = collections.namedtuple("Damage", ["moved", "lost"])
+"""moved: the sorted names of the entries in a foreign section. lost: by name, the newest backup that has the value."""
 
 
 def find(etc, state_dir):
-    # type: (str, str) -> Tuple[List[Name], Dict[Name, str]]
-    """Return the entries in a foreign section, and the lost settings, each with a backup that has its value."""
-    texts = [live_file.read(path) for path in config.ini_files(etc, ("local",))]
-    present = _names(texts)
-    moved, lost = set(), {}  # type: Set[Name], Dict[Name, str]
-    for copy in _copies(etc, state_dir):
-        text = live_file.read(copy)
-        before, after = _names([text]), _names([marked.cut_out(text)])
-        moved.update(after - before)
-        lost.update((name, copy) for name in _names([marked.without_blocks(text)]) - after - present)
-    if os.path.isdir(state_dir):
-        moved.update(_strays(present, live_file.read(os.path.join(etc, "default.ini"))))
-    return sorted(moved & present), lost
+    # type: (str, str) -> Damage
+    present = set()  # type: Set[Name]
+    for path in _local_ini_files(etc):
+        present.update(_names(live_file.read(path)))
+
+    moved = set()  # type: Set[Name]
+    lost = {}
+    for backup_path in _backed_up_files(etc, state_dir):
+        text = live_file.read(backup_path)
+        after_removal_by_range = _names(marked.cut_out(text))
+        after_removal_by_key = _names(marked.without_blocks(text))
+        moved.update(after_removal_by_range - _names(text))
+        for name in after_removal_by_key - after_removal_by_range - present:
+            lost[name] = backup_path
+
+    if os.path.isdir(state_dir):  # otherwise the collection has left no trace on this node
+        default_ini = live_file.read(os.path.join(etc, "default.ini"))
+        moved.update(_moved_by_name(present, default_ini))
+    return Damage(sorted(moved & present), lost)
 
 
 def rule_out(backup, paths):
@@ -51,29 +69,37 @@ def rule_out(backup, paths):
         open(os.path.join(backup, CLEAN_EDITS), "a").close()
 
 
-def _names(texts):
-    # type: (List[str]) -> Set[Name]
-    return {(line.section, line.key) for text in texts for line in ini.scan(text) if line.key and line.value}
+def _names(text):
+    # type: (str) -> Set[Name]
+    """Return the names that have a value in a file."""
+    return {ini.name_of(line) for line in ini.scan(text) if line.key and line.value}
 
 
-def _copies(etc, state_dir):
+def _local_ini_files(etc):
+    # type: (str) -> List[str]
+    return config.ini_files(etc, kinds=("local",))
+
+
+def _backed_up_files(etc, state_dir):
     # type: (str, str) -> List[str]
-    """Return the ini files in the backups, oldest first."""
-    backups = [
-        one
-        for one in glob.glob(os.path.join(state_dir, "backup", "*"))
-        if not os.path.exists(os.path.join(one, CLEAN_EDITS))
-    ]
-    found = [
-        path for one in backups for path in config.ini_files(os.path.join(one, "files", etc.lstrip("/")), ("local",))
-    ]
-    return sorted(found, key=os.path.getmtime)
+    """Return the local ini files in the backups that are not ruled out, oldest first."""
+    paths = []  # type: List[str]
+    for backup in glob.glob(os.path.join(state_dir, "backup", "*")):
+        if not os.path.exists(os.path.join(backup, CLEAN_EDITS)):
+            paths += _local_ini_files(os.path.join(backup, "files", etc.lstrip("/")))
+    return sorted(paths, key=os.path.getmtime)
 
 
-def _strays(present, default_ini):
+def _moved_by_name(present, default_ini):
     # type: (Set[Name], str) -> List[Name]
-    """Recognize the keys by name, for removals that no backup preceded."""
-    known = defaults.documented(default_ini)
-    keys = {key for section, key in known if section in BLOCK_SECTIONS}
-    sections = ({section for section, _key in known} | {"admins", ""}) - set(FREE_SECTIONS)
-    return [name for name in present if name[1] in keys and name[0] in sections and name not in known]
+    """Return the entries whose key belongs to a block's section, and which stand in a section that lacks such a key."""
+    documented = defaults.documented(default_ini)
+    block_keys = {key for section, key in documented if section in BLOCK_SECTIONS}
+    known_sections = {section for section, _key in documented}
+    known_sections.update(["admins", ""])  # "" is the part above the first header
+    foreign_sections = known_sections - set(PLAUSIBLE_SECTIONS)
+    moved = []
+    for section, key in present:
+        if key in block_keys and section in foreign_sections and (section, key) not in documented:
+            moved.append((section, key))
+    return moved

@@ -2,12 +2,19 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The defaults of a CouchDB version, from its own default.ini, where most of them are comments."""
+"""The defaults of a CouchDB version, from its own default.ini, where most of them are comments.
+
+Reading the file covers versions that this code has never seen. The tables below add only what the files do not show:
+keys that are listed late, sections that moved, changes that are undocumented, and the requests that a new default
+refuses. A default that is neither in default.ini nor in a table is not seen, and neither is one for which default.ini
+lists several values. A name is a pair of section and key, and a label is "[section] key".
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import re
 
 from . import ini
@@ -19,9 +26,10 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-COMMENTED = re.compile(r"^;(?=\[[^\]]+\]\s*$|[\w.:-]+ *=)", re.MULTILINE)
-"""Prose and examples have a space after the semicolon."""
-EXAMPLE = re.compile(r"^; +(?=[\w.:-]+ *=)", re.MULTILINE)
+COMMENTED_DEFAULT = re.compile(r"^;(?=\[[^\]]+\]\s*$|[\w.:-]+ *=)", re.MULTILINE)
+"""The semicolon before a default or its section. Prose and examples have a space after theirs."""
+COMMENTED_EXAMPLE = re.compile(r"^; +(?=[\w.:-]+ *=)", re.MULTILINE)
+
 LISTED_LATE = {
     "couchdb": ("delete_after_rename",),
     "mem3": ("replicate_purges",),
@@ -31,81 +39,124 @@ LISTED_LATE = {
 """Keys that CouchDB 2.3 already reads, and that only a later default.ini lists."""
 FORMER_SECTIONS = {"chttpd": ("httpd", "couch_httpd_auth"), "chttpd_auth": ("couch_httpd_auth",)}
 """Where the keys of a section were before 3.2, and where later versions still look for them."""
+
+JWT_REQUIRES_EXPIRY = (3, 4)
+"""From this version on, a token needs the claim exp by default."""
+LOGIN_LOCKOUT = (3, 4)
+"""From this version on, repeated failed logins lock a user out by default."""
+
+ChangedDefault = collections.namedtuple("ChangedDefault", ["since", "name", "before", "after"])
 UNDOCUMENTED = (
-    ((3, 4), ("jwt_auth", "required_claims"), "", "exp"),
-    ((3, 4), ("chttpd_auth_lockout", "mode"), "off", "enforce"),
+    ChangedDefault(since=JWT_REQUIRES_EXPIRY, name=("jwt_auth", "required_claims"), before="", after="exp"),
+    ChangedDefault(since=LOGIN_LOCKOUT, name=("chttpd_auth_lockout", "mode"), before="off", after="enforce"),
 )
-"""Changes that the files do not show, because the older one has only an example or lacks the key: version, name, before and after."""
+"""Changes that the files do not show, because the older one has only an example or lacks the key."""
+
 REFUSING = {
-    (
-        "[chttpd_auth_lockout] mode",
-        "enforce",
-    ): "after five failed logins, the user gets 403 at that address for five minutes",
-    (
-        "[jwt_auth] required_claims",
-        "exp",
-    ): "tokens without exp are rejected; CouchDB ignores an empty value, so set sig to accept them",
-    ("[chttpd] admin_only_all_dbs", "true"): "only administrators can list databases",
-    ("[couchdb] default_security", "admin_only"): "only administrators can use a new database",
-    ("[couchdb] users_db_security_editable", "false"): "_users/_security cannot be changed",
+    "[chttpd_auth_lockout] mode": {
+        "enforce": "after five failed logins, the user gets 403 at that address for five minutes"
+    },
+    "[jwt_auth] required_claims": {
+        "exp": "tokens without exp are rejected; CouchDB ignores an empty value, so set sig to accept them"
+    },
+    "[chttpd] admin_only_all_dbs": {"true": "only administrators can list databases"},
+    "[couchdb] default_security": {"admin_only": "only administrators can use a new database"},
+    "[couchdb] users_db_security_editable": {"false": "_users/_security cannot be changed"},
 }
-LIMIT = re.compile(r"\[(couchdb|c?httpd|purge)\] max_\w*(size|length|number)")
+"""The defaults that refuse requests: the effect by label and value."""
+SIZE_LIMIT = re.compile(r"\[(couchdb|c?httpd|purge)\] max_\w*(size|length|number)")
+"""The labels of the limits on a request."""
 
 
 def effects(old, new):
     # type: (Dict[str, str], Dict[str, str]) -> Dict[str, str]
-    """Return which requests the new defaults refuse, by a setting's label."""
-    found = {name: REFUSING[name, value] for name, value in new.items() if (name, value) in REFUSING}
-    lowered = [name for name, value in new.items() if LIMIT.match(name) and _limit(value) < _limit(old.get(name, ""))]
-    return dict(found, **dict.fromkeys(lowered, "larger requests are rejected"))
+    """Return which requests the new defaults refuse. The arguments and the result are by label."""
+    refusals = {}
+    for label, value in new.items():
+        if value in REFUSING.get(label, {}):
+            refusals[label] = REFUSING[label][value]
+    for label, value in new.items():
+        if SIZE_LIMIT.match(label) and _limit(value) < _limit(old.get(label, "")):
+            refusals[label] = "larger requests are rejected"
+    return refusals
 
 
 def _limit(value):
     # type: (str) -> float
-    return float(value if value.isdigit() else "inf")
+    """Return a limit as a number. Any other text, such as "infinity", means that there is none."""
+    if value.isdigit():
+        return float(value)
+    return float("inf")
 
 
 def applying(text, version, settings):
     # type: (str, Tuple[int, ...], Dict[Name, str]) -> Dict[Name, str]
-    """Return the defaults of a version, given its default.ini, without those that have no effect with these settings."""
-    found = {name: value for name, value in documented(text).items() if value is not None}
-    found.update((name, before if version < since else after) for since, name, before, after in UNDOCUMENTED)
+    """Return the defaults of a version, given its default.ini, except those that have no effect with these settings."""
+    defaults = {name: value for name, value in documented(text).items() if value is not None}
+    for change in UNDOCUMENTED:
+        defaults[change.name] = change.before if version < change.since else change.after
+
     has_jwt = "jwt_authentication_handler" in settings.get(("chttpd", "authentication_handlers"), "")
-    return {
-        name: value
-        for name, value in found.items()
-        if (has_jwt or name[0] != "jwt_auth") and (name in settings or lookup(settings, name) is None)
-    }
+    relevant = {}
+    for name, value in defaults.items():
+        section, _key = name
+        if section == "jwt_auth" and not has_jwt:
+            continue
+        is_set_only_in_former_section = name not in settings and lookup(settings, name) is not None
+        if not is_set_only_in_former_section:
+            relevant[name] = value
+    return relevant
 
 
 def documented(text):
     # type: (str) -> Dict[Name, Optional[str]]
-    """Return each key that a default.ini lists, with None if it lists several values."""
-    found = {}  # type: Dict[Name, Optional[str]]
-    for written, line in zip(ini.scan(text), ini.scan(COMMENTED.sub("", text), ";")):
-        if line.key and line.section and not written.key:
-            name = (line.section, line.key)
-            found[name] = line.value if found.get(name, line.value) == line.value else None
-    # A commented header does not apply to the active lines below it. CouchDB ignores an empty value.
-    for line in ini.scan(text):
-        if line.key and (line.value or (line.section, line.key) not in found):
-            found[line.section, line.key] = line.value
-    return found
+    """Return each key that a default.ini lists, with None if its comments give several values."""
+    defaults = {}  # type: Dict[Name, Optional[str]]
+    written_lines = ini.scan(text)
+    uncommented_lines = ini.scan(COMMENTED_DEFAULT.sub("", text), ini.ANY_SEMICOLON)
+    for written, uncommented in zip(written_lines, uncommented_lines):
+        if written.key or not uncommented.key or not uncommented.section:
+            continue
+        name = ini.name_of(uncommented)
+        if name in defaults and defaults[name] != uncommented.value:
+            defaults[name] = None
+        else:
+            defaults[name] = uncommented.value
+
+    # Active lines are taken as written, because a commented header does not apply to them.
+    for line in written_lines:
+        if not line.key:
+            continue
+        name = ini.name_of(line)
+        # CouchDB ignores an empty value.
+        if line.value or name not in defaults:
+            defaults[name] = line.value
+    return defaults
 
 
 def supported(text):
     # type: (str) -> Set[Name]
-    """Return the keys that a version reads, given its default.ini. An example shows a key, although not its default."""
-    late = {(section, key) for section, keys in LISTED_LATE.items() for key in keys}
-    return late | set(documented(EXAMPLE.sub(";", text))) if text else set()
+    """Return the keys that a version reads, given its default.ini. Without that, none are known."""
+    if not text:
+        return set()
+    # An example shows a key, although not its default.
+    names = set(documented(COMMENTED_EXAMPLE.sub(";", text)))
+    for section, keys in LISTED_LATE.items():
+        names.update((section, key) for key in keys)
+    return names
 
 
 def spellings(name):
     # type: (Name) -> List[Name]
     """Return the names under which a setting counts, in order of precedence."""
-    return [name] + [(section, name[1]) for section in FORMER_SECTIONS.get(name[0], ())]
+    section, key = name
+    return [name] + [(former_section, key) for former_section in FORMER_SECTIONS.get(section, ())]
 
 
 def lookup(settings, name):
     # type: (Dict[Name, str], Name) -> Optional[str]
-    return next((settings[one] for one in spellings(name) if one in settings), None)
+    """Return the value of a setting from its own section or else a former one, or None."""
+    for spelling in spellings(name):
+        if spelling in settings:
+            return settings[spelling]
+    return None

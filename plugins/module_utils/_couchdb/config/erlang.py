@@ -16,13 +16,19 @@ from ..._runtime.current import runtime
 from . import config
 
 try:
-    from typing import Dict, List  # noqa: F401 (read by type comments)
+    from typing import Dict, List, Sequence  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 PROGRAM = "beam.smp"
 FLAGS = ("-name", "-sname", "-setcookie", "-proto_dist", "-ssl_dist_optfile", "-start_epmd")
+"""The flags that decide how a node connects to its peers. Each takes one value."""
 FLAG_VARIABLES = ("ERL_AFLAGS", "ERL_FLAGS", "ERL_ZFLAGS")
+"""The environment variables that hold further arguments."""
+
+COMMENT = r"(^|\s)#.*"
+WORD = r"(?:'[^']*'|\"[^\"]*\"|\S)+"
+"""One argument, which has blanks only inside quotes."""
 
 
 def command_line(pid):
@@ -33,39 +39,64 @@ def command_line(pid):
 
 def next_arguments(vm_args, environment):
     # type: (str, Dict[str, str]) -> List[str]
-    text = " ".join([re.sub(r"(^|\s)#.*", "", vm_args)] + [environment.get(name, "") for name in FLAG_VARIABLES])
-    return [re.sub("['\"\\\\]", "", word) for word in re.findall(r"(?:'[^']*'|\"[^\"]*\"|\S)+", text)]
+    """Return the arguments that the text of vm.args and the environment give to the next start."""
+    sources = [re.sub(COMMENT, "", vm_args)]
+    sources += [environment.get(name, "") for name in FLAG_VARIABLES]
+    return [_unquoted(word) for word in re.findall(WORD, " ".join(sources))]
 
 
 def settings(arguments):
     # type: (List[str]) -> Dict[str, str]
-    found = {}  # type: Dict[str, List[str]]
-    for flag, first, second in zip(arguments, arguments[1:], arguments[2:] + [""]):
+    """Return the values of FLAGS and of the kernel's inet_dist parameters, under names such as "vm.args -name".
+
+    The distinct values of a repeated flag are sorted and joined.
+    """
+    values_by_flag = {}  # type: Dict[str, List[str]]
+    for position, flag in enumerate(arguments[:-1]):
+        following = arguments[position + 1]
         if flag in FLAGS:
-            found.setdefault(flag, []).append(first)
-        elif flag == "-kernel" and first.startswith("inet_dist"):
-            found.setdefault(flag + " " + first, []).append(second)
-    return {"vm.args " + name: re.sub("['\"\\\\]", "", " ".join(sorted(set(values)))) for name, values in found.items()}
+            values_by_flag.setdefault(flag, []).append(following)
+        elif flag == "-kernel" and following.startswith("inet_dist"):
+            has_value = position + 2 < len(arguments)
+            value = arguments[position + 2] if has_value else ""
+            values_by_flag.setdefault(flag + " " + following, []).append(value)
+    joined = {}
+    for flag, values in values_by_flag.items():
+        joined["vm.args " + flag] = _unquoted(" ".join(sorted(set(values))))
+    return joined
+
+
+def _unquoted(text):
+    # type: (str) -> str
+    """Return a text without quotes and backslashes."""
+    return re.sub("['\"\\\\]", "", text)
 
 
 def ini_sources(arguments):
-    # type: (List[str]) -> List[str]
+    # type: (Sequence[str]) -> List[str]
     """Return the files and directories of -couch_ini, which replace the usual ones."""
-    rest = arguments[arguments.index("-couch_ini") + 1 :] if "-couch_ini" in arguments else []
-    return [
-        os.path.normpath(one) for one in rest[: next((n for n, one in enumerate(rest) if one[:1] in "-+"), len(rest))]
-    ]
+    if "-couch_ini" not in arguments:
+        return []
+    sources = []
+    for argument in arguments[arguments.index("-couch_ini") + 1 :]:
+        # A result of command_line() ends with an empty string.
+        if not argument or argument.startswith(("-", "+")):
+            break
+        sources.append(os.path.normpath(argument))
+    return sources
 
 
 def ini_files(etc, arguments):
     # type: (str, List[str]) -> List[str]
-    """Return the ini files that a server with these arguments reads. It runs in the directory above etc."""
-    layout, found = runtime().layout, []
-    home = os.path.dirname(etc.rstrip("/"))[len(layout.root) :]
-    for path in [layout.root + os.path.join(home, one) for one in ini_sources(arguments)]:
-        found += (
-            [os.path.join(path, name) for name in sorted(os.listdir(path)) if name.endswith(".ini")]
-            if os.path.isdir(path)
-            else [path]
-        )
-    return found or config.ini_files(etc)
+    """Return the ini files that a server with these arguments reads, or the usual ones if the arguments give none."""
+    root = runtime().layout.root
+    # The server runs in the directory above etc, where its relative paths begin.
+    home = os.path.dirname(etc.rstrip("/"))[len(root) :]
+    paths = []  # type: List[str]
+    for source in ini_sources(arguments):
+        path = root + os.path.join(home, source)
+        if os.path.isdir(path):
+            paths += [os.path.join(path, name) for name in sorted(os.listdir(path)) if name.endswith(".ini")]
+        else:
+            paths.append(path)
+    return paths or config.ini_files(etc)

@@ -4,7 +4,12 @@
 
 """Read ini files as each CouchDB version does, and edit them by key.
 
-CouchDB rewrites its last ini file and adds keys wherever their section first occurs, so a range of lines never stays ours.
+CouchDB rewrites its last ini file and adds keys wherever their section first occurs, so a range of lines never stays
+ours. An edit therefore finds its lines by section and key, and leaves the others as they are.
+
+Versions disagree on repeated keys, on semicolons and on keys without a value. require_same() refuses an edit after
+which any of them would read something else for a key that the edit does not own. Only text is handled here: what a
+running server has in memory is not seen. A name is a pair of section and key.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -25,54 +30,78 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+FIRST_KEY_WINS = (3, 2)
+"""Stands for all versions before config.LAST_KEY_WINS, which use the first of a file's repeated keys."""
 SEMICOLON_IN_VALUES = (3, 3, 3)
 """From 3.3.0 until this version, every semicolon starts a comment."""
 NO_DELETION = (3, 4)
-"""Before this version, a key without a value unsets that of earlier files; that is how the API deletes. Later ones skip the line."""
-DIALECTS = ((3, 2), config.LAST_KEY_WINS, SEMICOLON_IN_VALUES, NO_DELETION)
+"""From this version on, CouchDB skips a key without a value.
+
+Before it, such a key unsets that of earlier files. That is how the API deletes.
+"""
+DIALECTS = (FIRST_KEY_WINS, config.LAST_KEY_WINS, SEMICOLON_IN_VALUES, NO_DELETION)
+"""One version for each way to read a file."""
+
+# What starts a comment.
+SEMICOLON_AFTER_BLANK = r"(^|[ \t]);"
+ANY_SEMICOLON = ";"
 
 Line = collections.namedtuple("Line", ["text", "section", "key", "value", "is_header"])
 """text includes the line ending. key is None unless the line is a setting; section is empty above the first header."""
 
 
-def scan(text, comment=r"(^|[ \t]);"):
+def scan(text, comment=SEMICOLON_AFTER_BLANK):
     # type: (str, str) -> List[Line]
-    found, section = [], ""  # type: List[Line], str
-    for line in re.findall(r"[^\n]*\n|[^\n]+", text):
-        bare = re.split(comment, line)[0].strip(" \t\r\n")
-        header = re.match(r"\[([^\]]+)\]$", bare)
-        section = header.group(1) if header else section
-        key, equals, value = bare.partition(" = " if " = " in bare else "=")
-        is_setting = equals and key and not bare.startswith("[")
-        found.append(Line(line, section, key.strip(" \t") if is_setting else None, value.strip(" \t"), bool(header)))
-    return found
+    """Split a file into lines, which give the same text when they are joined."""
+    lines = []
+    section = ""
+    for line_text in re.findall(r"[^\n]*\n|[^\n]+", text):
+        content = re.split(comment, line_text)[0].strip(" \t\r\n")
+        header = re.match(r"\[([^\]]+)\]$", content)
+        if header:
+            section = header.group(1)
+        separator = " = " if " = " in content else "="
+        left, equals, right = content.partition(separator)
+        is_setting = bool(equals and left) and not content.startswith("[")
+        key = left.strip(" \t") if is_setting else None
+        lines.append(Line(line_text, section, key, right.strip(" \t"), is_header=bool(header)))
+    return lines
+
+
+def name_of(line):
+    # type: (Line) -> Name
+    return line.section, line.key
 
 
 def effective(texts, version):
     # type: (Iterable[str], Version) -> Dict[Name, str]
-    """Return the settings that a version takes from a chain of files."""
-    found = {}  # type: Dict[Name, str]
+    """Return the settings that a version takes from a chain of files. A later file wins."""
+    settings = {}  # type: Dict[Name, str]
     for text in texts:
         entries = _entries(text, version)
-        for name, value in entries:
-            if not value and version < NO_DELETION:
-                found.pop(name, None)
-        found.update((name, value) for name, value in entries if value and name[0])
-    return found
+        if version < NO_DELETION:
+            for name, value in entries:
+                if not value:
+                    settings.pop(name, None)
+        for (section, key), value in entries:
+            if section and value:
+                settings[section, key] = value
+    return settings
 
 
 def _entries(text, version):
     # type: (str, Version) -> List[Tuple[Name, str]]
+    """Return the names and values that a version reads in one file. Of several with one name, the last counts."""
     if version < config.LAST_KEY_WINS:
-        return [(name, one.value) for name, one in config.parse_ini(text, first_wins=True).items()]
-    lines = scan(text, ";") if version < SEMICOLON_IN_VALUES else scan(text)
-    return [((line.section, line.key), line.value) for line in lines if line.key]
+        return [(name, setting.value) for name, setting in config.parse_ini(text, first_wins=True).items()]
+    comment = ANY_SEMICOLON if version < SEMICOLON_IN_VALUES else SEMICOLON_AFTER_BLANK
+    return [(name_of(line), line.value) for line in scan(text, comment) if line.key]
 
 
 def values(text, name):
     # type: (str, Name) -> List[str]
     """Return the value of each line with this key."""
-    return [line.value for line in scan(text) if (line.section, line.key) == name]
+    return [line.value for line in scan(text) if name_of(line) == name]
 
 
 def has_section(text, section):
@@ -82,59 +111,98 @@ def has_section(text, section):
 
 def assign(text, name, wanted):
     # type: (str, Name, Sequence[str]) -> str
-    """Give the lines of a key the wanted values, in order. Surplus lines are removed, and a missing key is added."""
-    left, lines = list(wanted), []  # type: List[str], List[str]
+    """Give the lines of a key the wanted values, in order, and remove its surplus lines.
+
+    A key without any line gets one, with the last wanted value.
+    """
+    if wanted and not values(text, name):
+        return _add(text, name, wanted[-1])
+    remaining = list(wanted)
+    texts = []
     for line in scan(text):
-        if (line.section, line.key) != name:
-            lines.append(line.text)
-        elif left:
-            lines.append(_with_value(line, left.pop(0)))
-    return _add(text, name, wanted[-1]) if wanted and not values(text, name) else "".join(lines)
+        if name_of(line) != name:
+            texts.append(line.text)
+        elif remaining:
+            texts.append(_with_value(line, remaining.pop(0)))
+    return "".join(texts)
 
 
 def put(text, name, value):
     # type: (str, Name, Optional[str]) -> str
     """Set every line of a key, because versions disagree on which one counts. None removes them."""
-    return assign(text, name, [] if value is None else [value] * max(1, len(values(text, name))))
+    if value is None:
+        return assign(text, name, [])
+    line_count = max(1, len(values(text, name)))
+    return assign(text, name, [value] * line_count)
 
 
 def _with_value(line, value):
     # type: (Line, str) -> str
-    """Keep the line's spacing and comment."""
-    start = line.text.index("=", line.text.index(line.key) + len(line.key)) + 1
-    head, tail = line.text[:start], line.text[start:]
-    if not line.value or not value:
-        return line.text if line.value == value else "{0} {1}\n".format(head, value)
-    return head + tail.replace(line.value, value, 1)
+    """Return a setting's line with another value. Spacing and comment stay, unless a value comes or goes."""
+    end_of_key = line.text.index(line.key) + len(line.key)
+    after_equals = line.text.index("=", end_of_key) + 1
+    head = line.text[:after_equals]
+    tail = line.text[after_equals:]
+    if line.value and value:
+        return head + tail.replace(line.value, value, 1)
+    if line.value == value:
+        return line.text
+    return "{0} {1}\n".format(head, value)
 
 
 def _add(text, name, value):
     # type: (str, Name, str) -> str
     """Add a key after the last setting of the first section of its name, where CouchDB's writer looks for it."""
-    lines = scan(text if text.endswith("\n") or not text else text + "\n")
-    texts, added = [line.text for line in lines], "{0} = {1}\n".format(name[1], value)
-    headers = [number for number, line in enumerate(lines) if line.is_header] + [len(lines)]
-    for start, end in zip(headers, headers[1:]):
-        if lines[start].section == name[0]:
-            last = max(number for number in range(start, end) if number == start or _is_content(lines[number]))
-            return "".join(texts[: last + 1] + [added] + texts[last + 1 :])
-    return "".join(texts + ["[{0}]\n".format(name[0]), added])
+    section, key = name
+    if text and not text.endswith("\n"):
+        text += "\n"
+    lines = scan(text)
+    texts = [line.text for line in lines]
+    new_line = "{0} = {1}\n".format(key, value)
+    position = _end_of_first_section(lines, section)
+    if position is None:
+        texts += ["[{0}]\n".format(section), new_line]
+    else:
+        texts.insert(position, new_line)
+    return "".join(texts)
+
+
+def _end_of_first_section(lines, section):
+    # type: (List[Line], str) -> Optional[int]
+    """Return the position after the last content below a section's first header, or None if there is no header."""
+    headers = [number for number, line in enumerate(lines) if line.is_header and line.section == section]
+    if not headers:
+        return None
+    start = headers[0] + 1
+    end = start
+    for number in range(start, len(lines)):
+        if lines[number].is_header:
+            break
+        if _is_content(lines[number]):
+            end = number + 1
+    return end
 
 
 def _is_content(line):
     # type: (Line) -> bool
-    return line.text.strip()[:1] not in ("", ";")
+    """Return whether a line is neither blank nor a comment."""
+    text = line.text.strip()
+    return bool(text) and not text.startswith(";")
 
 
 def without_headers(lines, numbers):
     # type: (List[Line], Iterable[int]) -> str
     """Join the lines, without those of the numbered headers that have no settings below them."""
-    unused = set()
-    for number in numbers:
-        following = next((line for line in lines[number + 1 :] if _is_content(line)), None)
-        if following is None or following.is_header:
-            unused.add(number)
+    unused = {number for number in numbers if _is_empty_section(lines, number)}
     return "".join(line.text for number, line in enumerate(lines) if number not in unused)
+
+
+def _is_empty_section(lines, header_number):
+    # type: (List[Line], int) -> bool
+    for line in lines[header_number + 1 :]:
+        if _is_content(line):
+            return line.is_header
+    return True
 
 
 def require_same(path, before, after, own):
@@ -142,7 +210,8 @@ def require_same(path, before, after, own):
     """Fail unless every version reads the same from both texts, apart from the own keys."""
     changed = set()  # type: Set[Name]
     for version in DIALECTS:
-        old, new = dict(_entries(before, version)), dict(_entries(after, version))
+        old = dict(_entries(before, version))
+        new = dict(_entries(after, version))
         changed.update(name for name in set(old) | set(new) if old.get(name) != new.get(name))
     foreign = sorted(changed - set(own))
     if foreign:
@@ -154,6 +223,14 @@ def require_same(path, before, after, own):
         )
 
 
+def label(name):
+    # type: (Name) -> str
+    """Return a name as "[section] key"."""
+    section, key = name
+    return "[{0}] {1}".format(section, key)
+
+
 def labels(names):
     # type: (Iterable[Name]) -> str
-    return name_list(["[{0}] {1}".format(*name) for name in names])
+    """Return names as a list for a message."""
+    return name_list([label(name) for name in names])

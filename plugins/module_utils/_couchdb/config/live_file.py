@@ -4,14 +4,21 @@
 
 """Replace an ini file that a running CouchDB may be writing at the same time.
 
-CouchDB takes no lock: it reads the file, then truncates and rewrites it in place.
+CouchDB takes no lock: it reads the file, then truncates and rewrites it in place. A write that it had begun either
+overwrites our change, which is then repeated, or goes to the replaced file, from which it is carried over.
+
+An edit ends only when a fresh reading shows the change, and fails rather than change a key that it does not own. The
+file keeps its owner, mode and invalid bytes. A write of CouchDB that takes longer than SETTLE is not seen. Where the
+file cannot be replaced, it is overwritten in place, and nothing can be carried over.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import errno
+import functools
 import io
 import os
 import shutil
@@ -25,7 +32,7 @@ from ..._runtime.current import runtime
 from . import ini
 
 try:
-    from typing import Any, Callable, Dict, Iterable, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, BinaryIO, Callable, Dict, Iterable, Tuple  # noqa: F401 (read by type comments)
 
     Name = Tuple[str, str]
 except ImportError:  # Python 2.7 on the node has no typing
@@ -34,6 +41,13 @@ except ImportError:  # Python 2.7 on the node has no typing
 SETTLE = 0.1
 """Seconds in which CouchDB finishes a write that it has begun."""
 ATTEMPTS = 20
+CANNOT_REPLACE = (errno.EBUSY, errno.EROFS, errno.EACCES)
+"""The file is a mount point, or its directory is read-only."""
+WORLD_READABLE = (-1, -1, 0o644)
+"""The uid, gid and mode of a new file. -1 leaves an id as it is."""
+
+MissedWrite = collections.namedtuple("MissedWrite", ["old_values", "new_values"])
+"""What CouchDB did to the lines of one key, in a file that was already replaced."""
 
 
 def read(path):
@@ -43,91 +57,107 @@ def read(path):
         return ""
     _limits.CONFIGURATION.check(path, os.path.getsize(path))
     with open(path, "rb", 0) as source:
-        return _text(source)
+        return _whole_text(source)
 
 
-def _text(source):
-    # type: (Any) -> str
+def _whole_text(source):
+    # type: (BinaryIO) -> str
     source.seek(0)
     return decode(source.read())
 
 
+def _has_text(source, text):
+    # type: (BinaryIO, str) -> bool
+    return _whole_text(source) == text
+
+
 def decode(content):
     # type: (Any) -> str
-    return content if sys.version_info[0] == 2 else content.decode("utf-8", "surrogateescape")
+    """Return bytes as a native string, from which encode() gives the same bytes."""
+    if sys.version_info[0] == 2:
+        return content
+    return content.decode("utf-8", "surrogateescape")
 
 
 def encode(text):
     # type: (Any) -> bytes
-    return text if isinstance(text, bytes) else text.encode("utf-8", "surrogateescape")
+    if isinstance(text, bytes):
+        return text
+    return text.encode("utf-8", "surrogateescape")
 
 
 def edit(path, change, own, pause=time.sleep):
     # type: (str, Callable[[str], str], Iterable[Name], Callable[[float], Any]) -> None
-    """Apply an idempotent change of the own keys, until the file keeps it.
-
-    A write that CouchDB had begun either overwrites the change, which is then repeated, or goes to the replaced file, from which it is
-    carried over.
-    """
+    """Apply an idempotent change of the own keys, until the file keeps it. Fail after ATTEMPTS readings."""
     path = links.resolve(path)
-    missed = {}  # type: Dict[Name, Tuple[List[str], List[str]]]
+    missed_writes = {}  # type: Dict[Name, MissedWrite]
     for _attempt in range(ATTEMPTS):
+        # The open file still shows what CouchDB writes to it after it has been replaced.
         with open(path, "rb", 0) as source:
-            found = _text(source)
-            before = _caught_up(found, missed)
+            on_disk = _whole_text(source)
+            before = _with_missed_writes(on_disk, missed_writes)
             after = change(before)
-            if after == found:
+            if after == on_disk:
                 return
             ini.require_same(path, before, after, own)
             pause(SETTLE)
-            replaced = _replace(path, after, lambda: _text(source) == found)  # noqa: B023 (called at once)
+            is_replaced = _replace(path, after, is_unchanged=functools.partial(_has_text, source, on_disk))
             pause(SETTLE)
-            if replaced:
-                missed.update(_differences(found, _text(source)))
+            if is_replaced:
+                missed_writes.update(_writes_between(on_disk, _whole_text(source)))
     raise FleetError(
         "{0} keeps changing".format(path), remedy="stop whatever writes to it, and run again", reason="config"
     )
 
 
-def _differences(old, new):
-    # type: (str, str) -> Dict[Name, Tuple[List[str], List[str]]]
-    names = (
-        {(line.section, line.key) for text in (old, new) for line in ini.scan(text) if line.key}
-        if new and new != old
-        else set()
-    )
-    pairs = {name: (ini.values(old, name), ini.values(new, name)) for name in names}
-    return {name: pair for name, pair in pairs.items() if pair[0] != pair[1]}
+def _writes_between(old, new):
+    # type: (str, str) -> Dict[Name, MissedWrite]
+    """Return the keys whose values differ between two texts of a file."""
+    # CouchDB truncates the file before it writes, so an empty one does not mean that its keys were removed.
+    if not new or new == old:
+        return {}
+    names = {ini.name_of(line) for line in ini.scan(old) + ini.scan(new) if line.key}
+    writes = {}
+    for name in names:
+        write = MissedWrite(ini.values(old, name), ini.values(new, name))
+        if write.old_values != write.new_values:
+            writes[name] = write
+    return writes
 
 
-def _caught_up(text, missed):
-    # type: (str, Dict[Name, Tuple[List[str], List[str]]]) -> str
+def _with_missed_writes(text, missed_writes):
+    # type: (str, Dict[Name, MissedWrite]) -> str
     """Apply the missed writes, except to keys that were written again since."""
-    for name, (old, new) in sorted(missed.items()):
-        text = ini.assign(text, name, new) if ini.values(text, name) == old else text
+    for name, write in sorted(missed_writes.items()):
+        if ini.values(text, name) == write.old_values:
+            text = ini.assign(text, name, write.new_values)
     return text
 
 
 def _replace(path, text, is_unchanged):
     # type: (str, str, Callable[[], bool]) -> bool
     """Write the text unless the file has changed. Return whether the path now is another file."""
-    if runtime().layout.mount_of(path).get("source") == path:  # the container would keep the replaced file
-        return _overwrite(path, text, is_unchanged)
-    info, temporary = os.stat(path), path + files.NEW
+    # A container that mounts the file itself would keep the replaced one.
+    if runtime().layout.mount_of(path).get("source") == path:
+        _overwrite(path, text, is_unchanged)
+        return False
+    status = os.stat(path)
+    temporary = path + files.NEW
     files.discard_new(path)
     try:
-        with links.create(temporary) as target, links.held(temporary) as new:
-            os.fchown(target.fileno(), info.st_uid, info.st_gid)
-            shutil.copystat(path, new)  # includes ACLs and the SELinux label
+        with links.create(temporary) as target, links.held(temporary) as held_temporary:
+            os.fchown(target.fileno(), status.st_uid, status.st_gid)
+            shutil.copystat(path, held_temporary)  # includes ACLs and the SELinux label
             _write(target, text)
         if not is_unchanged():
             return False
-        with links.inside(path) as safe:
-            os.rename(safe + files.NEW, safe)
+        with links.inside(path) as safe_path:
+            os.rename(safe_path + files.NEW, safe_path)
     except EnvironmentError as error:
-        if error.errno not in (errno.EBUSY, errno.EROFS, errno.EACCES):
+        if error.errno not in CANNOT_REPLACE:
             raise
-        return _overwrite(path, text, is_unchanged)  # the file is a mount point, or its directory is read-only
+        _overwrite(path, text, is_unchanged)
+        return False
     finally:
         if os.path.lexists(temporary):
             os.unlink(temporary)
@@ -136,15 +166,16 @@ def _replace(path, text, is_unchanged):
 
 
 def _overwrite(path, text, is_unchanged):
-    # type: (str, str, Callable[[], bool]) -> bool
+    # type: (str, str, Callable[[], bool]) -> None
+    """Write the text in place, unless the file has changed."""
     if is_unchanged():
-        with links.held(path) as same, open(same, "r+b") as in_place:
-            _write(in_place, text)
-    return False
+        with links.held(path) as held_path, open(held_path, "r+b") as target:
+            _write(target, text)
 
 
 def _write(target, text):
     # type: (Any, str) -> None
+    """Make a text the whole content of a newly opened file, durably."""
     target.write(encode(text))
     target.truncate()
     target.flush()
@@ -156,5 +187,5 @@ def create(path, text):
     """Write a file without secrets, readable by the server's user whatever the umask."""
     directory = os.path.dirname(path)
     links.make_dirs(directory, 0o755)
-    files.write_file(io.BytesIO(encode(text)), path, (-1, -1, 0o644))
+    files.write_file(io.BytesIO(encode(text)), path, WORLD_READABLE)
     files.sync_path(directory)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The marked blocks that earlier releases of this collection put into ini files."""
+"""Find and remove the marked blocks that earlier releases of this collection put into ini files."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -13,7 +13,7 @@ import re
 from . import config, ini
 
 try:
-    from typing import Iterator, Tuple  # noqa: F401 (read by type comments)
+    from typing import Iterator, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -21,42 +21,59 @@ MARKER = re.compile(
     r"; (BEGIN|END) (what the former release can read|maintenance mode|out of service), by dbfleet\.upgrade\s*$"
 )
 FORMATS = (("couchdb", "write_xxhash_checksums"), ("chttpd_auth", "upgrade_hash_on_auth"))
+"""The keys that a block sets to false, to keep checksums and password hashes readable by CouchDB 3.3."""
 KEYS = FORMATS + (config.IN_MAINTENANCE,)
+"""All keys that the blocks were written with."""
 
 
-def _blocks(text):
+def _lines_without_markers(text):
     # type: (str) -> Iterator[Tuple[ini.Line, bool]]
-    """Yield each line except the markers, and whether it is between two of them."""
-    inside = False
+    """Yield each line except the markers, and whether it is in a block."""
+    is_in_block = False
     for line in ini.scan(text):
         marker = MARKER.match(line.text)
         if marker:
-            inside = marker.group(1) == "BEGIN"
+            is_in_block = marker.group(1) == "BEGIN"
         else:
-            yield line, inside
+            yield line, is_in_block
+
+
+def _keeps_a_format(line):
+    # type: (ini.Line) -> bool
+    # The API changes a key where it stands, so another value in a block is the operator's.
+    return ini.name_of(line) in FORMATS and line.value == "false"
 
 
 def _is_ours(line):
     # type: (ini.Line) -> bool
-    """The API changes a key where it stands, so another value in a block is the operator's."""
-    name = (line.section, line.key)
-    return name == config.IN_MAINTENANCE or (name in FORMATS and line.value == "false")
+    """Return whether a line of a block is one that the collection wrote."""
+    return ini.name_of(line) == config.IN_MAINTENANCE or _keeps_a_format(line)
 
 
 def keeps_formats(text):
     # type: (str) -> bool
-    return any(inside and _is_ours(line) and (line.section, line.key) in FORMATS for line, inside in _blocks(text))
+    """Return whether a block sets one of FORMATS to false."""
+    return any(is_in_block and _keeps_a_format(line) for line, is_in_block in _lines_without_markers(text))
 
 
 def without_blocks(text):
     # type: (str) -> str
-    """Remove the markers and our keys. Whatever CouchDB wrote into or after a block stays in its section."""
-    kept = [(line, inside) for line, inside in _blocks(text) if not (inside and _is_ours(line))]
-    headers = [number for number, (line, inside) in enumerate(kept) if inside and line.is_header]
-    return ini.without_headers([line for line, _inside in kept], headers)
+    """Remove the markers, our keys, and a block's headers that are left without settings.
+
+    Whatever CouchDB wrote into or after a block stays in its section.
+    """
+    lines = []  # type: List[ini.Line]
+    block_headers = []
+    for line, is_in_block in _lines_without_markers(text):
+        if is_in_block and _is_ours(line):
+            continue
+        if is_in_block and line.is_header:
+            block_headers.append(len(lines))
+        lines.append(line)
+    return ini.without_headers(lines, block_headers)
 
 
 def cut_out(text):
     # type: (str) -> str
     """Return what earlier releases made of a file when they removed their blocks as ranges of lines."""
-    return "".join(line.text for line, inside in _blocks(text) if not inside)
+    return "".join(line.text for line, is_in_block in _lines_without_markers(text) if not is_in_block)

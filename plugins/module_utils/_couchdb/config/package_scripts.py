@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Find configurations on which the scripts of Apache's Debian packages fail, whatever the debconf mode."""
+"""Find configurations on which the scripts of Apache's Debian packages fail, whatever the debconf mode.
+
+The scripts run while the server is stopped, so such a failure would prolong the downtime. A fault is recognized by a
+piece of the script's text, not by the package's version, and counts only if a configuration file sets it off. The
+scripts of the installed and of the staged package are searched. Faults that are not in FAULTS are not seen, and neither
+are the scripts of an RPM or of a package that is not staged yet.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -23,60 +29,84 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SCRIPTS = ("config", "postinst")
 Fault = collections.namedtuple("Fault", ["script", "files", "trigger", "problem", "remedy"])
-"""script: text in the scripts that have the fault; files: patterns below etc; trigger: what in such a file sets it off."""
+"""script: text in the scripts that have the fault. files: patterns below etc. trigger: what in a file sets it off."""
+
+_CHTTPD_HEADER = r"^\[chttpd\].*\n"
+_UP_TO_BIND_ADDRESS = r"(?:(?!\[).*\n)*?(?!;).*bind_address ="
+"""Further lines of the same section, and then a bind_address whose line does not start with a semicolon."""
+_TWO_ADDRESSES_IN_CHTTPD = (
+    r"(?:{header}{address}.*\n)"
+    r"(?:(?:.*\n)*?{header})?"  # the second one may be below a repeated header
+    r"{address}"
+).format(header=_CHTTPD_HEADER, address=_UP_TO_BIND_ADDRESS)
 
 # The config script hands what it extracts to debconf, whose protocol breaks on a second line.
 FAULTS = (
     Fault(
-        "grep '^bind_address' /opt/couchdb/etc/local.ini",
-        ("local.ini",),
-        r"(?s)\A(?=.*^bind_address =).*^bind_address.*^bind_address",
-        "more than one bind_address line",
-        "move all but that of [chttpd], with their sections, to a file in local.d",
+        script="grep '^bind_address' /opt/couchdb/etc/local.ini",
+        files=("local.ini",),
+        trigger=r"(?s)\A(?=.*^bind_address =).*^bind_address.*^bind_address",
+        problem="more than one bind_address line",
+        remedy="move all but that of [chttpd], with their sections, to a file in local.d",
     ),
     Fault(
-        "/bind_address =/ s/.*=//p",
-        ("local.ini", "local.d/*.ini"),
-        r"(?:^\[chttpd\].*\n(?:(?!\[).*\n)*?(?!;).*bind_address =.*\n)(?:(?:.*\n)*?^\[chttpd\].*\n)?(?:(?!\[).*\n)*?(?!;).*bind_address =",
-        "more than one bind_address line in [chttpd]",
-        "keep one of them",
+        script="/bind_address =/ s/.*=//p",
+        files=("local.ini", "local.d/*.ini"),
+        trigger=_TWO_ADDRESSES_IN_CHTTPD,
+        problem="more than one bind_address line in [chttpd]",
+        remedy="keep one of them",
     ),
     Fault(
-        "grep '^-setcookie'",
-        ("vm.args",),
-        r"(?s)^-setcookie.*^-setcookie",
-        "more than one -setcookie line",
-        "keep one of them",
+        script="grep '^-setcookie'",
+        files=("vm.args",),
+        trigger=r"(?s)^-setcookie.*^-setcookie",
+        problem="more than one -setcookie line",
+        remedy="keep one of them",
     ),
-    Fault("grep '^-name'", ("vm.args",), r"(?s)^-name.*^-name", "more than one -name line", "keep one of them"),
     Fault(
-        "-setcookie ${cookie}/",
-        ("vm.args",),
-        r"^-setcookie [^ \n]*/",
-        "a slash in the Erlang cookie",
-        "set a cookie without one on all nodes, and restart them together",
+        script="grep '^-name'",
+        files=("vm.args",),
+        trigger=r"(?s)^-name.*^-name",
+        problem="more than one -name line",
+        remedy="keep one of them",
+    ),
+    Fault(
+        script="-setcookie ${cookie}/",
+        files=("vm.args",),
+        trigger=r"^-setcookie [^ \n]*/",
+        problem="a slash in the Erlang cookie",
+        remedy="set a cookie without one on all nodes, and restart them together",
     ),
 )
 
 
 def of_node(package, state_dir, version, run):
     # type: (str, str, str, Callable[[List[str]], Any]) -> List[str]
-    """Return the scripts of the installed package, which an automatic rollback runs, and of a staged package of the version."""
+    """Return the texts of the scripts of the installed package, and of a staged package of the version."""
+    # An automatic rollback runs those of the installed package.
     texts = [live_file.read("/var/lib/dpkg/info/{0}.{1}".format(package, name)) for name in SCRIPTS]
     for path in glob.glob(os.path.join(state_dir, "stage", "*.deb")):
-        if canonical(run(["dpkg-deb", "--field", path, "Version"]).out.strip()) == version:
+        staged_version = run(["dpkg-deb", "--field", path, "Version"]).out.strip()
+        if canonical(staged_version) == version:
             texts += [run(["dpkg-deb", "--info", path, name]).out for name in SCRIPTS]
     return texts
 
 
 def failures(etc, scripts):
-    # type: (str, List[str]) -> List[Tuple[str, Any]]
+    # type: (str, List[str]) -> List[Tuple[str, Fault]]
     """Return each file that makes one of the scripts fail, with the fault."""
-    return [
-        (path, fault)
-        for fault in FAULTS
-        if any(fault.script in text for text in scripts)
-        for pattern in fault.files
-        for path in sorted(glob.glob(os.path.join(etc, pattern)))
-        if re.search(fault.trigger, live_file.read(path), re.MULTILINE)
-    ]
+    failing = []
+    for fault in FAULTS:
+        if any(fault.script in text for text in scripts):
+            failing += [(path, fault) for path in _triggering_files(etc, fault)]
+    return failing
+
+
+def _triggering_files(etc, fault):
+    # type: (str, Fault) -> List[str]
+    paths = []
+    for pattern in fault.files:
+        for path in sorted(glob.glob(os.path.join(etc, pattern))):
+            if re.search(fault.trigger, live_file.read(path), re.MULTILINE):
+                paths.append(path)
+    return paths

@@ -10,6 +10,7 @@ import json
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._cloudant_local import cast_input
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._couchdb.config import config
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 
@@ -148,7 +149,7 @@ listen dashboard
 
 
 def test_cast_input_for_a_balancer():
-    assert config.balancer_node(HAPROXY) == {
+    assert cast_input.balancer_node(HAPROXY) == {
         "lbnode": {
             "users": {"haproxy_stat": "pa ss:w#rd"},
             "nodes": [
@@ -162,7 +163,7 @@ def test_cast_input_for_a_balancer():
 
 
 def test_without_ibms_section_all_servers_count():
-    found = config.servers(HAPROXY.replace("dbfarm", "farm"))
+    found = cast_input.servers(HAPROXY.replace("dbfarm", "farm"))
     assert [server["hostname"] for server in found] == ["db1.example.com", "db2.example.com", "db3", "db4", "local"]
 
 
@@ -171,7 +172,7 @@ def test_without_ibms_section_all_servers_count():
 )
 def test_a_balancer_without_what_cast_requires_is_refused(text, missing):
     with pytest.raises(FleetError, match=missing) as caught:
-        config.balancer_node(text)
+        cast_input.balancer_node(text)
     assert caught.value.facts["reason"] == "config"
 
 
@@ -180,7 +181,7 @@ def test_cast_input_for_a_database_node():
     found.update(
         {("couchdb", "uuid"): "u", ("couch_httpd_auth", "secret"): "s", ("cluster", "q"): "8", ("cluster", "n"): "3"}
     )
-    assert config.database_node(found, "monster") == {
+    assert cast_input.database_node(found, "monster") == {
         "dbnode": {
             "users": {"admin": "-pbkdf2-a,b,10", "cloudant": "-hashed-c,d"},
             "cookie": "monster",
@@ -193,7 +194,7 @@ def test_cast_input_for_a_database_node():
 
 
 def test_cast_generates_missing_values():
-    told = config.database_node(ADMINS, "monster")["dbnode"]
+    told = cast_input.database_node(ADMINS, "monster")["dbnode"]
     assert (told["uuid"], told["httpd_auth"], told["quorum"]) == ("open_ssl", "open_ssl", {})
 
 
@@ -207,12 +208,12 @@ def test_cast_generates_missing_values():
 )
 def test_a_database_node_that_cast_would_not_take_is_refused(changed, reason):
     with pytest.raises(FleetError) as caught:
-        config.database_node(dict(list(ADMINS.items()) + list(changed.items())), "c")
+        cast_input.database_node(dict(list(ADMINS.items()) + list(changed.items())), "c")
     assert caught.value.facts["reason"] == reason
     assert "plain" not in str(caught.value).replace("plain text", "")
 
 
 def test_secrets_are_masked_the_longest_first():
     told = {"dbnode": {"users": {"a": "abc", "b": "abcdef"}, "cookie": "monster", "httpd_auth": "open_ssl"}}
-    hidden = config.secrets(json.loads(json.dumps(told)))
-    assert config.masked("abcdef abc monster open_ssl", hidden) == "*** *** *** open_ssl"
+    hidden = cast_input.secrets(json.loads(json.dumps(told)))
+    assert cast_input.masked("abcdef abc monster open_ssl", hidden) == "*** *** *** open_ssl"
