@@ -25,19 +25,29 @@ PATHS = (
     "/_users/_all_docs",
     "/_replicator/_all_docs",
 )
+ACCESS_BY_STATUS = {200: rule.ALLOWED, 401: rule.REFUSED, 403: rule.REFUSED}
 
 
 def observe(client, settings):
     # type: (Any, Optional[Dict[str, str]]) -> Dict[str, Dict[str, str]]
-    """A path that the version lacks is left out. So are the administrators of a server without any, where everyone is one."""
-    statuses = {"GET " + path: client.anonymous_status(path + "?limit=1") for path in PATHS}
-    outcomes = {200: rule.ALLOWED, 401: rule.REFUSED, 403: rule.REFUSED}
-    found = {
-        "anonymous": {name: outcomes[status] for name, status in statuses.items() if status in outcomes},
-        "tls": {"the client port": rule.ON if client.url.startswith("https:") else rule.OFF},
-    }
-    if settings:
-        is_public = statuses["GET /"] == 200 and settings["couchdb/default_security"] == "everyone"
-        found["anonymous"]["using a database that is created later"] = rule.ALLOWED if is_public else rule.REFUSED
-    names = [name.partition("/")[2] for name in settings or () if name.startswith("admins/")]
-    return dict(found, administrators=dict.fromkeys(names, rule.ADMINISTRATOR)) if names else found
+    """Return the kinds anonymous, tls and administrators. settings is by "section/key", or None if they are unknown.
+
+    A path that the version lacks is left out. So are the administrators of a server without any, where everyone is one.
+    """
+    anonymous = {}
+    for path in PATHS:
+        status = client.anonymous_status(path + "?limit=1")
+        if status in ACCESS_BY_STATUS:
+            anonymous["GET " + path] = ACCESS_BY_STATUS[status]
+    tls = rule.ON if client.url.startswith("https:") else rule.OFF
+    observation = {"anonymous": anonymous, "tls": {"the client port": tls}}
+    if not settings:
+        return observation
+
+    admits_strangers = anonymous.get("GET /") == rule.ALLOWED
+    is_public = admits_strangers and settings["couchdb/default_security"] == "everyone"
+    anonymous["using a database that is created later"] = rule.ALLOWED if is_public else rule.REFUSED
+    administrators = [name.partition("/")[2] for name in settings if name.startswith("admins/")]
+    if administrators:
+        observation["administrators"] = dict.fromkeys(administrators, rule.ADMINISTRATOR)
+    return observation

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds out how clients use a CouchDB node. Its log has addresses and users, but neither programs nor ways to log in."""
+"""Find out how clients use a CouchDB node, from its log, or else from its counters.
+
+The log has addresses and users, but neither programs nor ways to log in. It cannot tell who sent a request, so health
+checks are left out, and so is whatever the collection itself requests under its own user. Missing documents, conflicts
+and most server errors show nothing about a client, and are left out too.
+
+Where the log is missing, filtered or stale, the result says so, and has the few counters of _stats. The name in a
+failed login is reported only if it is known to be a user's, because it may be a password.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -23,6 +31,7 @@ from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
 from ..api.api import url_path
+from ..api.client import NODE_PROXY
 from . import routes, search
 
 try:
@@ -38,17 +47,24 @@ except ImportError:  # Python 2.7 on the node has no typing
 LINE = re.compile(
     r"(?:\[\w+\] )?(2\d{3})-(0[1-9]|1[0-2])-(\d\d)T(\d\d):(\d\d):(\d\d)\S* (?:\S+ \S+: )?\S+ <[\d.]+> \S+ (.*)"
 )
-"""The time is CouchDB's, or else the journal's. Both are UTC."""
+"""Year, month, day, hour, minute, second and message. The time is CouchDB's, or else the journal's. Both are UTC."""
 REQUEST = re.compile(r"\S* (\S+) (\S+) ([A-Z]+) (/\S*) (\d{3}) \w+ \d+$")
+"""Address, user, method, target and status of a request to the clustered port."""
 NODE_REQUEST = re.compile(r"(\S+) - - [A-Z]+ (/\S*) [23]\d\d$")
+"""Address and target of a successful request to the node-local API."""
 FAILED_LOGIN = re.compile(r"couch_httpd_auth: Authentication failed for user (.+) from (\S+)$")
-LOGIN, WRONG_PASSWORD = "a login", "wrong password"
-"""The endpoint and the refusal of a failed login."""
+
+# The endpoint and the refusal of a failed login.
+LOGIN = "a login"
+WRONG_PASSWORD = "wrong password"
+
 MAX_LOOKUPS = 500
+"""For so many kinds of failed login, the most frequent first, the user is looked up."""
 SHARD_FILE = re.compile(r"[^_].*\.(?P<created>\d+)\.couch$")
 """That of a user's database. The server creates its own without a request."""
 LEVELS_WITHOUT_REQUESTS = re.compile(r"warn|err|crit|alert|emerg|none|[4-9]")
 
+# The requests that the collection sends too, and health checks. The log cannot tell who sent them.
 OWN_ANONYMOUS = re.compile(r"/(_up)?(\?|$)|/(_all_dbs|_active_tasks)\?limit=1$")
 OWN_NODE_LOCAL = re.compile(r"/(_all_dbs$|_?dbs($|/_all_docs\?include_docs=true$)|shards%2F|dbfleet_)")
 OWN_AUTHENTICATED = re.compile(
@@ -56,18 +72,18 @@ OWN_AUTHENTICATED = re.compile(
     r"|/_node/[^/]+($|/(_config(?!/_reload)|_system|_versions|_stats/couchdb|_all_dbs|_dbs|shards|dbfleet_))"
     r"|/[^/]+/(_shards$|_security$|_sync_shards|_all_docs($|\?))|.*" + re.escape(search.QUERY)
 )
-"""The requests that the collection sends too, and health checks. The log cannot tell who sent them."""
+
 COUNTERS = {
     "/DB/_purge": "purge_requests",
     "/DB/_partition": r"partition_\w+_requests",
     "/DB/_changes": "clients_requesting_changes",
 }
-"""Those of _stats that the collection's requests leave alone."""
+"""By endpoint, the counters of _stats that the collection's requests leave alone."""
 
 
 def parse(tail, since, own_user, has_node_port):
     # type: (log_tail.Tail, float, Optional[str], bool) -> Tally
-    """Return the uses in a log since a time."""
+    """Return the uses in a log since a time. A tail has its newest line first."""
     tally = Tally()
     for line in tail.lines:
         entry = LINE.match(line)
@@ -82,16 +98,17 @@ def parse(tail, since, own_user, has_node_port):
             if request:
                 break
             continue
-        names = _names(message, own_user, has_node_port)
-        if names:
-            tally.add(when, names["endpoint"] in routes.WRITES, **names)
-        if names and request and not names["refusal"]:
-            for trait in _traits(request, names):
-                tally.add(when, writes=False, is_trait=True, **dict(names, endpoint=trait))
+        use = _use(message, own_user, has_node_port)
+        if not use:
+            continue
+        tally.add(when, writes=use["endpoint"] in routes.WRITES, **use)
+        if request and not use["refusal"]:
+            for trait in _traits(request, use):
+                tally.add(when, writes=False, is_trait=True, **dict(use, endpoint=trait))
     return tally
 
 
-def _traits(request, names):
+def _traits(request, use):
     # type: (Any, Dict[str, str]) -> List[str]
     """Return the rows of the behavior table for a match of REQUEST."""
     _address, _user, method, target, status = request.groups()
@@ -101,13 +118,13 @@ def _traits(request, names):
         value = re.search("[?&]" + name + "=([^&]*)", target)
         return str(unquote_plus(value.group(1))) if value else ""
 
-    call = Call(names["endpoint"], method, int(status), names["user"], parameter, statements=(), has_form=False)
+    call = Call(use["endpoint"], method, int(status), use["user"], parameter, statements=(), has_form=False)
     return traits_of(routes.BEHAVIOR, call)
 
 
-def _names(message, own_user, has_node_port):
+def _use(message, own_user, has_node_port):
     # type: (str, Optional[str], bool) -> Optional[Dict[str, str]]
-    """Return the names of the use that a message shows, or None if it shows no client."""
+    """Return endpoint, address, user and refusal as far as a message has them, or None if it shows no client."""
     failure = FAILED_LOGIN.match(message)
     if failure:
         user, address = failure.groups()
@@ -138,68 +155,83 @@ def _names(message, own_user, has_node_port):
 
 def _is_inconclusive(endpoint, status):
     # type: (str, int) -> bool
-    """Missing documents and conflicts are normal, and so are server errors in maintenance mode."""
+    """Return whether a status shows neither that a request works nor that it is refused."""
     route = routes.ROUTES[endpoint]
+    # Missing documents are normal. But on a route that some version lacks, 404 can be the refusal.
     if status == 404:
-        return not (route.since or route.until)
-    return status in (409, 412) or (status in (500, 503) and not endpoint.endswith(("_search", "_nouveau")))
+        return not route.since and not route.until
+    # So are conflicts.
+    if status in (409, 412):
+        return True
+    # So are server errors in maintenance mode. Those of a search count, because it depends on a separate service.
+    return status in (500, 503) and not endpoint.endswith(("_search", "_nouveau"))
 
 
 class CouchdbReader(Reader):
-    """settings: those of the running server, by section and key. own_user: the administrator that the collection uses."""
+    """settings: the running server's, by section and key. own_user: the administrator that the collection uses."""
 
     def __init__(self, process, client, settings, own_user):
         # type: (Dict[str, Any], Any, Dict[Tuple[str, str], str], Optional[str]) -> None
         super(CouchdbReader, self).__init__(process)
-        self._client, self._settings, self._own_user = client, settings, own_user
-        self.has_traffic = len(client.membership()["cluster_nodes"]) == 1  # otherwise clients may stay with a peer
+        self._client = client
+        self._settings = settings
+        self._own_user = own_user
+        # In a larger cluster, clients may stay with a peer.
+        self.has_traffic = len(client.membership()["cluster_nodes"]) == 1
 
     def read(self, since):
         # type: (float) -> Dict[str, Any]
-        has_node_port = self._client.api() < (3, 0)
-        is_filtered = bool(LEVELS_WITHOUT_REQUESTS.match(self._settings.get(("log", "level"), "info")))
+        """Return the usage since a time: from the log, with the counters if the log does not show all requests."""
+        has_node_port = self._client.api() < NODE_PROXY
+        log_level = self._settings.get(("log", "level"), "info")
+        is_filtered = bool(LEVELS_WITHOUT_REQUESTS.match(log_level))
         self._client.find("/")  # the request that the log must show
         log = self.read_log(
             lambda: self._tail(since), lambda tail: parse(tail, since, self._own_user, has_node_port), is_filtered
         )
         if not log:
-            return new_usage(self.counters(), [self.counter_source()], ["the log is in no readable file or journal"])
+            return self._usage_with_counters([], gap="the log is in no readable file or journal")
 
-        uses = self._without_strangers(log.tally.uses())
+        uses = self._without_unknown_users(log.tally.uses())
         if is_filtered:
-            gap = "requests are logged only with [log] level = notice or info"
-        elif not log.is_current:
-            gap = "{0} lacks the latest requests".format(log.tail.name)
-        else:
-            return new_usage(uses, [log_source(log.tail, since)], log.tally.gaps, self._horizons(log.tail, since))
+            return self._usage_with_counters(uses, gap="requests are logged only with [log] level = notice or info")
+        if not log.is_current:
+            return self._usage_with_counters(uses, gap="{0} lacks the latest requests".format(log.tail.name))
+        return new_usage(uses, [log_source(log.tail, since)], log.tally.gaps, self._horizons(log.tail, since))
+
+    def _usage_with_counters(self, uses, gap):
+        # type: (List[Dict[str, Any]], str) -> Dict[str, Any]
         return new_usage(uses + self.counters(), [self.counter_source()], [gap])
 
     def _horizons(self, tail, since):
         # type: (log_tail.Tail, float) -> List[Dict[str, Any]]
+        """Return where the log begins, if that is too late to cover the time since then."""
         horizon = tail.horizon(since)
-        if horizon and horizon["time"] > self._first_database():
+        # A log that is older than the first database covers the node's whole life.
+        if horizon and horizon["time"] > self._first_database_time():
             return [horizon]
         return []
 
     def _tail(self, since):
         # type: (float) -> Optional[log_tail.Tail]
+        """Return the end of the server's log, or None if it goes to syslog or cannot be found."""
         writer = self._settings.get(("log", "writer"), "stderr")
         if writer == "syslog":
             return None
-        path = self._settings.get(("log", "file"), "couch.log") if writer == "file" else ""
+        path = ""
+        if writer == "file":
+            path = self._settings.get(("log", "file"), "couch.log")
         return log_tail.of_process(self.pid, since, path, with_times=writer == "journald", seconds=self.read_time)
 
-    def _first_database(self):
+    def _first_database_time(self):
         # type: () -> float
-        """Return when the node's oldest database was created: now if it has none, and 0 if that cannot be read.
-
-        A log that is older than that covers the node's whole life.
-        """
+        """Return when the node's oldest database was created: now if it has none, and 0 if that cannot be read."""
         directory = self._settings.get(("couchdb", "database_dir"), "")
         if not directory:
             return 0
         working_directory = procfs.try_inspect(self.pid, "cwd", os.readlink) or "/"
-        shards = os.path.join(runtime().layout.host_path(os.path.join(working_directory, directory)), "shards")
+        database_dir = runtime().layout.host_path(os.path.join(working_directory, directory))
+        shards = os.path.join(database_dir, "shards")
         if not os.path.isdir(shards):
             return 0
         errors = []  # type: List[OSError]
@@ -213,6 +245,7 @@ class CouchdbReader(Reader):
 
     def counters(self):
         # type: () -> List[Dict[str, Any]]
+        """Return a use for each endpoint of COUNTERS whose counters are above 0."""
         stats = self._client.find("/_node/_local/_stats/couchdb/httpd?flush=true") or {}
         uses = []
         for endpoint, pattern in sorted(COUNTERS.items()):
@@ -221,25 +254,27 @@ class CouchdbReader(Reader):
                 uses.append(dict(new_use(count, endpoint=endpoint), volume=count))
         return uses
 
-    def _without_strangers(self, uses):
+    def _without_unknown_users(self, uses):
         # type: (List[Dict[str, Any]]) -> List[Dict[str, Any]]
-        """Return the uses without the failed logins of unknown users. They cannot be locked out, and the name may be a password."""
-        known = {use["user"] for use in uses if not use["refusal"]}
-        known.update(key for section, key in self._settings if section == "admins")
-        failures = [use for use in uses if use["endpoint"] == LOGIN and use["user"] not in known]
+        """Return the uses without the failed logins of unknown users."""
+        # Those cannot be locked out, and the name may be a password.
+        known_users = {use["user"] for use in uses if not use["refusal"]}
+        known_users.update(key for section, key in self._settings if section == "admins")
+        failures = [use for use in uses if use["endpoint"] == LOGIN and use["user"] not in known_users]
         if failures:
-            failures.sort(key=lambda use: -use["count"])
-            known.update(self._existing(sorted({use["user"] for use in failures[:MAX_LOOKUPS]})))
-        return [use for use in uses if use["endpoint"] != LOGIN or use["user"] in known]
+            failures.sort(key=lambda use: use["count"], reverse=True)
+            names = sorted({use["user"] for use in failures[:MAX_LOOKUPS]})
+            known_users.update(self._existing_users(names))
+        return [use for use in uses if use["endpoint"] != LOGIN or use["user"] in known_users]
 
-    def _existing(self, names):
+    def _existing_users(self, names):
         # type: (List[str]) -> List[str]
-        path = (
-            url_path(self._settings.get(("chttpd_auth", "authentication_db"), "_users"), "_all_docs")
-            + "?include_docs=true"
-        )
+        """Return the names that have a document in the authentication database."""
+        database = self._settings.get(("chttpd_auth", "authentication_db"), "_users")
+        path = url_path(database, "_all_docs") + "?include_docs=true"
+        document_ids = ["org.couchdb.user:" + name for name in names]
         try:
-            rows = self._client.request("POST", path, {"keys": ["org.couchdb.user:" + name for name in names]})["rows"]
+            rows = self._client.request("POST", path, {"keys": document_ids})["rows"]
         except FleetError as error:
             if error.facts.get("reason") == "not-found":  # there are no users but administrators
                 return []

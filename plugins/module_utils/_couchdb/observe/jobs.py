@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The replication jobs of a cluster, as the service comparison sees them."""
+"""The replication jobs of a cluster, as the service comparison sees them.
+
+Every document of a replicator database is a job, unless it is a design document or has completed. So is each continuous
+replication without a document that runs on this node. A job counts as running unless it has failed, or crashes with an
+error that a retry does not cure. After any other error it counts as running, and is listed as not checked.
+
+The server's own error text can contain credentials, so a state quotes only a keyword of it. Before 2.1 there is no
+scheduler, and only the documents are seen. Whether a running job makes progress is not seen.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -19,60 +27,101 @@ from ..api.api import url_path
 from ..api.paging import documents
 
 try:
-    from typing import Any, Callable, Dict, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+
+    Json = Dict[str, Any]
+    IsOutdated = Callable[[str, Json], bool]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SCHEDULER = (2, 1)
-ALL = "?limit=1000000"
+"""The first version with /_scheduler."""
+UNLIMITED = "?limit=1000000"
+
 PREFIX = "the replication "
 TRANSIENT = "the replication {0}, which has no document and ends with a restart"
+DATABASE_AND_ID = re.compile(r"(?s)^((?:.*?/)??_replicator)/(.*)")
+"""Splits a job's name. That of a replicator database ends where "_replicator" first stands as a whole segment."""
+
 UNAUTHORIZED = "crashes: unauthorized"
-RETRIES = u"Could not check {0}: its login failed while the node was starting, and works now. CouchDB retries the job within minutes"
+RETRIES = (
+    u"Could not check {0}: its login failed while the node was starting, and works now. "
+    u"CouchDB retries the job within minutes"
+)
 UNDECIDED = u"Could not check {0}: it waits to retry after an error. See /_scheduler/docs in a few minutes"
 BACKING_OFF = ("crashing", "error")
+"""The scheduler's states for a job that waits to retry."""
 REJECTED = re.compile(r"unauthorized|forbidden|tls_alert|bad_cert|compilation_error|invalid_")
-"""Errors that a retry does not cure. After others, such as those that the node's own restart causes, a job backs off for minutes."""
+"""Errors that a retry does not cure.
+
+After others, such as those that the node's own restart causes, a job backs off for minutes.
+"""
 
 
 def observe(client, is_outdated=None):
-    # type: (Any, Optional[Callable[[str, Dict[str, Any]], bool]]) -> Dict[str, Any]
+    # type: (Any, Optional[IsOutdated]) -> Json
     """Return jobs, unchecked, and job_documents with a digest of what the client wrote into each document.
 
     A job is named after its document, because it moves between the nodes.
     is_outdated, after a restart, is that of job_logins.JobLogins.
     """
-    found = {"jobs": {}, "job_documents": {}, "unchecked": []}  # type: Dict[str, Any]
-    for database in [name for name in client.all_dbs() if name.rpartition("/")[2] == "_replicator"]:
-        client.unless_deleted(database, lambda name: _read(client, name, found, is_outdated))
-    if client.api() >= SCHEDULER:
-        own = client.node_name()
-        for job in client.request("GET", "/_scheduler/jobs" + ALL)["jobs"]:
-            if not job.get("doc_id") and "+continuous" in job["id"] and job["node"] == own:
-                found["jobs"][TRANSIENT.format(job["id"])] = rule.RUNS
-    return found
+    observation = {"jobs": {}, "job_documents": {}, "unchecked": []}  # type: Json
+
+    def add_jobs(database):
+        # type: (str) -> None
+        _add_jobs_of_database(observation, client, database, is_outdated)
+
+    replicator_databases = [name for name in client.all_dbs() if name.rpartition("/")[2] == "_replicator"]
+    for name in replicator_databases:
+        client.unless_deleted(name, add_jobs)
+    for job_id in _transient_job_ids(client):
+        observation["jobs"][TRANSIENT.format(job_id)] = rule.RUNS
+    return observation
 
 
-def _read(client, database, found, is_outdated):
-    # type: (Any, str, Dict[str, Any], Optional[Callable[[str, Dict[str, Any]], bool]]) -> None
-    scheduled = client.find(url_path("_scheduler", "docs", database) + ALL) if client.api() >= SCHEDULER else None
-    entries = {entry["doc_id"]: entry for entry in (scheduled or {}).get("docs", ())}
+def _transient_job_ids(client):
+    # type: (Any) -> List[str]
+    """Return the continuous jobs without a document that run on this node."""
+    if client.api() < SCHEDULER:
+        return []
+    own_name = client.node_name()
+    job_ids = []
+    for job in client.request("GET", "/_scheduler/jobs" + UNLIMITED)["jobs"]:
+        if not job.get("doc_id") and "+continuous" in job["id"] and job["node"] == own_name:
+            job_ids.append(job["id"])
+    return job_ids
+
+
+def _add_jobs_of_database(observation, client, database, is_outdated):
+    # type: (Json, Any, str, Optional[IsOutdated]) -> None
+    entries = _scheduler_entries(client, database)
     for document in documents(client, database):
-        if not document["_id"].startswith("_design/") and document.get("_replication_state") != "completed":
-            name = u"{0}{1}/{2}".format(PREFIX, database, document["_id"])
-            written = {key: value for key, value in document.items() if not key.startswith("_")}
-            entry = entries.get(document["_id"]) or {}
-            found["jobs"][name] = state(document, entry)
-            found["job_documents"][name] = digest(json.dumps(written, sort_keys=True))
-            if is_outdated and found["jobs"][name] == UNAUTHORIZED and is_outdated(_error(entry), document):
-                found["jobs"][name] = rule.RUNS
-                found["unchecked"].append(RETRIES.format(name))
-            elif found["jobs"][name] == rule.RUNS and entry.get("state") in BACKING_OFF:
-                found["unchecked"].append(UNDECIDED.format(name))
+        if document["_id"].startswith("_design/") or document.get("_replication_state") == "completed":
+            continue
+        name = u"{0}{1}/{2}".format(PREFIX, database, document["_id"])
+        client_fields = {key: value for key, value in document.items() if not key.startswith("_")}
+        entry = entries.get(document["_id"]) or {}
+        job_state = state(document, entry)
+        observation["jobs"][name] = job_state
+        observation["job_documents"][name] = digest(json.dumps(client_fields, sort_keys=True))
+        if job_state == UNAUTHORIZED and is_outdated and is_outdated(_error(entry), document):
+            observation["jobs"][name] = rule.RUNS
+            observation["unchecked"].append(RETRIES.format(name))
+        elif job_state == rule.RUNS and entry.get("state") in BACKING_OFF:
+            observation["unchecked"].append(UNDECIDED.format(name))
+
+
+def _scheduler_entries(client, database):
+    # type: (Any, str) -> Dict[str, Json]
+    """Return what the scheduler reports for a replicator database, by document id."""
+    if client.api() < SCHEDULER:
+        return {}
+    response = client.find(url_path("_scheduler", "docs", database) + UNLIMITED) or {}
+    return {entry["doc_id"]: entry for entry in response.get("docs", ())}
 
 
 def _error(entry):
-    # type: (Dict[str, Any]) -> str
+    # type: (Json) -> str
     """Return the error of a scheduler entry. Before 3.0, it is the whole info."""
     info = entry["info"]
     if isinstance(info, dict):
@@ -81,24 +130,30 @@ def _error(entry):
 
 
 def state(document, entry):
-    # type: (Dict[str, Any], Dict[str, Any]) -> str
-    """Return whether a job runs, or why not. The server's own text can contain credentials."""
-    if "failed" in (entry.get("state"), document.get("_replication_state")):
+    # type: (Json, Json) -> str
+    """Return rule.RUNS, or why a job does not run. entry is the scheduler's, or {}."""
+    if entry.get("state") == "failed" or document.get("_replication_state") == "failed":
         return "has failed"
-    rejected = REJECTED.search(json.dumps(entry.get("info"))) if entry.get("state") in BACKING_OFF else None
-    return "crashes: {0}".format(rejected.group(0).rstrip("_")) if rejected else rule.RUNS
+    if entry.get("state") not in BACKING_OFF:
+        return rule.RUNS
+    rejection = REJECTED.search(json.dumps(entry.get("info")))
+    if not rejection:
+        return rule.RUNS
+    # Only the keyword is quoted, because the server's own text can contain credentials.
+    return "crashes: {0}".format(rejection.group(0).rstrip("_"))
 
 
 def was_deleted(client, job):
     # type: (Any, str) -> bool
     """Return whether there is evidence that a client deleted a job's document, or that the job has completed."""
-    # The name of a replicator database ends where "_replicator" first stands as a whole segment.
-    database, name = re.findall(r"(?s)^((?:.*?/)??_replicator)/(.*)", job[len(PREFIX) :])[0]
-    if client.was_deleted(database, name):
+    database, document_id = DATABASE_AND_ID.findall(job[len(PREFIX) :])[0]
+    if client.was_deleted(database, document_id):
         return True
-    return (client.document(database, name) or {}).get("_replication_state") == "completed"
+    document = client.document(database, document_id) or {}
+    return document.get("_replication_state") == "completed"
 
 
 def after_restart(now):
-    # type: (Dict[str, Any]) -> Dict[str, str]
-    return {name: text for name, text in now["jobs"].items() if name in now["job_documents"]}
+    # type: (Json) -> Dict[str, str]
+    """Return the jobs of an observation that survive a restart: those with a document."""
+    return {name: job_state for name, job_state in now["jobs"].items() if name in now["job_documents"]}

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Find the stored password hashes that CouchDB before 3.4 cannot check."""
+"""Find the stored password hashes that an older CouchDB cannot check, so that a rollback would lock their users out."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -16,45 +16,55 @@ from ..config.own_settings import READS_BOTH
 
 try:
     from typing import Any, Dict, Tuple  # noqa: F401 (read by type comments)
+
+    Version = Tuple[int, ...]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 WRAPPED_SINCE = (3, 5)
 """The first version that reads the scheme simple+pbkdf2."""
+HASH_VERSIONS = (READS_BOTH, WRAPPED_SINCE)
+"""The versions that added a kind of hash."""
+
 UNREADABLE = u"hashed with {0}, which needs CouchDB {1[0]}.{1[1]}"
+SHA2_HASH = re.compile(r"-pbkdf2:(sha\d+)-")
+"""The prefix of an administrator's SHA-2 hash. One of SHA-1, "-pbkdf2:sha-", is respelled by the rollback."""
 
 
 def reads_fewer(version, other):
-    # type: (Tuple[int, ...], Tuple[int, ...]) -> bool
-    return any(version < since <= other for since in (READS_BOTH, WRAPPED_SINCE))
+    # type: (Version, Version) -> bool
+    """Return whether a version reads fewer kinds of hash than another."""
+    return any(version < since <= other for since in HASH_VERSIONS)
 
 
 def of_administrators(settings, version):
-    # type: (Dict[Tuple[str, str], str], Tuple[int, ...]) -> Dict[str, str]
-    """An old version takes such a hash for the password itself. The rollback respells those of SHA-1."""
-    found = {
-        key: re.match(r"-pbkdf2:(sha\d+)-", value) for (section, key), value in settings.items() if section == "admins"
-    }
-    return {
-        name: UNREADABLE.format(match.group(1), READS_BOTH)
-        for name, match in found.items()
-        if match and version < READS_BOTH
-    }
+    # type: (Dict[Tuple[str, str], str], Version) -> Dict[str, str]
+    """Return the reason for each administrator whose hash a version cannot check."""
+    if version >= READS_BOTH:
+        return {}
+    unreadable = {}
+    for (section, name), value in settings.items():
+        if section != "admins":
+            continue
+        # An old version takes such a hash for the password itself.
+        match = SHA2_HASH.match(value)
+        if match:
+            unreadable[name] = UNREADABLE.format(match.group(1), READS_BOTH)
+    return unreadable
 
 
 def of_users(client, database, version):
-    # type: (Any, str, Tuple[int, ...]) -> Dict[str, str]
+    # type: (Any, str, Version) -> Dict[str, str]
+    """Return the reason for each user whose hash a version cannot check. A missing database has no users."""
     if client.find(url_path(database)) is None:
         return {}
-    found = {}
+    unreadable = {}
     for user in documents(client, database):
-        name, scheme, function = (
-            user["_id"].partition(":")[2],
-            user.get("password_scheme"),
-            user.get("pbkdf2_prf", "sha"),
-        )
+        name = user["_id"].partition(":")[2]  # org.couchdb.user:NAME
+        scheme = user.get("password_scheme")
+        hash_function = user.get("pbkdf2_prf", "sha")
         if scheme == "simple+pbkdf2" and version < WRAPPED_SINCE:
-            found[name] = UNREADABLE.format(scheme, WRAPPED_SINCE)
-        elif scheme == "pbkdf2" and function != "sha" and version < READS_BOTH:
-            found[name] = UNREADABLE.format(function, READS_BOTH)
-    return found
+            unreadable[name] = UNREADABLE.format(scheme, WRAPPED_SINCE)
+        elif scheme == "pbkdf2" and hash_function != "sha" and version < READS_BOTH:
+            unreadable[name] = UNREADABLE.format(hash_function, READS_BOTH)
+    return unreadable

@@ -2,12 +2,22 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Observe a node of CouchDB or Cloudant Local for node_service. Its option config is the configuration directory."""
+"""Observe a node of CouchDB or Cloudant Local for node_service. Its option config is the configuration directory.
+
+An observer supplies what the rule of _service compares: settings, administrators, anonymous access and replication
+jobs, and for CouchDB also defaults, features and unreadable logins. For CouchDB it predicts these for another version
+from the ini files and that version's default.ini. It also decides which differences an operator or a client made.
+
+A difference is excused only with evidence, such as a changed ini file or a tombstone; what is merely gone is not. A new
+replication job needs none. In maintenance mode, whatever needs a database is deferred. Access to each database is not
+seen here: it is compared through its _security.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import os
 import re
 
@@ -22,6 +32,7 @@ from ..._service import listeners, rule
 from ..._service.observer import Observer, conceal, digest
 from ..api.client import LOCAL_ALIAS, connect_locally
 from ..config import config, defaults, erlang, ini, live_file, ports
+from ..config.ini import label
 from ..config.own_settings import FORMATS, FORMATS_TEXT, READS_BOTH, release
 from . import jobs, logins, search
 from .clients import CouchdbReader
@@ -33,191 +44,205 @@ try:
 
     Settings = Dict[Tuple[str, str], str]
     Version = Tuple[int, ...]
-    Found = Dict[str, Any]
+    Json = Dict[str, Any]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-PUBLIC, FOR_ADMINISTRATORS = ("/", "/_up"), ("/_all_dbs", "/_active_tasks")
-"""The requests made without credentials. Access to each database is compared through its _security."""
+PUBLIC_PATHS = ("/", "/_up")
+ADMINISTRATOR_PATHS = ("/_all_dbs", "/_active_tasks")
+ANONYMOUS_PATHS = PUBLIC_PATHS + ADMINISTRATOR_PATHS
+"""The requests made without credentials."""
+
+ADMIN_ONLY_ALL_DBS = (3, 0)
+"""From this version on, [chttpd] admin_only_all_dbs is true by default."""
+
 DELETED = "(deleted)"
-NO_SETTINGS = ("admins", "features", "vendor")
+"""The value of a key that a later ini file unsets."""
+NOT_SETTINGS = ("admins", "features", "vendor")
+"""The sections that are left out of the kind settings."""
+
 _LISTENING = r"\] (bind_address|port|additional_port|enable|httpsd)$|^(vm\.args|environment) "
 _ADMITTING = r"\] (require_valid_user\w*|admin_only_all_dbs|authentication_handlers)$"
 CAUSES = {"anonymous": _ADMITTING, "listeners": _LISTENING, "tls": _LISTENING}
 """The settings whose change explains a difference of another kind."""
 
+IniTexts = collections.namedtuple("IniTexts", ["default_ini", "others"])
+"""The text of default.ini, and a list with those of the other ini files, in the order in which they are read."""
 
-def label(name):
-    # type: (Tuple[str, str]) -> str
-    return "[{0}] {1}".format(*name)
+Server = collections.namedtuple("Server", ["settings", "version"])
+"""The running server, or that of the next start."""
 
 
 class CloudantObserver(Observer):
-    """Cloudant Local 1.0 has no configuration API, and an installation writes new ini files. The former settings must be in them."""
+    """Observes Cloudant Local, and is the base for CouchDB.
+
+    Cloudant Local 1.0 has no configuration API, and an installation writes new ini files. The former settings must be
+    in them.
+    """
 
     helpers = ("epmd",)
     variables = "ERL_|COUCHDB_"
 
     def __init__(self, params, baseline):
-        # type: (Found, Found) -> None
+        # type: (Json, Json) -> None
         super(CloudantObserver, self).__init__(params, baseline)
         self.etc = params["config"]
-        address = dict(params, host=self.probe.host, port=self.probe.port, ssl=params["url"].startswith("https:"))
-        self._address = address
-        self.client, self._stranger = connect_locally(address), connect_locally(dict(address, username=None))
+        uses_tls = params["url"].startswith("https:")
+        self._address = dict(params, host=self.probe.host, port=self.probe.port, ssl=uses_tls)
+        self.client = connect_locally(self._address)
+        self._anonymous_client = connect_locally(dict(self._address, username=None))
 
     def config_files(self):
         # type: () -> List[str]
         return []
 
     def parts(self):
-        # type: () -> List[Callable[[], Found]]
+        # type: () -> List[Callable[[], Json]]
         return [self._configuration, self._anonymous, self._jobs]
 
     def tls_ports(self, observation):
-        # type: (Found) -> List[int]
-        """The plain port does not answer a handshake until the timeout."""
-        port = observation.get("settings", {}).get("[ssl] port", "6984")
+        # type: (Json) -> List[int]
+        # The plain port is left out, because it does not answer a handshake until the timeout.
+        port = observation.get("settings", {}).get("[ssl] port", str(ports.TLS_PORT))
         if not port.isdigit():
             return []
         return [int(port)]
 
     def answer_source(self, observation):
-        # type: (Found) -> Any
+        # type: (Json) -> CouchdbReads
         return CouchdbReads(self.client)
 
     def is_in_service(self):
         # type: () -> bool
         return self.client.up()["status"] not in ("maintenance_mode", "nolb")
 
+    def _is_in_maintenance(self):
+        # type: () -> bool
+        return self.client.up()["status"] == "maintenance_mode"
+
     def _configuration(self):
-        # type: () -> Found
-        found = ini.effective(
-            [live_file.read(path) for path in config.ini_files(self.etc, ("local",))], self.client.api()
-        )
-        if not found:
+        # type: () -> Json
+        """Return settings and administrators from the local ini files. Settings that the baseline lacks are omitted."""
+        texts = [live_file.read(path) for path in config.ini_files(self.etc, ("local",))]
+        configured = ini.effective(texts, self.client.api())
+        if not configured:
             raise FleetError("No settings were found in the ini files of {0}".format(self.etc))
-        settings = {
-            name: value for name, value in _labelled(found).items() if name in self.baseline.get("settings", [name])
-        }
-        return {"settings": settings, "administrators": _administrators(found)}
+        settings = _labelled(configured)
+        if "settings" in self.baseline:
+            settings = {name: value for name, value in settings.items() if name in self.baseline["settings"]}
+        return {"settings": settings, "administrators": _administrators(configured)}
 
     def _anonymous(self):
-        # type: () -> Found
-        return {"anonymous": {"GET " + path: self._access(path) for path in PUBLIC + FOR_ADMINISTRATORS}}
+        # type: () -> Json
+        return {"anonymous": {"GET " + path: self._anonymous_access(path) for path in ANONYMOUS_PATHS}}
 
-    def _access(self, path):
+    def _anonymous_access(self, path):
         # type: (str) -> str
-        """In maintenance mode, a request that passes the authorization can still fail."""
+        """Return whether a request without credentials passes the authorization: rule.ALLOWED or rule.REFUSED."""
         try:
-            self._stranger.request("GET", path + "?limit=1")
+            self._anonymous_client.request("GET", path + "?limit=1")
         except FleetError as error:
             if "http_status" not in error.facts:
                 raise
-            if error.facts["http_status"] in (401, 403):
+            status = error.facts["http_status"]
+            if status in (401, 403):
                 return rule.REFUSED
-            if error.facts["http_status"] >= 500 and self.client.up()["status"] != "maintenance_mode":
-                raise  # it shows neither that strangers are admitted nor that they are refused
+            # In maintenance mode, a request that passes the authorization can still fail. At other times, a server
+            # error shows neither that strangers are admitted nor that they are refused.
+            if status >= 500 and not self._is_in_maintenance():
+                raise
         return rule.ALLOWED
 
     def _jobs(self):
-        # type: () -> Found
-        return self._in_service(lambda: jobs.observe(self.client))
+        # type: () -> Json
+        return self._unless_in_maintenance(lambda: jobs.observe(self.client))
 
-    def _in_service(self, observe):
-        # type: (Callable[[], Found]) -> Found
-        """A node in maintenance mode may be unable to read databases, so these kinds wait for the comparison in service."""
-        if self.client.up()["status"] == "maintenance_mode":
+    def _unless_in_maintenance(self, observe):
+        # type: (Callable[[], Json]) -> Json
+        """Return the kinds that observe() finds, or defer them to the comparison in service."""
+        # A node in maintenance mode may be unable to read databases.
+        if self._is_in_maintenance():
             return {"deferred": True}
         return native(observe())
 
     def is_edit(self, difference, after):
-        # type: (rule.Difference, Found) -> bool
+        # type: (rule.Difference, Json) -> bool
+        """Return whether a job is new, or whether its document was changed or deleted by a client, or has completed."""
         if difference.kind != "jobs":
             return False
         if difference.before is None:
             return True
-        earlier = self.baseline["job_documents"].get(difference.name)
-        current = after["job_documents"].get(difference.name)
-        if earlier is not None and current is None:
+        earlier_digest = self.baseline["job_documents"].get(difference.name)
+        current_digest = after["job_documents"].get(difference.name)
+        if earlier_digest is not None and current_digest is None:
             return jobs.was_deleted(self.client, difference.name)
-        return bool(earlier != current)
+        return earlier_digest != current_digest
 
 
 class CouchdbObserver(CloudantObserver):
-    """Besides the kinds, an observation has the version, and as evidence the digests of the configured values and the unsaved keys."""
+    """Observes Apache CouchDB.
+
+    Besides the kinds, an observation has the version, and this evidence for an operator's edits:
+
+    configured: a digest of each value in the ini files other than default.ini.
+    keys_by_file: the keys that each ini file sets.
+    unsaved: the keys for which the running server has another value than the files.
+    """
 
     def __init__(self, params, baseline):
-        # type: (Found, Found) -> None
+        # type: (Json, Json) -> None
         super(CouchdbObserver, self).__init__(params, baseline)
-        self._live = {}  # type: Settings
+        self._live_settings = {}  # type: Settings
         self._job_logins = None  # type: Optional[JobLogins]
 
+    # Observing
+
     def parts(self):
-        # type: () -> List[Callable[[], Found]]
+        # type: () -> List[Callable[[], Json]]
         return super(CouchdbObserver, self).parts() + [self._logins, self._features]
-
-    def client_reader(self, observation):
-        # type: (Found) -> Any
-        return CouchdbReader(self.processes[0], self.client, self._live, self.params["username"])
-
-    def _jobs(self):
-        # type: () -> Found
-        if not (self.baseline and self.processes):
-            return super(CouchdbObserver, self)._jobs()
-        # It lasts for all observations of a comparison, so that a wrong password is sent only once.
-        if not self._job_logins:
-            sockets = listeners.sockets_of(self.processes[0]["pid"])
-            self._job_logins = JobLogins(self._address, sockets, _administrators(self._live))
-        is_outdated = self._job_logins.is_outdated
-        return self._in_service(lambda: jobs.observe(self.client, is_outdated))
-
-    def _features(self):
-        # type: () -> Found
-        return self._in_service(lambda: search.observe(self.client, self.baseline.get("search_indexes")))
-
-    def _next_features(self, now, target):
-        # type: (Found, Version) -> Found
-        """Without a search service, only a survey of the clients reads every design document."""
-        indexes = now["search_indexes"]
-        if not indexes and self.params.get("clients"):
-            try:
-                indexes = native(search.find(self.client, self.client.all_dbs()))
-            except FleetError:  # an unreadable database has its own finding
-                pass
-        return {"features": search.predict(now, target), "findings": search.findings(indexes, now["features"])}
-
-    def expected(self, after, announced):
-        # type: (Found, List[Found]) -> Tuple[Found, List[Found]]
-        return self.baseline, announced + search.left_behind(self.baseline, self.client.api())
 
     def config_files(self):
         # type: () -> List[str]
-        return [os.path.join(self.etc, "vm.args")]
+        return [self._vm_args_path()]
+
+    def client_reader(self, observation):
+        # type: (Json) -> CouchdbReader
+        return CouchdbReader(self.processes[0], self.client, self._live_settings, self.params["username"])
+
+    def _vm_args_path(self):
+        # type: () -> str
+        return os.path.join(self.etc, "vm.args")
 
     def _configuration(self):
-        # type: () -> Found
-        version, arguments = self.client.api(), self._arguments()
-        default_ini, texts = self._files()
-        saved = ini.effective([default_ini] + texts, version)
-        self._live = self._reported() if version >= LOCAL_ALIAS else saved
-        observed = _described(_with_deletions(self._live, texts, version), default_ini, version)
-        observed["settings"].update(erlang.settings(arguments), **self._environment())
-        observed["version"] = list(version)
-        configured = ini.effective(texts, config.LAST_KEY_WINS)
-        observed["configured"] = {label(name): digest(value) for name, value in configured.items()}
-        observed["keys_by_file"] = _keys_by_file(erlang.ini_files(self.etc, arguments))
-        observed["unsaved"] = [
-            label(name) for name in set(saved) | set(self._live) if saved.get(name) != self._live.get(name)
-        ]
-        return observed
+        # type: () -> Json
+        """Return settings, defaults, administrators, version and the evidence. Remember the live settings."""
+        version = self.client.api()
+        arguments = self._arguments()
+        texts = self._read_ini_files()
+        saved = ini.effective([texts.default_ini] + texts.others, version)
+        # Without /_node/_local, the files have to stand for the running server.
+        live = self._reported_settings() if version >= LOCAL_ALIAS else saved
+        self._live_settings = live
 
-    def _reported(self):
+        observation = _described(_with_deletions(live, texts.others, version), texts.default_ini, version)
+        observation["settings"].update(erlang.settings(arguments))
+        observation["settings"].update(self._environment())
+        observation["version"] = list(version)
+
+        # The evidence is read in one dialect, whichever version runs.
+        configured = ini.effective(texts.others, config.LAST_KEY_WINS)
+        observation["configured"] = {label(name): digest(value) for name, value in configured.items()}
+        observation["keys_by_file"] = _keys_by_file(erlang.ini_files(self.etc, arguments))
+        observation["unsaved"] = [label(name) for name in set(saved) | set(live) if saved.get(name) != live.get(name)]
+        return observation
+
+    def _reported_settings(self):
         # type: () -> Settings
         """Return the settings that the running server reports, without the empty ones."""
+        response = native(self.client.request("GET", "/_node/_local/_config"))
         reported = {}
-        for section, keys in native(self.client.request("GET", "/_node/_local/_config")).items():
-            for key, value in keys.items():
+        for section, values in response.items():
+            for key, value in values.items():
                 if value:
                     reported[section, key] = value
         if not reported:
@@ -232,118 +257,166 @@ class CouchdbObserver(CloudantObserver):
 
     def _environment(self):
         # type: () -> Dict[str, str]
-        """The flags among the variables are part of the arguments."""
+        """Return the server's Erlang variables as settings, except those whose flags are part of its arguments."""
         if not self.processes:
             return {}
-        variables = procfs.environment(self.processes[0]["pid"], "ERL_") or {}
+        variables = _erlang_variables(self.processes[0])
         return {"environment " + name: value for name, value in variables.items() if name not in erlang.FLAG_VARIABLES}
 
-    def _files(self):
-        # type: () -> Tuple[str, List[str]]
-        """Return the texts of default.ini and of the other ini files."""
-        default_ini, texts = "", []
+    def _read_ini_files(self):
+        # type: () -> IniTexts
+        default_ini = ""
+        others = []
         for path in erlang.ini_files(self.etc, self._arguments()):
             if os.path.basename(path) == "default.ini":
                 default_ini += live_file.read(path)
             else:
-                texts.append(live_file.read(path))
-        return default_ini, texts
+                others.append(live_file.read(path))
+        return IniTexts(default_ini, others)
+
+    def _jobs(self):
+        # type: () -> Json
+        """Return the jobs. In a comparison, excuse a login that failed only because the node was starting."""
+        if not self.baseline or not self.processes:
+            return super(CouchdbObserver, self)._jobs()
+        # It lasts for all observations of a comparison, so that a wrong password is sent only once.
+        if not self._job_logins:
+            sockets = listeners.sockets_of(self.processes[0]["pid"])
+            self._job_logins = JobLogins(self._address, sockets, _administrators(self._live_settings))
+        is_outdated = self._job_logins.is_outdated
+        return self._unless_in_maintenance(lambda: jobs.observe(self.client, is_outdated))
+
+    def _features(self):
+        # type: () -> Json
+        return self._unless_in_maintenance(lambda: search.observe(self.client, self.baseline.get("search_indexes")))
 
     def _logins(self):
-        # type: () -> Found
-        """Only a rollback to a version with fewer kinds of hash can lock users out, so no other change reads all users."""
+        # type: () -> Json
+        """Return the logins that the change since the baseline has made unreadable."""
         version = self.client.api()
-        if logins.reads_fewer(version, tuple(self.baseline.get("version", ()))):
-            return self._in_service(lambda: self._unreadable(version))
-        return {"logins": {}}
+        baseline_version = tuple(self.baseline.get("version", ()))
+        # Only a rollback to a version with fewer kinds of hash can lock users out, so no other change reads all users.
+        if not logins.reads_fewer(version, baseline_version):
+            return {"logins": {}}
+        return self._unless_in_maintenance(lambda: self._unreadable_logins(version))
 
-    def _unreadable(self, version):
-        # type: (Version) -> Found
-        database = self._live.get(("chttpd_auth", "authentication_db"), "_users")
-        return {
-            "logins": dict(
-                native(logins.of_users(self.client, database, version)), **logins.of_administrators(self._live, version)
-            )
-        }
+    def _unreadable_logins(self, version):
+        # type: (Version) -> Json
+        """Return the kind logins: the users and administrators whose hashes a version cannot check."""
+        database = self._live_settings.get(("chttpd_auth", "authentication_db"), "_users")
+        unreadable = native(logins.of_users(self.client, database, version))
+        unreadable.update(logins.of_administrators(self._live_settings, version))
+        return {"logins": unreadable}
+
+    # Predicting
 
     def predict(self, now):
-        # type: (Found) -> Found
+        # type: (Json) -> Json
+        """Return the kinds as the target version will have them, for those that the current observation has."""
         if "settings" not in now:
             return {}
-        version, target = self.client.api(), release(self.params["target"]["version"])
-        current, texts = self._files()
-        target_defaults = self._target_defaults(target < version)
-        default_ini = target_defaults or current
-        formats = FORMATS_TEXT if version < READS_BOTH <= target else ""
-        expected = ini.effective([default_ini, formats] + texts, target)
-        found = _described(_with_deletions(expected, texts, target), default_ini, target)
-        found["settings"].update(self._next_runtime(now))
-        found["effects"] = defaults.effects(now["defaults"], found["defaults"])
-        if "features" in now:
-            found.update(self._next_features(now, target))
-        if "anonymous" in now:
-            found["anonymous"] = _next_access(now["anonymous"], (self._live, version), (expected, target))
-        if "listeners" in now:
-            found["listeners"] = ports.at_next_start(now["listeners"], expected, target, found["settings"])
-            found["tls"] = dict(now["tls"], **self._next_tls(expected))
-        if "jobs" in now:
-            found["jobs"] = jobs.after_restart(now)
-        if target != version and not target_defaults:
-            cause = (
-                "its default.ini is not on the node yet, so the comparison after the start will name any that changed"
-            )
-            found["findings"] = found.get("findings", []) + [not_checked("the defaults of the other version", cause)]
-        if logins.reads_fewer(target, version):
-            found.update(self._unreadable(target))
-        return found
+        version = self.client.api()
+        target = release(self.params["target"]["version"])
+        texts = self._read_ini_files()
+        target_default_ini = self._target_default_ini(is_rollback=target < version)
+        default_ini = target_default_ini or texts.default_ini
+        # An upgrade across READS_BOTH adds our file that keeps the former formats.
+        formats_text = FORMATS_TEXT if version < READS_BOTH <= target else ""
+        next_settings = ini.effective([default_ini, formats_text] + texts.others, target)
 
-    def _next_tls(self, settings):
+        prediction = _described(_with_deletions(next_settings, texts.others, target), default_ini, target)
+        prediction["settings"].update(self._next_erlang_settings(now))
+        prediction["effects"] = defaults.effects(now["defaults"], prediction["defaults"])
+        if "features" in now:
+            prediction.update(self._next_features(now, target))
+        if "anonymous" in now:
+            running = Server(self._live_settings, version)
+            prediction["anonymous"] = _next_access(now["anonymous"], running, Server(next_settings, target))
+        if "listeners" in now:
+            erlang_settings = prediction["settings"]
+            prediction["listeners"] = ports.at_next_start(now["listeners"], next_settings, target, erlang_settings)
+            prediction["tls"] = dict(now["tls"], **self._next_tls_failures(next_settings))
+        if "jobs" in now:
+            prediction["jobs"] = jobs.after_restart(now)
+        if target != version and not target_default_ini:
+            prediction.setdefault("findings", []).append(_defaults_not_checked())
+        if logins.reads_fewer(target, version):
+            prediction.update(self._unreadable_logins(target))
+        return prediction
+
+    def _target_default_ini(self, is_rollback):
+        # type: (bool) -> str
+        """Return the target's default.ini, or "" while its package is still in a repository."""
+        target = self.params["target"]
+        relative_path = os.path.join(self.etc.lstrip("/"), "default.ini")
+        if is_rollback:
+            return live_file.read(os.path.join(self.params["backup_dir"], "files", relative_path))
+        if target["defaults"]:
+            return native(target["defaults"])
+        if target["package"]:
+            return runtime().packaged_text(target["package"], os.sep + relative_path, staging.unpack)
+        return ""
+
+    def _next_erlang_settings(self, now):
+        # type: (Json) -> Dict[str, str]
+        """Return the arguments and variables of the next start, with pending edits of vm.args."""
+        settings = {name: value for name, value in now["settings"].items() if not _is_ini_label(name)}
+        if not self.processes:
+            return settings
+        process = self.processes[0]
+        # If vm.args is unchanged since the start, a running argument that it lacks comes from a launcher, and stays.
+        if restart.is_newer(self._vm_args_path(), process["started"]):
+            settings = {name: value for name, value in settings.items() if not name.startswith("vm.args ")}
+        variables = _erlang_variables(process)
+        arguments = erlang.next_arguments(live_file.read(self._vm_args_path()), variables)
+        settings.update(erlang.settings(arguments))
+        return settings
+
+    def _next_features(self, now, target):
+        # type: (Json, Version) -> Json
+        """Return the target's features, and findings about the search services in use."""
+        indexes = now["search_indexes"]
+        # Without a search service, only a survey of the clients reads every design document.
+        if not indexes and self.params.get("clients"):
+            try:
+                indexes = native(search.find(self.client, self.client.all_dbs()))
+            except FleetError:  # an unreadable database has its own finding
+                pass
+        return {"features": search.predict(now, target), "findings": search.findings(indexes, now["features"])}
+
+    def _next_tls_failures(self, settings):
         # type: (Settings) -> Dict[str, str]
-        """The running server has its key in memory. The next one opens the port even if it cannot read the files."""
-        port, process = ports.tls_port(settings), self.processes[0]
+        """Return the failure of the TLS port if the server's user cannot read one of its files, and otherwise {}."""
+        port = ports.tls_port(settings)
+        process = self.processes[0]
         if not port:
             return {}
+        home = os.path.dirname(self.etc.rstrip("/"))
+        # The running server has its key in memory. The next one opens the port even if it cannot read the files.
         for key in ports.TLS_FILES:
             path = settings.get(("ssl", key))
             if not path:
                 continue
-            located = os.path.join(os.path.dirname(self.etc.rstrip("/")), path)
-            if not has_access(runtime().account(process["exe"], process), "r", located):
+            account = runtime().account(process["exe"], process)
+            if not has_access(account, "r", os.path.join(home, path)):
                 return {port: "{0}: the user {1} cannot read {2}".format(rule.FAILS, process["user"], path)}
         return {}
 
-    def _next_runtime(self, now):
-        # type: (Found) -> Dict[str, str]
-        """Return the arguments and variables of the next start, with pending edits of vm.args."""
-        found = {name: value for name, value in now["settings"].items() if not name.startswith("[")}
-        if self.processes:
-            if restart.is_newer(
-                self.config_files()[0], self.processes[0]["started"]
-            ):  # otherwise a launcher adds what it lacks
-                found = {name: value for name, value in found.items() if not name.startswith("vm.args ")}
-            flags = procfs.environment(self.processes[0]["pid"], "ERL_") or {}
-            found.update(erlang.settings(erlang.next_arguments(live_file.read(self.config_files()[0]), flags)))
-        return found
+    # Explaining differences
 
-    def _target_defaults(self, is_rollback):
-        # type: (bool) -> str
-        """Return the target's default.ini, or "" while its package is still in a repository."""
-        target, inside = self.params["target"], os.path.join(self.etc.lstrip("/"), "default.ini")
-        if is_rollback:
-            return live_file.read(os.path.join(self.params["backup_dir"], "files", inside))
-        if target["defaults"] or not target["package"]:
-            return native(target["defaults"] or "")
-        return runtime().packaged_text(target["package"], os.sep + inside, staging.unpack)
+    def expected(self, after, announced):
+        # type: (Json, List[Json]) -> Tuple[Json, List[Json]]
+        """Return the baseline, and the announcements plus the features that an older version may lack."""
+        return self.baseline, announced + search.left_behind(self.baseline, self.client.api())
 
     def is_edit(self, difference, after):
-        # type: (rule.Difference, Found) -> bool
-        """The swap undoes what a package does to the ini files, and a start reads nothing else. Any other value is an operator's."""
+        # type: (rule.Difference, Json) -> bool
+        """Return whether there is evidence that an operator or a client made a difference."""
         if difference.kind == "features":
-            index = self.baseline["search_indexes"].get(difference.name)
-            return bool(index) and difference.after is None and search.was_edited(self.client, index)
+            return self._was_index_removed(difference)
         if difference.kind == "administrators":
             return label(("admins", difference.name)) in self._edited_keys(after)
-        if difference.kind == "settings" and difference.name.startswith("["):
+        if difference.kind == "settings" and _is_ini_label(difference.name):
             return difference.name in self._edited_keys(after)
         if difference.kind == "settings":  # an argument or a variable of the Erlang VM
             return self.files_were_edited(after)
@@ -351,12 +424,23 @@ class CouchdbObserver(CloudantObserver):
             return self._cause_was_edited(difference.kind, after)
         return super(CouchdbObserver, self).is_edit(difference, after)
 
+    def _was_index_removed(self, difference):
+        # type: (rule.Difference) -> bool
+        """Return whether a difference in the features is a search index that a client has removed."""
+        index = self.baseline["search_indexes"].get(difference.name)
+        if not index or difference.after is not None:
+            return False
+        return search.was_edited(self.client, index)
+
     def _edited_keys(self, after):
-        # type: (Found) -> Set[str]
+        # type: (Json) -> Set[str]
         """Return the keys that were changed in the ini files, or only in the server's memory."""
         if "configured" not in self.baseline or "configured" not in after:
             return set()
-        before, now = self.baseline["configured"], after["configured"]
+        # The swap undoes what a package does to the ini files, and a start reads nothing else. So any other value is an
+        # operator's.
+        before = self.baseline["configured"]
+        now = after["configured"]
         edited = {name for name in set(before) | set(now) if before.get(name) != now.get(name)}
         edited.update(after["unsaved"])
         for path, keys in self.baseline.get("keys_by_file", {}).items():
@@ -366,16 +450,31 @@ class CouchdbObserver(CloudantObserver):
         return edited
 
     def _cause_was_edited(self, kind, after):
-        # type: (str, Found) -> bool
+        # type: (str, Json) -> bool
         """Return whether an operator edited a setting that governs a kind."""
         for difference in rule.differences(self.baseline, after):
-            if (
-                difference.kind == "settings"
-                and re.search(CAUSES[kind], difference.name)
-                and self.is_edit(difference, after)
-            ):
+            if difference.kind != "settings" or not re.search(CAUSES[kind], difference.name):
+                continue
+            if self.is_edit(difference, after):
                 return True
         return False
+
+
+def _erlang_variables(process):
+    # type: (Json) -> Dict[str, str]
+    return procfs.environment(process["pid"], "ERL_") or {}
+
+
+def _is_ini_label(name):
+    # type: (str) -> bool
+    """Return whether a setting is "[section] key", and not an argument or a variable of the Erlang VM."""
+    return name.startswith("[")
+
+
+def _defaults_not_checked():
+    # type: () -> Json
+    cause = "its default.ini is not on the node yet, so the comparison after the start will name any that changed"
+    return not_checked("the defaults of the other version", cause)
 
 
 def _keys_by_file(paths):
@@ -383,67 +482,86 @@ def _keys_by_file(paths):
     """Return the keys that each ini file sets. A file without any is left out."""
     keys_by_file = {}
     for path in paths:
-        keys = ini.effective([live_file.read(path)], config.LAST_KEY_WINS)
-        if keys:
-            keys_by_file[path] = sorted(label(name) for name in keys)
+        settings = ini.effective([live_file.read(path)], config.LAST_KEY_WINS)
+        if settings:
+            keys_by_file[path] = sorted(label(name) for name in settings)
     return keys_by_file
 
 
 def _administrators(settings):
     # type: (Settings) -> Dict[str, str]
-    return {
-        key: rule.ADMINISTRATOR
-        for (section, key), value in settings.items()
-        if section == "admins" and value != DELETED
-    }
+    """Return the kind administrators, which has their names without their hashes."""
+    administrators = {}
+    for (section, name), value in settings.items():
+        if section == "admins" and value != DELETED:
+            administrators[name] = rule.ADMINISTRATOR
+    return administrators
 
 
 def _labelled(settings):
     # type: (Settings) -> Dict[str, str]
-    return {
-        label(name): conceal(value) if name[0] == "jwt_keys" else value
-        for name, value in settings.items()
-        if name[0] not in NO_SETTINGS and name[1] != config.FLAG
-    }
+    """Return settings by "[section] key", without NOT_SETTINGS and the maintenance flag. JWT keys are concealed."""
+    labelled = {}
+    for name, value in settings.items():
+        section, key = name
+        if section in NOT_SETTINGS or key == config.FLAG:
+            continue
+        labelled[label(name)] = conceal(value) if section == "jwt_keys" else value
+    return labelled
 
 
 def _with_deletions(settings, texts, version):
     # type: (Settings, List[str], Version) -> Settings
-    """Mark the keys that a later file unsets. The default does not describe them, because default.ini may only have an example."""
+    """Return the settings, plus DELETED for each key that they lack because a later file unsets it in this version."""
+    # The default does not describe such a key, because default.ini may only have an example.
     deleted = set(ini.effective(texts, ini.NO_DELETION)) - set(ini.effective(texts, version))
-    return dict([(name, DELETED) for name in deleted] + list(settings.items()))
+    marked = dict.fromkeys(deleted, DELETED)
+    marked.update(settings)
+    return marked
 
 
 def _described(settings, default_ini, version):
-    # type: (Settings, str, Version) -> Found
-    """Return settings, defaults and administrators. The former formats are left out, because findings of their own cover them."""
-    ours = [name for name, value in FORMATS if settings.get(name) == value]
-    applying = {
-        name: value for name, value in defaults.applying(default_ini, version, settings).items() if name not in ours
-    }
+    # type: (Settings, str, Version) -> Json
+    """Return the kinds settings, defaults and administrators."""
+    # The former formats are left out, because findings of their own cover them.
+    former_formats = [name for name, value in FORMATS if settings.get(name) == value]
+    applying_defaults = defaults.applying(default_ini, version, settings)
     return {
-        "settings": _labelled({name: value for name, value in settings.items() if name not in ours}),
-        "defaults": _labelled(applying),
+        "settings": _labelled(_without(settings, former_formats)),
+        "defaults": _labelled(_without(applying_defaults, former_formats)),
         "administrators": _administrators(settings),
     }
 
 
-def _next_access(access, old, new):
-    # type: (Dict[str, str], Tuple[Settings, Version], Tuple[Settings, Version]) -> Dict[str, str]
-    """Return the access as observed, except where other settings or another version change it."""
-    changing = [path for path in PUBLIC + FOR_ADMINISTRATORS if _is_open(path, *old) != _is_open(path, *new)]
-    return dict(access, **{"GET " + path: rule.ALLOWED if _is_open(path, *new) else rule.REFUSED for path in changing})
+def _without(settings, names):
+    # type: (Settings, List[Tuple[str, str]]) -> Settings
+    return {name: value for name, value in settings.items() if name not in names}
 
 
-def _is_open(path, settings, version):
-    # type: (str, Settings, Version) -> bool
-    def is_on(key, default=False):
-        # type: (str, bool) -> bool
-        return settings.get(("chttpd", key), str(default).lower()) == "true"
+def _next_access(observed, running, next_server):
+    # type: (Dict[str, str], Server, Server) -> Dict[str, str]
+    """Return the anonymous access as observed, except where other settings or another version change it."""
+    access = dict(observed)
+    for path in ANONYMOUS_PATHS:
+        will_be_open = _is_open(path, next_server)
+        if will_be_open != _is_open(path, running):
+            access["GET " + path] = rule.ALLOWED if will_be_open else rule.REFUSED
+    return access
 
-    if is_on("require_valid_user_except_for_up"):
+
+def _is_open(path, server):
+    # type: (str, Server) -> bool
+    """Return whether a server's settings allow a GET of a path without credentials."""
+    settings = server.settings
+    if settings.get(("chttpd", "require_valid_user_except_for_up")) == "true":
         return path == "/_up"
-    if is_on("require_valid_user"):
+    if settings.get(("chttpd", "require_valid_user")) == "true":
         return False
-    is_public = path in PUBLIC or (path == "/_all_dbs" and not is_on("admin_only_all_dbs", version >= (3, 0)))
-    return is_public or not _administrators(settings)
+    if path in PUBLIC_PATHS:
+        return True
+    if path == "/_all_dbs":
+        default = "true" if server.version >= ADMIN_ONLY_ALL_DBS else "false"
+        if settings.get(("chttpd", "admin_only_all_dbs"), default) != "true":
+            return True
+    # On a server without administrators, everyone is one.
+    return not _administrators(settings)

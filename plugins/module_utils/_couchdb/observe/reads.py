@@ -2,10 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The reads that CouchDB and Cloudant Local must answer alike after a change: the databases, and known documents in a few of them.
+"""The reads that CouchDB and Cloudant Local must answer alike after a change.
 
-The evidence for a client's change comes from the API too: a later revision, a higher count of purges, or the shard map.
-Versions before 3.0 do not expose the shard map on the clients' port, so a database that is deleted there counts as a difference.
+One read lists the first databases. The others fetch the revisions of known documents in a few of them. A difference is
+excused only with evidence of a client's change, which comes from the API too: a later revision, a former revision that
+the database still knows, a higher count of purges, or the shard map.
+
+Versions before 3.0 do not expose the shard map on the clients' port, so a database that is deleted there counts as a
+difference. Any purge excuses all of a database's documents in the read. The content of documents is not seen.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -30,41 +34,49 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 LISTED = 1000
-"""So many databases are compared. The read allows several times as many, because clients may create more."""
+"""So many databases are compared."""
+LISTED_WITH_NEW = 5 * LISTED
+"""So many are requested for the comparison, because clients may create more."""
 DATABASES = 6
+"""In so many databases, documents are read."""
 DOCUMENTS = 4
 """So many documents are read from each end of a database."""
 DELETED = "deleted"
+"""The incarnation of a database that has a tombstone in the shard map."""
 
 
 class CouchdbReads(answers.Source):
+    """A request is {"last": NAME} for the databases up to that one, or {"database": NAME, "ids": [...]}."""
+
     def __init__(self, client):
         # type: (Any) -> None
         self._client = client
 
     def choose(self):
         # type: () -> Iterator[answers.Read]
+        """Yield the reads. If a database cannot be read, yield the others and then raise the last error."""
         names = self._databases(LISTED)
         if not names:
             return
         yield answers.Read(answers.DATABASES, "database", {"last": names[-1]})
-        failure = None
         # The server itself rewrites documents in its own databases.
-        for database in answers.spread([name for name in names if not name.startswith("_")], DATABASES):
+        user_databases = [name for name in names if not name.startswith("_")]
+        failure = None
+        for database in answers.spread(user_databases, DATABASES):
             try:
                 ids = self._ids_at_both_ends(database)
-            except FleetError as error:  # other databases may still be read
+            except FleetError as error:
                 failure = error
                 continue
             if ids:
-                yield answers.Read(
-                    'documents of "{0}"'.format(database), "document", {"database": database, "ids": ids}
-                )
+                request = {"database": database, "ids": ids}
+                yield answers.Read('documents of "{0}"'.format(database), "document", request)
         if failure:
             raise failure
 
     def _databases(self, limit):
         # type: (int) -> List[str]
+        """Return the sorted names of the first databases, without those that a cluster keeps for itself."""
         names = native(self._client.request("GET", "/_all_dbs?limit={0}".format(limit)))
         if not isinstance(names, list):
             raise FleetError("{0} does not answer /_all_dbs with a list".format(self._client.url))
@@ -82,35 +94,42 @@ class CouchdbReads(answers.Source):
 
     def _rows(self, listing):
         # type: (Any) -> List[Dict[str, Any]]
+        """Return the rows of a response to _all_docs. Fail if it is something else."""
         if not isinstance(listing, dict) or "rows" not in listing:
             raise FleetError("{0} does not answer _all_docs with rows".format(self._client.url))
         return list(native(listing["rows"]))
 
     def ask(self, request):
         # type: (Request) -> Dict[str, str]
-        """A document is answered with its current revision, which can be a tombstone."""
-        if "last" in request:
-            return {name: "listed" for name in self._databases(5 * LISTED) if name <= request["last"]}
+        """Return "listed" for each database, or the current revision of each document, which can be a tombstone."""
+        if _lists_databases(request):
+            return {name: "listed" for name in self._databases(LISTED_WITH_NEW) if name <= request["last"]}
         listing = self._client.request("POST", url_path(request["database"], "_all_docs"), {"keys": request["ids"]})
         return {row["id"]: row["value"]["rev"] for row in self._rows(listing) if row.get("value")}
 
     def mark(self, request):
-        # type: (Request) -> Any
-        if "last" in request:
+        # type: (Request) -> Dict[str, Any]
+        """Return the incarnation and the count of purges of a request's database."""
+        if _lists_databases(request):
             return {}
         database = request["database"]
         return {"incarnation": self._incarnations([database]).get(database), "purges": self._purges(database)}
 
     def explain(self, recorded, loss):
         # type: (Dict[str, Any], answers.Loss) -> str
+        if self._is_by_client(recorded, loss):
+            return answers.BY_CLIENT
+        return answers.UNEXPLAINED
+
+    def _is_by_client(self, recorded, loss):
+        # type: (Dict[str, Any], answers.Loss) -> bool
+        """Return whether clients caused a loss. Only a replaced database also explains a read that failed."""
         request = recorded["request"]
-        if "last" in request:
-            is_explained = not loss.error and self._were_deleted(loss.missing)
-        elif self._was_replaced(request["database"], recorded["mark"]):
-            is_explained = True
-        else:
-            is_explained = not loss.error and self._were_edited(request["database"], recorded, loss)
-        return answers.BY_CLIENT if is_explained else answers.UNEXPLAINED
+        if _lists_databases(request):
+            return not loss.error and self._were_deleted(loss.missing)
+        if self._was_replaced(request["database"], recorded["mark"]):
+            return True
+        return not loss.error and self._were_edited(request["database"], recorded, loss)
 
     def _were_deleted(self, databases):
         # type: (List[str]) -> bool
@@ -120,36 +139,49 @@ class CouchdbReads(answers.Source):
     def _was_replaced(self, database, mark):
         # type: (str, Dict[str, Any]) -> bool
         """Return whether a client has deleted a database, and perhaps created it again."""
-        earlier, now = mark["incarnation"], self._incarnations([database]).get(database)
+        earlier = mark["incarnation"]
+        now = self._incarnations([database]).get(database)
         if now == DELETED:
             return True
-        return bool(earlier and now and earlier != now)
+        if not earlier or not now:
+            return False
+        return earlier != now
 
     def _were_edited(self, database, recorded, loss):
         # type: (str, Dict[str, Any], answers.Loss) -> bool
-        """Return whether clients purged the missing documents, and updated or deleted the changed ones."""
-        if loss.missing and self._purges(database) <= recorded["mark"]["purges"]:
+        """Return whether clients purged the missing documents, and updated, deleted or purged the changed ones."""
+        if loss.missing and not self._has_new_purges(database, recorded["mark"]):
             return False
         earlier = recorded["answer"]
         not_later = [name for name in loss.changed if _generation(loss.answer[name]) <= _generation(earlier[name])]
         if not not_later:
             return True
-        # The deletion of a conflict's winner uncovers an earlier revision. The database then still knows the former one.
-        if not self._client.unknown(database, {name: [earlier[name]] for name in not_later}):
+        # The deletion of a conflict's winner uncovers an earlier revision. The database still knows the former one.
+        former_revisions = {name: [earlier[name]] for name in not_later}
+        if not self._client.unknown(database, former_revisions):
             return True
-        return bool(self._purges(database) > recorded["mark"]["purges"])
+        return self._has_new_purges(database, recorded["mark"])
+
+    def _has_new_purges(self, database, mark):
+        # type: (str, Dict[str, Any]) -> bool
+        return self._purges(database) > mark["purges"]
 
     def _purges(self, database):
         # type: (str) -> int
-        """Return the number with which a database's purge sequence begins. That is a number, a string, or in old Cloudant a list."""
-        number = re.search(r"\d+", json.dumps(self._client.database(database).get("purge_seq")))
+        """Return the number with which a database's purge sequence begins."""
+        # It is a number, a string, or in old Cloudant a list.
+        purge_seq = self._client.database(database).get("purge_seq")
+        number = re.search(r"\d+", json.dumps(purge_seq))
         if not number:
             raise FleetError('{0} reports no purge_seq for "{1}"'.format(self._client.url, database))
         return int(number.group(0))
 
     def _incarnations(self, databases):
         # type: (List[str]) -> Dict[str, str]
-        """Return DELETED or the suffix of its shards, which holds its creation time, for each database that the shard map knows."""
+        """Return the incarnation of each database that the shard map knows.
+
+        That is DELETED, or the suffix of its shards, which holds its creation time.
+        """
         if self._client.api() < NODE_PROXY:
             return {}
         listing = self._client.node_local(
@@ -159,11 +191,17 @@ class CouchdbReads(answers.Source):
         for row in self._rows(listing):
             if row.get("doc"):
                 incarnations[row["id"]] = "".join(chr(code) for code in row["doc"]["shard_suffix"])
-            elif (row.get("value") or {}).get("deleted"):
+            elif row.get("value") and row["value"].get("deleted"):
                 incarnations[row["id"]] = DELETED
         return incarnations
 
 
+def _lists_databases(request):
+    # type: (Request) -> bool
+    return "last" in request
+
+
 def _generation(revision):
     # type: (str) -> int
+    """Return the number before the dash in a revision, which each edit increases."""
     return int(revision.partition("-")[0])

@@ -4,7 +4,12 @@
 
 """The endpoints of CouchDB, which versions serve them to whom, and where they answer differently.
 
-The routes follow the *_httpd_handlers, chttpd_db, chttpd_node and chttpd_auth_request modules of 2.1.0 to 3.5.2.
+ROUTES has the versions that add, remove or restrict each endpoint. It follows the *_httpd_handlers, chttpd_db,
+chttpd_node and chttpd_auth_request modules of 2.1.0 to 3.5.2. BEHAVIOR has the requests that two versions both take,
+and treat differently. The differential test in tests/real finds those, and has their names.
+
+endpoint() gives every request a key in ROUTES, which has no name of a database or document. A path that no row knows
+counts as a database or a document, so an endpoint of a later version is not seen.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -16,35 +21,51 @@ import collections
 from ..._clients.behavior import Across, AnyOf, Row, Sign
 
 try:
-    from typing import List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Route = collections.namedtuple("Route", ["since", "until", "restricted", "instead"])
-"""The versions that add it, remove it and reserve it for administrators, and what a client can use in the others."""
-DATABASE, DOCUMENT, WRITE, NODE_PORT, NODE_DATABASE = (
-    "/DB",
-    "/DB/DOC",
-    "/DB/DOC (writes)",
-    "the node-local port",
-    "/_node/NODE/DB",
-)
+"""The versions that add an endpoint, remove it and reserve it for administrators, and what a client can use instead.
+
+since is () for an endpoint that all versions have. until and restricted are None if no version does that.
+"""
+
+DATABASE = "/DB"
+DOCUMENT = "/DB/DOC"
+WRITE = "/DB/DOC (writes)"
+NODE_PORT = "the node-local port"
+NODE_DATABASE = "/_node/NODE/DB"
 DESIGN = "/DB/_design/DDOC/"
 LISTINGS = ("/_all_dbs", "/_dbs_info")
 """Restricted only with [chttpd] admin_only_all_dbs."""
 WRITES = (WRITE, "/DB/_bulk_docs", DESIGN + "_update")
 UNCHANGED = {
-    "/": "_active_tasks _db_updates _membership _reload_query_servers _replicate _session _up _utils _uuids favicon.ico",
+    "/": (
+        "_active_tasks _db_updates _membership _reload_query_servers _replicate _session _up _utils _uuids favicon.ico"
+    ),
     "/_node/NODE/": "_config _stats _system",
-    "/DB/": "_all_docs _bulk_docs _bulk_get _changes _compact _design_docs _ensure_full_commit _explain _find _index _local_docs"
-    " _missing_revs _revs_diff _revs_limit _security _shards _temp_view _view_cleanup",
+    "/DB/": (
+        "_all_docs _bulk_docs _bulk_get _changes _compact _design_docs _ensure_full_commit _explain _find _index"
+        " _local_docs _missing_revs _revs_diff _revs_limit _security _shards _temp_view _view_cleanup"
+    ),
     DESIGN: "_info _list _rewrite _show _update _view",
 }
+"""Further endpoints that all versions serve alike: by prefix, their names with spaces between them."""
 
 
 def _route(since=(), instead="", until=None, restricted=None):
     # type: (Tuple[int, ...], str, Optional[Tuple[int, ...]], Optional[Tuple[int, ...]]) -> Route
     return Route(since, until, restricted, instead)
+
+
+def _unchanged_routes():
+    # type: () -> Dict[str, Route]
+    routes = {}
+    for prefix, names in UNCHANGED.items():
+        for name in names.split():
+            routes[prefix + name] = _route()
+    return routes
 
 
 ROUTES = {
@@ -53,37 +74,38 @@ ROUTES = {
     DOCUMENT: _route(),
     WRITE: _route(),
     NODE_PORT: _route(until=(3, 0), instead="/_node/_local/ on the clustered port, as an administrator"),
-    NODE_DATABASE: _route((3, 0), "port 5986"),
+    NODE_DATABASE: _route(since=(3, 0), instead="port 5986"),
     "/_all_dbs": _route(restricted=(3, 0)),
     "/_cluster_setup": _route(),
-    "/_dbs_info": _route((2, 2), "GET /DB", restricted=(3, 3)),
-    "GET /_dbs_info": _route((3, 3), "POST /_dbs_info with keys"),
-    "/_nouveau_analyze": _route((3, 4), "/_search_analyze"),
-    "/_reshard": _route((3, 0)),
-    "/_scheduler": _route((2, 1), "/_active_tasks"),
-    "/_search_analyze": _route((3, 0)),
-    "/_node/NODE/_config/_reload": _route((3, 0), "a restart"),
-    "/_node/NODE/_prometheus": _route((3, 2), "/_node/NODE/_stats"),
-    "/_node/NODE/_restart": _route((2, 3), "the service manager"),
-    "/_node/NODE/_smoosh": _route((3, 4), "/_active_tasks"),
-    "/_node/NODE/_versions": _route((3, 2), "GET /"),
-    "/DB/_nouveau_cleanup": _route((3, 4), "/DB/_search_cleanup"),
-    "/DB/_partition": _route((3, 0), "global queries"),
-    "/DB/_purge": _route((2, 3), restricted=(2, 3, 1)),
-    "/DB/_purged_infos": _route((3, 4)),
-    "/DB/_purged_infos_limit": _route((2, 3), restricted=(2, 3, 1)),
-    "/DB/_search_cleanup": _route((3, 0)),
-    "/DB/_sync_shards": _route((2, 3, 1)),
-    "/DB/VIEW/queries": _route((2, 2), "one request per query"),
-    DESIGN + "_nouveau": _route((3, 4), "_search with Clouseau"),
-    DESIGN + "_nouveau_info": _route((3, 4), "_search_info"),
-    DESIGN + "_search": _route((3, 0)),
-    DESIGN + "_search_disk_size": _route((3, 0)),
-    DESIGN + "_search_info": _route((3, 0)),
+    "/_dbs_info": _route(since=(2, 2), instead="GET /DB", restricted=(3, 3)),
+    "GET /_dbs_info": _route(since=(3, 3), instead="POST /_dbs_info with keys"),
+    "/_nouveau_analyze": _route(since=(3, 4), instead="/_search_analyze"),
+    "/_reshard": _route(since=(3, 0)),
+    "/_scheduler": _route(since=(2, 1), instead="/_active_tasks"),
+    "/_search_analyze": _route(since=(3, 0)),
+    "/_node/NODE/_config/_reload": _route(since=(3, 0), instead="a restart"),
+    "/_node/NODE/_prometheus": _route(since=(3, 2), instead="/_node/NODE/_stats"),
+    "/_node/NODE/_restart": _route(since=(2, 3), instead="the service manager"),
+    "/_node/NODE/_smoosh": _route(since=(3, 4), instead="/_active_tasks"),
+    "/_node/NODE/_versions": _route(since=(3, 2), instead="GET /"),
+    "/DB/_nouveau_cleanup": _route(since=(3, 4), instead="/DB/_search_cleanup"),
+    "/DB/_partition": _route(since=(3, 0), instead="global queries"),
+    "/DB/_purge": _route(since=(2, 3), restricted=(2, 3, 1)),
+    "/DB/_purged_infos": _route(since=(3, 4)),
+    "/DB/_purged_infos_limit": _route(since=(2, 3), restricted=(2, 3, 1)),
+    "/DB/_search_cleanup": _route(since=(3, 0)),
+    "/DB/_sync_shards": _route(since=(2, 3, 1)),
+    "/DB/VIEW/queries": _route(since=(2, 2), instead="one request per query"),
+    DESIGN + "_nouveau": _route(since=(3, 4), instead="_search with Clouseau"),
+    DESIGN + "_nouveau_info": _route(since=(3, 4), instead="_search_info"),
+    DESIGN + "_search": _route(since=(3, 0)),
+    DESIGN + "_search_disk_size": _route(since=(3, 0)),
+    DESIGN + "_search_info": _route(since=(3, 0)),
 }
-ROUTES.update((prefix + name, _route()) for prefix, names in UNCHANGED.items() for name in names.split())
+ROUTES.update(_unchanged_routes())
 
 NOT_A_STRING = '[^"].*'
+"""Matches JSON that is not a string."""
 BEHAVIOR = [
     Row(
         "replicate-anonymous",
@@ -114,7 +136,8 @@ BEHAVIOR = [
     Row(
         "ids-not-strings",
         ["/DB/_all_docs"],
-        "returns no rows, in place of all, from _all_docs for a key or an upper bound that is not a string, such as endkey={}",
+        "returns no rows, in place of all, from _all_docs for a key or an upper bound that is not a string, "
+        "such as endkey={}",
         "send ids as JSON strings, and leave out a bound that is open",
         changes=[Across((3, 4))],
         sign=AnyOf(
@@ -152,7 +175,8 @@ BEHAVIOR = [
     Row(
         "metrics-renamed",
         [],
-        "drops or renames metrics in _prometheus and _stats, such as couchdb_open_databases_total and cluster_is_stable",
+        "drops or renames metrics in _prometheus and _stats, "
+        "such as couchdb_open_databases_total and cluster_is_stable",
         "compare the names that dashboards and alerts use with those of the new version",
         changes=[Across((3, 4))],
     ),
@@ -164,33 +188,40 @@ BEHAVIOR = [
         changes=[Across((3, 3))],
     ),
 ]
-"""Requests that two versions both take, and treat differently. The differential test in tests/real finds them, and has their names."""
 
 
 def exists(route, version):
     # type: (Route, Tuple[int, ...]) -> bool
-    return bool(route.since <= version and not (route.until and route.until <= version))
+    """Return whether a version serves a route, if only to administrators."""
+    if version < route.since:
+        return False
+    return not route.until or version < route.until
 
 
 def endpoint(method, path):
     # type: (str, str) -> str
     """Return the key in ROUTES for a request to the clustered port."""
-    parts = [part for part in path.replace("_design%2F", "_design/").split("/") if part] or [""]
-    first = "/" + parts[0]
-    if first == "/_node":
-        return _first_known(
-            ["/_node/NODE/" + "/".join(parts[2:4]), "/_node/NODE/" + "/".join(parts[2:3]), NODE_DATABASE]
-        )
-    if first in ROUTES:
-        return _first_known(["{0} {1}".format(method, first), first])
-    if parts[1:2] == ["_partition"] and parts[5:6] == ["_nouveau"]:
+    parts = [part for part in path.replace("_design%2F", "_design/").split("/") if part]
+    root = "/" + parts[0] if parts else "/"
+    if root == "/_node":
+        return _node_endpoint(parts[2:])
+    if root in ROUTES:
+        with_method = "{0} {1}".format(method, root)
+        return with_method if with_method in ROUTES else root
+    # /DB/_partition/NAME/_design/DDOC/_nouveau/INDEX counts as Nouveau, which is newer than partitions.
+    if len(parts) > 5 and parts[1] == "_partition" and parts[5] == "_nouveau":
         return _database_endpoint(method, parts[3:])
     return _database_endpoint(method, parts[1:])
 
 
-def _first_known(names):
+def _node_endpoint(parts):
     # type: (List[str]) -> str
-    return next(name for name in names if name in ROUTES)
+    """Return the key in ROUTES for the parts of a path that follow /_node/NODE. The longer match wins."""
+    for length in (2, 1):
+        name = "/_node/NODE/" + "/".join(parts[:length])
+        if name in ROUTES:
+            return name
+    return NODE_DATABASE
 
 
 def _database_endpoint(method, parts):
@@ -198,12 +229,14 @@ def _database_endpoint(method, parts):
     """Return the key in ROUTES for the parts of a path that follow the database."""
     if not parts:
         return WRITE if method == "POST" else DATABASE
-    if parts[0] == "_design":
-        name = DESIGN + "".join(parts[2:3])
+    if parts[0] == "_design":  # _design/DDOC/HANDLER/FUNCTION/...
+        handler = parts[2] if len(parts) > 2 else ""
+        name = DESIGN + handler
         rest = parts[4:]
     else:
         name = "/DB/" + parts[0]
         rest = parts[1:]
+    # A document with the id DOC has the same name as the key for all documents.
     if name in ROUTES and name != DOCUMENT:
         return "/DB/VIEW/queries" if rest == ["queries"] else name
     return DOCUMENT if method in ("GET", "HEAD") else WRITE

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A server's features and search indexes, as the service comparison sees them. Clouseau and Nouveau are separate services."""
+"""A server's features and search indexes, as the service comparison sees them.
+
+Clouseau and Nouveau are separate services, and a server lists one that has died until its own restart. So the baseline
+queries a sample of the indexes, and keeps a service's feature only if one of them answers. Later observations query the
+same indexes again. A query takes an index as it is built, and does not update it.
+
+Only the HTTP status of a query counts: its results, and the indexes outside the sample, are not seen.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -15,66 +22,66 @@ from ..compare.view_digest import SERVICES, index_path
 
 try:
     from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+
+    Indexes = Dict[str, Dict[str, str]]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SINCE = {"search": (3, 0), "nouveau": (3, 4)}
+"""The first version that can use each search service: 3.0 added the endpoints for Clouseau, and 3.4 Nouveau."""
 ENGINES = ("quickjs",)
 """Listed as features, but they have a finding of their own."""
-FEATURE, INDEX = u"the feature {0}", u"the index {0}/{1}"
+FEATURE = u"the feature {0}"
+INDEX = u"the index {0}/{1}"
 QUERY = "?q=*:*&limit=1&"
 AS_BUILT = {"search": "stale=ok", "nouveau": "update=false"}
+"""The parameter with which a query does not update its index."""
 PROBED = 20
 """Indexes that are queried for each service."""
+NAMED_IN_FINDING = 5
 
 
 def find(client, databases):
-    # type: (Any, List[str]) -> Dict[str, Dict[str, str]]
-    """Return the feature, database, path, design document and revision of each search index, by its name in messages."""
-    found = {}  # type: Dict[str, Dict[str, str]]
+    # type: (Any, List[str]) -> Indexes
+    """Return feature, database, path, design document and revision of each search index, by its name in messages."""
+    indexes = {}  # type: Indexes
     for database in databases:
-        found.update(client.unless_deleted(database, lambda name: _of_database(client, name)) or {})
-    return found
+        of_database = client.unless_deleted(database, lambda name: _find_in_database(client, name))
+        if of_database:
+            indexes.update(of_database)
+    return indexes
 
 
-def _of_database(client, database):
-    # type: (Any, str) -> Dict[str, Dict[str, str]]
+def _find_in_database(client, database):
+    # type: (Any, str) -> Indexes
     designs = client.designs(database)
     if not designs:
         return {}
-    found = {}
-    for name, index in view_digest.indexes(designs, view_digest.is_partitioned(client.database(database))).items():
-        feature = index.endpoint[1:]
+    is_partitioned = view_digest.is_partitioned(client.database(database))
+    indexes = {}
+    for name, index in view_digest.indexes(designs, is_partitioned).items():
+        feature = index.endpoint[1:]  # "_search" is the endpoint of the feature "search"
         if feature in SERVICES:
-            found[INDEX.format(database, name)] = {
+            indexes[INDEX.format(database, name)] = {
                 "feature": feature,
                 "database": database,
                 "path": index_path(database, index, None),
                 "design": index.design,
                 "revision": designs[index.design]["_rev"],
             }
-    return found
+    return indexes
 
 
 def observe(client, earlier):
-    # type: (Any, Optional[Dict[str, Dict[str, str]]]) -> Dict[str, Any]
-    """Return features, and search_indexes with those that were queried. earlier: the baseline's, unless a client has removed them."""
+    # type: (Any, Optional[Indexes]) -> Dict[str, Any]
+    """Return features, and search_indexes with those that were queried.
+
+    earlier has the baseline's indexes, of which those are queried that still exist. With None, this is the baseline.
+    """
     listed = [name for name in client.welcome().get("features", ()) if name not in ENGINES]
-    indexes = {}  # type: Dict[str, Dict[str, str]]
-    if earlier is not None:
-        current = find(client, sorted({index["database"] for index in earlier.values()}))
-        indexes = {name: current[name] for name in earlier if name in current}
-    elif set(listed) & set(SERVICES):
-        indexes = _sample(find(client, client.all_dbs()))
+    indexes = _indexes_to_query(client, listed, earlier)
     features = {FEATURE.format(name): rule.RUNS for name in listed}
-    silent = set(SERVICES) - set(listed)
-    for name, index in sorted(indexes.items()):
-        feature = index["feature"]
-        status = None if feature in silent else _status(client, index["path"] + QUERY + AS_BUILT[feature])
-        if status is None:  # further queries would time out too
-            silent.add(feature)
-        problem = "HTTP {0}".format(status) if status else "{0} does not respond".format(SERVICES[feature])
-        features[name] = rule.RUNS if status == 200 else "fails: " + problem
+    features.update(_query_indexes(client, indexes, listed))
     if earlier is None:
         # A server lists a service that has died until its restart.
         working = {index["feature"] for name, index in indexes.items() if features[name] == rule.RUNS}
@@ -83,34 +90,60 @@ def observe(client, earlier):
     return {"features": features, "search_indexes": indexes}
 
 
-def was_edited(client, index):
-    # type: (Any, Dict[str, str]) -> bool
-    """Return whether there is evidence that a client removed an index of the baseline: a tombstone, or a later revision."""
-    if "design" not in index:  # version 0.3.0 did not record it
-        return False
-    if client.was_deleted(index["database"], index["design"]):
-        return True
-    design = client.document(index["database"], index["design"])
-    if design is None or design["_rev"] == index["revision"]:
-        return False
-    # An older revision in its place would be a loss.
-    return not client.unknown(index["database"], {index["design"]: [index["revision"]]})
+def _indexes_to_query(client, listed_features, earlier):
+    # type: (Any, List[str], Optional[Indexes]) -> Indexes
+    if earlier is not None:
+        databases = sorted({index["database"] for index in earlier.values()})
+        current = find(client, databases)
+        return {name: current[name] for name in earlier if name in current}
+    if any(feature in SERVICES for feature in listed_features):
+        return _sample(find(client, client.all_dbs()))
+    return {}
 
 
 def _sample(indexes):
-    # type: (Dict[str, Dict[str, str]]) -> Dict[str, Dict[str, str]]
-    """With a database per user, thousands have the same name, so each name comes once before any comes twice."""
-    distinct = set({name.partition("/_design/")[2]: name for name in sorted(indexes)}.values())
-    names = sorted(indexes, key=lambda name: (name not in distinct, name))
-    sample = {}  # type: Dict[str, Dict[str, str]]
+    # type: (Indexes) -> Indexes
+    """Return at most PROBED indexes of each service."""
+    # With a database per user, thousands have the same name, so each name comes once before any comes twice.
+    last_of_each_name = {}
+    for name in sorted(indexes):
+        name_in_database = name.partition("/_design/")[2]
+        last_of_each_name[name_in_database] = name
+    distinct = set(last_of_each_name.values())
+    repeated = set(indexes) - distinct
+    names = sorted(distinct) + sorted(repeated)
+
+    sample = {}
     for feature in SERVICES:
         of_service = [name for name in names if indexes[name]["feature"] == feature]
-        sample.update({name: indexes[name] for name in of_service[:PROBED]})
+        for name in of_service[:PROBED]:
+            sample[name] = indexes[name]
     return sample
 
 
-def _status(client, path):
+def _query_indexes(client, indexes, listed_features):
+    # type: (Any, Indexes, List[str]) -> Dict[str, str]
+    """Return rule.RUNS or the failure for each index. A service that is not listed is not queried."""
+    silent = set(SERVICES) - set(listed_features)
+    states = {}
+    for name, index in sorted(indexes.items()):
+        feature = index["feature"]
+        status = None
+        if feature not in silent:
+            status = _http_status(client, index["path"] + QUERY + AS_BUILT[feature])
+        if status is None:
+            silent.add(feature)  # further queries would time out too
+            states[name] = "fails: {0} does not respond".format(SERVICES[feature])
+        elif status == 200:
+            states[name] = rule.RUNS
+        else:
+            states[name] = "fails: HTTP {0}".format(status)
+    return states
+
+
+def _http_status(client, path):
     # type: (Any, str) -> Optional[int]
+    """Return 200, the status of an error, or None without a response. Fail if the credentials are refused."""
     try:
         client.request("GET", path)
     except FleetError as error:
@@ -120,39 +153,58 @@ def _status(client, path):
     return 200
 
 
+def was_edited(client, index):
+    # type: (Any, Dict[str, str]) -> bool
+    """Return whether a tombstone or a later revision shows that a client removed an index of the baseline."""
+    if "design" not in index:  # version 0.3.0 did not record it
+        return False
+    database = index["database"]
+    design_id = index["design"]
+    if client.was_deleted(database, design_id):
+        return True
+    design = client.document(database, design_id)
+    if design is None or design["_rev"] == index["revision"]:
+        return False
+    # An older revision in its place would be a loss. The database then does not know the recorded one.
+    return not client.unknown(database, {design_id: [index["revision"]]})
+
+
 def predict(now, target):
     # type: (Dict[str, Any], Tuple[int, ...]) -> Dict[str, str]
     """Return the features without the indexes whose service a rollback's version lacks."""
-    lost = [
-        name
-        for name, index in now["search_indexes"].items()
-        if target < SINCE[index["feature"]] <= tuple(now["version"])
-    ]
+    lost = set()
+    for name, index in now["search_indexes"].items():
+        if target < SINCE[index["feature"]] <= tuple(now["version"]):
+            lost.add(name)
     return {name: state for name, state in now["features"].items() if name not in lost}
 
 
 def left_behind(before, version):
     # type: (Dict[str, Any], Tuple[int, ...]) -> List[Dict[str, str]]
-    """Announce that an older version may list fewer features, apart from the search services that it supports."""
+    """Announce that a version older than the baseline's may list fewer features.
+
+    That excuses neither an index nor a search service that the version supports.
+    """
     if version >= tuple(before.get("version", ())):
         return []
-    kept = [FEATURE.format(name) for name, since in SINCE.items() if since <= version] + list(
-        before.get("search_indexes", ())
-    )
-    return [{"kind": "features", "name": name} for name in before.get("features", ()) if name not in kept]
+    required = [FEATURE.format(feature) for feature, since in SINCE.items() if since <= version]
+    required.extend(before.get("search_indexes", ()))
+    return [{"kind": "features", "name": name} for name in before.get("features", ()) if name not in required]
 
 
 def findings(indexes, features):
-    # type: (Dict[str, Dict[str, str]], Dict[str, str]) -> List[Dict[str, str]]
-    found = []
+    # type: (Indexes, Dict[str, str]) -> List[Dict[str, str]]
+    """Return a warning for each search service that has indexes."""
+    warnings = []
     for feature, service in sorted(SERVICES.items()):
         names = sorted(name for name, index in indexes.items() if index["feature"] == feature)
-        if names:
-            works = any(features.get(name) == rule.RUNS for name in names)
-            state = (
-                "which this run neither upgrades nor restarts" if works else "which does not answer their queries now"
-            )
-            message = "Design documents use {0}, {1}: {2}".format(service, state, name_list(names, 5))
-            remedy = "check that {0} runs, in a version that works with both versions of CouchDB".format(service)
-            found.append({"id": "search-used", "severity": "warning", "message": message, "remedy": remedy})
-    return found
+        if not names:
+            continue
+        if any(features.get(name) == rule.RUNS for name in names):
+            state = "which this run neither upgrades nor restarts"
+        else:
+            state = "which does not answer their queries now"
+        message = "Design documents use {0}, {1}: {2}".format(service, state, name_list(names, NAMED_IN_FINDING))
+        remedy = "check that {0} runs, in a version that works with both versions of CouchDB".format(service)
+        warnings.append({"id": "search-used", "severity": "warning", "message": message, "remedy": remedy})
+    return warnings

@@ -2,15 +2,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The settings that a server reports, without those that only operators notice. Secrets are never returned.
+"""The settings that a server reports, without those that only operators notice, by "section/key".
 
-The API leaves out every key that no ini file sets. DEFAULTS completes it, above all with defaults that changed between versions.
+The API leaves out every key that no ini file sets. DEFAULTS completes it, above all with defaults that changed between
+versions, so that two versions can be compared. A key in a section from before 3.2 appears under its current section.
+
+Only read_config() returns secrets. Elsewhere, a value outside DEFAULTS is shown only if its name does not sound secret,
+and it is a number, a switch or in a public section; any other is "set". A changed default that DEFAULTS lacks is not
+seen, and only one node of a cluster is read.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import hashlib
 import hmac
 import re
@@ -22,175 +28,259 @@ from ..api.api import url_path
 from ..api.client import LOCAL_ALIAS, release
 
 try:
-    from typing import Any, Dict, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Collection, Dict, Optional, Tuple  # noqa: F401 (read by type comments)
+
+    Config = Dict[str, Dict[str, str]]
+    Version = Tuple[int, ...]
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+# The versions that changed a default, from default.ini and the config:get calls of each.
+SMALLER_DOCUMENTS = (3, 0)
+"""Documents over 8 MB are rejected."""
+CLOSED_BY_DEFAULT = (3, 0)
+"""New databases and /_all_dbs are for administrators, and the _security of _users is read-only."""
+LIMITED_ATTACHMENTS = (3, 2)
+"""Attachments over 1 GiB are rejected."""
+STRONGER_HASHES = (3, 4)
+"""Passwords are hashed with SHA-256 and 600,000 iterations, and a login replaces an older hash."""
+HASH_UPGRADE_OFF = (3, 4, 1)
+"""A login no longer replaces the hash, because that prevented a rollback to 3.3."""
+HASH_UPGRADE_ON_AGAIN = (3, 5)
+"""A login replaces the hash again, because 3.4 can read the new one."""
+LOGIN_LOCKOUT = (3, 4)
+"""Repeated failed logins lock a user out."""
+JWT_REQUIRES_EXPIRY = (3, 4)
+"""A token needs the claim exp."""
+
+# The versions that changed how settings are read or reported.
+CLUSTERING = (2,)
+"""The first version with a node-local port beside the clustered one."""
+ENGINE_DEPENDS_ON_BUILD = (3, 0)
+"""Every earlier version uses SpiderMonkey 1.8.5."""
+REPORTS_ENGINE = (3, 2)
+"""The first version with _versions, which names the JavaScript engine."""
+
 UNLIMITED = "infinity"
-UPGRADE_HASH, CLAIMS = "chttpd_auth/upgrade_hash_on_auth", "jwt_auth/required_claims"
-# Name, default, and the later defaults by version (default.ini and the config:get calls of each).
+UPGRADE_HASH = "chttpd_auth/upgrade_hash_on_auth"
+CLAIMS = "jwt_auth/required_claims"
+HANDLERS = "chttpd/authentication_handlers"
+ERLANG_VIEWS = "native_query_servers/enable_erlang_query_server"
+ENGINE = "query_servers/javascript"
+
+Default = collections.namedtuple("Default", ["name", "original", "changes"])
+"""A setting's default in the oldest versions, and its later defaults by the version that introduced them."""
+
 DEFAULTS = (
-    ("couchdb/max_document_size", "4294967296", {(3, 0): "8000000"}),
-    ("couchdb/max_attachment_size", UNLIMITED, {(3, 2): "1073741824"}),
-    ("couchdb/max_document_id_length", UNLIMITED, {}),
-    ("couchdb/max_partition_size", "10737418240", {}),
-    ("couchdb/default_security", "everyone", {(3, 0): "admin_only"}),
-    ("couchdb/users_db_security_editable", "true", {(3, 0): "false"}),
-    ("couchdb/database_dir", "", {}),
-    ("cluster/n", "3", {}),
-    ("chttpd/max_http_request_size", "4294967296", {}),
-    ("chttpd/max_uri_length", UNLIMITED, {}),
-    ("chttpd/enable_cors", "false", {}),
-    ("chttpd/allow_jsonp", "false", {}),
-    ("chttpd/secure_rewrites", "true", {}),
-    ("chttpd/admin_only_all_dbs", "false", {(3, 0): "true"}),
-    ("chttpd/require_valid_user", "false", {}),
-    ("chttpd/require_valid_user_except_for_up", "false", {}),
-    ("chttpd/authentication_handlers", "cookie, default", {}),
-    ("chttpd_auth/authentication_db", "_users", {}),
-    ("chttpd_auth/timeout", "600", {}),
-    ("chttpd_auth/allow_persistent_cookies", "true", {}),
-    ("chttpd_auth/cookie_domain", "", {}),
-    ("chttpd_auth/same_site", "", {}),
-    ("chttpd_auth/proxy_use_secret", "false", {}),
-    ("chttpd_auth/public_fields", "", {}),
-    ("chttpd_auth/users_db_public", "false", {}),
-    ("chttpd_auth/min_iterations", "1", {}),
-    ("chttpd_auth/max_iterations", "1000000000", {}),
-    ("chttpd_auth/iterations", "10", {(3, 4): "600000"}),
-    ("chttpd_auth/pbkdf2_prf", "sha", {(3, 4): "sha256"}),
-    (UPGRADE_HASH, "false", {(3, 4): "true", (3, 4, 1): "false", (3, 5): "true"}),
-    ("chttpd_auth_lockout/mode", "off", {(3, 4): "enforce"}),
-    (CLAIMS, "", {(3, 4): "exp"}),
-    ("couch_peruser/enable", "false", {}),
-    ("mango/default_limit", "25", {}),
-    ("native_query_servers/enable_erlang_query_server", "false", {}),
-    ("query_server_config/reduce_limit", "true", {}),
-    ("query_server_config/query_limit", UNLIMITED, {}),
-    ("query_server_config/partition_query_limit", UNLIMITED, {}),
-)  # type: Tuple[Tuple[str, str, Dict[Tuple[int, ...], str]], ...]
+    Default("couchdb/max_document_size", "4294967296", {SMALLER_DOCUMENTS: "8000000"}),
+    Default("couchdb/max_attachment_size", UNLIMITED, {LIMITED_ATTACHMENTS: "1073741824"}),
+    Default("couchdb/max_document_id_length", UNLIMITED, {}),
+    Default("couchdb/max_partition_size", "10737418240", {}),
+    Default("couchdb/default_security", "everyone", {CLOSED_BY_DEFAULT: "admin_only"}),
+    Default("couchdb/users_db_security_editable", "true", {CLOSED_BY_DEFAULT: "false"}),
+    Default("couchdb/database_dir", "", {}),
+    Default("cluster/n", "3", {}),
+    Default("chttpd/max_http_request_size", "4294967296", {}),
+    Default("chttpd/max_uri_length", UNLIMITED, {}),
+    Default("chttpd/enable_cors", "false", {}),
+    Default("chttpd/allow_jsonp", "false", {}),
+    Default("chttpd/secure_rewrites", "true", {}),
+    Default("chttpd/admin_only_all_dbs", "false", {CLOSED_BY_DEFAULT: "true"}),
+    Default("chttpd/require_valid_user", "false", {}),
+    Default("chttpd/require_valid_user_except_for_up", "false", {}),
+    Default(HANDLERS, "cookie, default", {}),
+    Default("chttpd_auth/authentication_db", "_users", {}),
+    Default("chttpd_auth/timeout", "600", {}),
+    Default("chttpd_auth/allow_persistent_cookies", "true", {}),
+    Default("chttpd_auth/cookie_domain", "", {}),
+    Default("chttpd_auth/same_site", "", {}),
+    Default("chttpd_auth/proxy_use_secret", "false", {}),
+    Default("chttpd_auth/public_fields", "", {}),
+    Default("chttpd_auth/users_db_public", "false", {}),
+    Default("chttpd_auth/min_iterations", "1", {}),
+    Default("chttpd_auth/max_iterations", "1000000000", {}),
+    Default("chttpd_auth/iterations", "10", {STRONGER_HASHES: "600000"}),
+    Default("chttpd_auth/pbkdf2_prf", "sha", {STRONGER_HASHES: "sha256"}),
+    Default(UPGRADE_HASH, "false", {STRONGER_HASHES: "true", HASH_UPGRADE_OFF: "false", HASH_UPGRADE_ON_AGAIN: "true"}),
+    Default("chttpd_auth_lockout/mode", "off", {LOGIN_LOCKOUT: "enforce"}),
+    Default(CLAIMS, "", {JWT_REQUIRES_EXPIRY: "exp"}),
+    Default("couch_peruser/enable", "false", {}),
+    Default("mango/default_limit", "25", {}),
+    Default(ERLANG_VIEWS, "false", {}),
+    Default("query_server_config/reduce_limit", "true", {}),
+    Default("query_server_config/query_limit", UNLIMITED, {}),
+    Default("query_server_config/partition_query_limit", UNLIMITED, {}),
+)
 FORMER_SECTIONS = {"chttpd": ("httpd", "couch_httpd_auth"), "chttpd_auth": ("couch_httpd_auth",)}
 """Where most of these settings were before 3.2, and where later versions still look for them."""
+CURRENT_SECTIONS = {"httpd": "chttpd", "couch_httpd_auth": "chttpd_auth"}
+"""The section under which the other keys of a former section are reported."""
 PER_PORT = ("authentication_handlers", "require_valid_user", "authentication_db")
 """In a cluster, these apply only to the node-local port if they are in a former section."""
 EQUIVALENT = {"default_security": {"admin_local": "everyone"}}
+"""Values that mean the same to a client. admin_local closes only the databases of the node-local port."""
+
 OPERATIONAL = re.compile(
-    r"(log|vendor|features|stats|prometheus|smoosh|ioq|ken|mem3|rexi|reshard|cluster|compaction|daemons|indexers|couchdb_engines|ssl|ssl_dist"
-    r"|dreyfus|couch_scanner|view_compaction|database_compaction|httpd_\w*handlers|native_query_servers)([._].*)?/"
-    r"|query_servers/(javascript|coffeescript|query)$|couchdb/(uuid|js_engine|maintenance_mode|file_compression|max_dbs_open|single_node)$"
+    # whole sections
+    r"(log|vendor|features|stats|prometheus|smoosh|ioq|ken|mem3|rexi|reshard|cluster|compaction|daemons|indexers"
+    r"|couchdb_engines|ssl|ssl_dist|dreyfus|couch_scanner|view_compaction|database_compaction|httpd_\w*handlers"
+    r"|native_query_servers)([._].*)?/"
+    # single settings
+    r"|query_servers/(javascript|coffeescript|query)$"
+    r"|couchdb/(uuid|js_engine|maintenance_mode|file_compression|max_dbs_open|single_node)$"
+    # keys in any section
     r"|.*/(port|bind_address|url|backlog|\w+_options|\w+_dir|\w+_file)$"
 )
 """Matches "section/key" of what belongs to a host or to its tuning, or is reported in another form."""
 PUBLIC = re.compile(r"(chttpd|couchdb|cors|csp|jwt_auth|vhosts|x_frame_options|attachments|uuids|couch_peruser)[^/]*/")
+"""Other values than numbers and switches are shown only from these sections."""
 SECRET = re.compile(r"(admins|jwt_keys|query_servers)/|.*/(?!password_(scheme|regexp)).*(secret|pass|token|key)")
-"""Other values than numbers and switches are returned only from public sections, and no value of a secret."""
-ENGINE = "query_servers/javascript"
+"""No value of these is shown."""
+NUMBER_OR_SWITCH = re.compile(r"([\d.]+|true|false|infinity)$")
 
 
 def is_clustered(welcome):
     # type: (Dict[str, Any]) -> bool
-    """Return whether a server has cluster members. CouchDB 1 has none."""
-    return release(welcome)["product"] == "cloudant" or not (welcome.get("version") or "").startswith(("0.", "1."))
+    """Return whether a server has cluster members. CouchDB 1 has none, but Cloudant has them in every version."""
+    if release(welcome)["product"] == "cloudant":
+        return True
+    version = welcome.get("version") or ""
+    return not version.startswith(("0.", "1."))
 
 
 def read_config(client):
-    # type: (Any) -> Optional[Dict[str, Dict[str, str]]]
-    """Return the response of _config, with its secrets, or None if the server does not expose it. Every server has settings."""
+    # type: (Any) -> Optional[Config]
+    """Return the response of _config, with its secrets, or None if the server does not expose it."""
     try:
         config = client.request("GET", _config_path(client))
     except FleetError as error:
         if "http_status" not in error.facts:
             raise
         return None
+    # Every server has settings, so an empty response does not show them.
     return config or None
-
-
-def public(client, config):
-    # type: (Any, Dict[str, Dict[str, str]]) -> Dict[str, str]
-    """Return the effective settings by "section/key", without secrets."""
-    return dict(effective(config, client.api()), **{ENGINE: _engine(client)})
-
-
-def hidden_digests(config, key):
-    # type: (Dict[str, Dict[str, str]], str) -> Dict[str, str]
-    """Return a keyed digest of each value that is reported only as "set". Without the key, it does not allow guessing the value.
-
-    Administrators' hashes differ by their salts, and query servers by their paths, so both are left out.
-    """
-    reported = {name for name, _default, _later in DEFAULTS}
-    return {
-        name: hmac.new(to_bytes(key), to_bytes(value), hashlib.sha256).hexdigest()
-        for name, value in _configured(config, ()).items()
-        if name not in reported and not _is_shown(name, value) and not name.startswith(("admins/", "query_servers/"))
-    }
-
-
-def effective(config, version):
-    # type: (Dict[str, Dict[str, str]], Tuple[int, ...]) -> Dict[str, str]
-    """Return the settings in a _config response, completed with the defaults of an API version."""
-    found = {}
-    for name, default, later in DEFAULTS:
-        section, key = name.split("/")
-        sections = [section]
-        if key not in PER_PORT or version < (2,):
-            sections += FORMER_SECTIONS.get(section, ())
-        # In the order of precedence: what is configured, and then the defaults from the newest to the oldest.
-        values = [config.get(candidate, {}).get(key) for candidate in sections]
-        values += [later[since] for since in sorted(later, reverse=True) if version >= since]
-        value = next((text for text in values if text or text == default), default)
-        found[name] = ", ".join(re.findall(r"(\w+)_authentication_handler", value)) or EQUIVALENT.get(key, {}).get(
-            value, value
-        )
-    if "erlang" in config.get("native_query_servers", {}):
-        found["native_query_servers/enable_erlang_query_server"] = "true"
-    if "jwt" not in found["chttpd/authentication_handlers"]:
-        found[CLAIMS] = ""
-    return dict(_reported(config, {name.partition("/")[2] for name in found}), **found)
-
-
-def _reported(config, known):
-    # type: (Dict[str, Dict[str, str]], Any) -> Dict[str, str]
-    """Return the other settings, with "set" for a hidden value. known are the keys of DEFAULTS."""
-    return {name: value if _is_shown(name, value) else "set" for name, value in _configured(config, known).items()}
-
-
-def _configured(config, known):
-    # type: (Dict[str, Dict[str, str]], Any) -> Dict[str, str]
-    """Return the values under their current section names, without the known keys of former sections."""
-    found = {}
-    for section in sorted(config, key=lambda one: one in FORMER_SECTIONS):
-        current = {"httpd": "chttpd", "couch_httpd_auth": "chttpd_auth"}.get(section, section)
-        for key, value in config[section].items():
-            name = current + "/" + key
-            if value and not OPERATIONAL.match(name) and not (current != section and key in known):
-                found[name] = value
-    return found
-
-
-def _is_shown(name, value):
-    # type: (str, str) -> bool
-    if SECRET.match(name):
-        return False
-    return bool(PUBLIC.match(name) or re.match(r"([\d.]+|true|false|infinity)$", value))
 
 
 def _config_path(client):
     # type: (Any) -> str
     if client.api() >= LOCAL_ALIAS:
         return "/_node/_local/_config"
-    return (
-        url_path("_node", client.membership()["all_nodes"][0], "_config")
-        if is_clustered(client.welcome())
-        else "/_config"
-    )
+    if not is_clustered(client.welcome()):
+        return "/_config"
+    first_member = client.membership()["all_nodes"][0]
+    return url_path("_node", first_member, "_config")
+
+
+def public(client, config):
+    # type: (Any, Config) -> Dict[str, str]
+    """Return the effective settings and the JavaScript engine, without secrets."""
+    settings = effective(config, client.api())
+    settings[ENGINE] = _engine(client)
+    return settings
+
+
+def hidden_digests(config, key):
+    # type: (Config, str) -> Dict[str, str]
+    """Return a keyed digest of each value that is reported only as "set". Without the key, it allows no guessing."""
+    names_with_default = {default.name for default in DEFAULTS}
+    digests = {}
+    for name, value in _configured(config, keys_with_default=()).items():
+        if name in names_with_default or _is_shown(name, value):
+            continue
+        # Administrators' hashes differ by their salts, and query servers by their paths.
+        if name.startswith(("admins/", "query_servers/")):
+            continue
+        digests[name] = hmac.new(to_bytes(key), to_bytes(value), hashlib.sha256).hexdigest()
+    return digests
+
+
+def effective(config, version):
+    # type: (Config, Version) -> Dict[str, str]
+    """Return the settings in a _config response, completed with the defaults of an API version."""
+    with_default = {default.name: _effective_value(default, config, version) for default in DEFAULTS}
+    if "erlang" in config.get("native_query_servers", {}):
+        with_default[ERLANG_VIEWS] = "true"
+    if "jwt" not in with_default[HANDLERS]:  # without that handler, no claim is checked
+        with_default[CLAIMS] = ""
+
+    keys_with_default = {name.partition("/")[2] for name in with_default}
+    settings = {}
+    for name, value in _configured(config, keys_with_default).items():
+        settings[name] = value if _is_shown(name, value) else "set"
+    settings.update(with_default)
+    return settings
+
+
+def _effective_value(default, config, version):
+    # type: (Default, Config, Version) -> str
+    """Return the configured value of a setting in DEFAULTS, or else the version's default, in a comparable form."""
+    section, key = default.name.split("/")
+    sections = [section]
+    if key not in PER_PORT or version < CLUSTERING:
+        sections += FORMER_SECTIONS.get(section, ())
+    for candidate in sections:
+        value = config.get(candidate, {}).get(key)
+        if value is None:
+            continue
+        # An empty value counts only for a setting whose original default is empty.
+        if value or value == default.original:
+            return _comparable(key, value)
+    return _comparable(key, _default_of_version(default, version))
+
+
+def _default_of_version(default, version):
+    # type: (Default, Version) -> str
+    for since in sorted(default.changes, reverse=True):
+        if version >= since:
+            return default.changes[since]
+    return default.original
+
+
+def _comparable(key, value):
+    # type: (str, str) -> str
+    """Return a list of authentication handlers as their short names, and any other value as its equivalent."""
+    handlers = re.findall(r"(\w+)_authentication_handler", value)
+    if handlers:
+        return ", ".join(handlers)
+    return EQUIVALENT.get(key, {}).get(value, value)
+
+
+def _configured(config, keys_with_default):
+    # type: (Config, Collection[str]) -> Dict[str, str]
+    """Return the values that are neither empty nor operational, under their current section names.
+
+    In a former section, keys_with_default are left out, because _effective_value() decides whether they count.
+    """
+    # [chttpd] and [chttpd_auth] come last, so that their values replace those of their former sections.
+    sections = sorted(config, key=lambda section: section in FORMER_SECTIONS)
+    configured = {}
+    for section in sections:
+        is_former = section in CURRENT_SECTIONS
+        for key, value in config[section].items():
+            name = CURRENT_SECTIONS.get(section, section) + "/" + key
+            if not value or OPERATIONAL.match(name):
+                continue
+            if is_former and key in keys_with_default:
+                continue
+            configured[name] = value
+    return configured
+
+
+def _is_shown(name, value):
+    # type: (str, str) -> bool
+    if SECRET.match(name):
+        return False
+    return bool(PUBLIC.match(name) or NUMBER_OR_SWITCH.match(value))
 
 
 def _engine(client):
     # type: (Any) -> str
-    """Every version before 3.0 uses SpiderMonkey 1.8.5. From then on it depends on the build, which _versions reports."""
-    if client.api() < (3, 0):
+    """Return the JavaScript engine with its version, or "unknown"."""
+    if client.api() < ENGINE_DEPENDS_ON_BUILD:
         return "spidermonkey 1.8.5"
-    if client.api() < (3, 2):
+    if client.api() < REPORTS_ENGINE:
         return "unknown"
-    engine = client.node_versions().get("javascript_engine") or {"name": "unknown"}
+    engine = client.node_versions().get("javascript_engine")
+    if not engine:
+        return "unknown"
     return " ".join(engine[key] for key in ("name", "version") if key in engine)
