@@ -86,6 +86,7 @@ def test_only_what_is_mounted_takes_part_in_a_swap(tmpdir):
 @pytest.mark.parametrize("user,owner", [("", 1500), ("0", 0)])
 def test_the_data_belongs_to_the_user_of_the_image_that_starts(tmpdir, commands, user, owner):
     data = tmpdir.mkdir("data")
+    data.ensure("of-a-third-user").chown(7, 7)
     container = SimulatedContainer(tmpdir, described=description(User=user), mounts=[mount(data, "/data")])
     for name, uid in [("old", 0), ("new", 1500)]:
         write_json(str(tmpdir / "stage" / name + ".image"), {"id": name, "account": [uid, uid]})
@@ -101,6 +102,7 @@ def test_the_data_belongs_to_the_user_of_the_image_that_starts(tmpdir, commands,
         assert data.stat().uid == before
         server.start()
         assert data.stat().uid == after
+    assert data.join("of-a-third-user").stat().uid == 7
 
 
 @needs_root
