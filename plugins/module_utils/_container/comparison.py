@@ -4,10 +4,12 @@
 
 """Compares a running container with the one that its definition would create now.
 
-The engine describes both, with the same image, so every difference comes from the definition or from the engine's defaults, and has a
-name. A difference that can cost data or clients is vital, and cannot be accepted. The operator decides about the others.
+The engine describes both, with the same image, so every difference comes from the definition or from the engine's
+defaults, and has a name. A difference that can cost data or clients is vital, and cannot be accepted; so is any effect
+on something else than the container. A few defaults of the engine are harmless. The operator decides about the rest.
 
 It cannot see what a script would do. Then it is only known whether the script's files were edited since the start.
+While the server is down, what cannot be compared is a gap and no error, so that a rollback stays possible.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -22,11 +24,16 @@ from .._runtime.engine import name_of
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+
+    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Forecast = collections.namedtuple("Forecast", ["container", "side_effects"])
-"""container: the description of the next one, or {} if it is not known. side_effects: what else its creation would do, as names."""
+"""What a definition would create.
+
+container: its description, or {} if it is not known. side_effects: what else its creation would do, as names.
+"""
 IMAGE = "the image"
 NETWORK_OWNER = description.NETWORK + "of another container"
 GONE = "one that no longer exists"
@@ -63,6 +70,7 @@ class Differences(object):
 
     def add(self, name, now, then):
         # type: (str, str, str) -> None
+        """Add a setting that differs, with its text in the running container and in the next one."""
         if name.startswith(VITAL):
             self.vital.append(name)
         elif description.is_harmless(name):
@@ -77,34 +85,35 @@ class Differences(object):
         """Return each name with its values, and with the variables that may be behind it."""
         texts = []
         for name in names:
-            details = [self.values.get(name)]
+            details = []
+            if name in self.values:
+                details.append(self.values[name])
             if variables.get(name):
                 details.append("depends on " + name_list(variables[name]))
-            detail = "; ".join(filter(None, details))
-            texts.append("{0} ({1})".format(name, detail) if detail else name)
+            if details:
+                texts.append("{0} ({1})".format(name, "; ".join(details)))
+            else:
+                texts.append(name)
         return texts
 
 
 def compare(definition):
     # type: (Any) -> Differences
-    """Raises FleetError if the definition of a running server cannot create a container."""
+    """Return how a Definition's next container would differ from the present one.
+
+    Raises FleetError if the server runs and the definition cannot create a container.
+    """
     running, image = definition.container.described()
     try:
         forecast = definition.forecast(running)
     except FleetError as error:
         if definition.container.server():
             raise
-        return Differences(
-            gap=problem_of(error)
-        )  # its image or its pod may be gone, and a rollback must still be possible
+        # Its image or its pod may be gone, and a rollback must still be possible.
+        return Differences(gap=problem_of(error))
     differences = Differences()
     if forecast.container:
-        now, then = description.settings(running), description.settings(forecast.container)
-        defaults = description.image_settings(image)
-        ignored = definition.follows_image()
-        for name in description.differing(now, then, defaults, defaults):
-            if name not in ignored:
-                differences.add(name, now.get(name, ""), then.get(name, ""))
+        _compare_settings(definition, running, forecast.container, image, differences)
         _compare_network_owners(definition, running, forecast.container, differences)
     elif not definition.container.server():
         differences.gap = "a script or a shell creates it, and no server runs to show whether its files were edited"
@@ -114,9 +123,21 @@ def compare(definition):
     return differences
 
 
+def _compare_settings(definition, running, successor, image, differences):
+    # type: (Any, Dict[str, Any], Dict[str, Any], Dict[str, Any], Differences) -> None
+    """Add the settings in which two containers of an image differ, except those that change with the image's tag."""
+    now = description.settings(running)
+    then = description.settings(successor)
+    defaults = description.image_settings(image)
+    ignored = definition.follows_image()
+    for name in description.differing(now, then, defaults, defaults):
+        if name not in ignored:
+            differences.add(name, now.get(name, ""), then.get(name, ""))
+
+
 def _compare_network_owners(definition, running, successor, differences):
     # type: (Any, Dict[str, Any], Dict[str, Any], Differences) -> None
-    """Add a difference if two containers that use the network of another, as in a pod, do not use that of the same one."""
+    """Add a difference if two containers both borrow a network, as in a pod, but not from the same container."""
     if not (published.borrows_network(running) and published.borrows_network(successor)):
         return
     owner = _name_of_network_owner(definition.engine, running)
@@ -131,7 +152,7 @@ def _compare_network_owners(definition, running, successor, differences):
 
 
 def _name_of_network_owner(engine, container):
-    # type: (Any, Dict[str, Any]) -> str
+    # type: (Engine, Dict[str, Any]) -> str
     """Return the name of the container whose network another one borrows, or "" if it does not exist."""
     owner = published.network_owner(engine, container)
     if owner is container:
@@ -141,16 +162,12 @@ def _name_of_network_owner(engine, container):
 
 def require_as_planned(definition):
     # type: (Any) -> None
-    """Raise FleetError if the definition has gained a difference since preflight, which can be hours ago."""
+    """Raise FleetError for a vital difference, or for an acceptable one that is new since preflight, hours ago."""
     differences = compare(definition)
     expected = definition.container.selection.get("expected", ())
     names = differences.vital + [name for name in differences.acceptable if name not in expected]
     if names:
-        problem = "The definition would now create another container, with differences in " + name_list(
-            differences.texts(names, {})
-        )
-        raise FleetError(
-            problem,
-            remedy="make it match the container, or apply it with the running image",
-            reason="container-pending",
-        )
+        listed = name_list(differences.texts(names, variables={}))
+        problem = "The definition would now create another container, with differences in " + listed
+        remedy = "make it match the container, or apply it with the running image"
+        raise FleetError(problem, remedy=remedy, reason="container-pending")

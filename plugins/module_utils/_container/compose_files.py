@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Searches the text of a Compose project's files. Every result is only a candidate, which Compose then confirms or rejects."""
+"""Searches the text of a Compose project's files. Each result is a candidate, which Compose confirms or rejects."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -15,22 +15,29 @@ from .._host import procfs, unit_files
 from .reference import parse
 
 try:
-    from typing import Dict, Iterator, List, Set  # noqa: F401 (read by type comments)
+    from typing import Dict, Iterator, List, Match, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 _FILE_NAME = re.compile(r"""(?<![^\s"'\[,=])[\w./@+-]*(?:\.ya?ml|\.env)(?![^\s"'\],}])""")
 _VARIABLE = re.compile(r"\$\$|\$\{([A-Za-z_]\w*)(?::?-([^${}]*)\}|\})?|\$([A-Za-z_]\w*)")
+"""An escaped dollar, or the use of a variable. Its groups: the name in braces, its default, the name without braces."""
+_BEFORE_IMAGE = re.compile(r"image|[=&]|^\s*$|^\w+:")
+"""What precedes an image in its line: the key, an assignment, an anchor, nothing at all, or a key of the top level."""
 
 
 def _statements(text):
     # type: (str) -> str
+    """Return a text without its comments."""
     return re.sub(r"(?m)(^|\s)#.*", "", text)
 
 
 def with_included(paths, variables):
     # type: (List[str], Dict[str, str]) -> List[str]
-    """Return the files that exist, and the YAML and environment files that they name. variables: those of the start script."""
+    """Return the paths that exist, the YAML and environment files that they name, and the .env beside each of these.
+
+    variables: those of the start script.
+    """
     files = [path for path in paths if os.path.isfile(path)]
     for path in files:  # the list grows
         directory = os.path.dirname(path)
@@ -52,7 +59,17 @@ def assigned_variables(paths):
 
 def _interpolated(text, variables):
     # type: (str, Dict[str, str]) -> str
-    return _VARIABLE.sub(lambda use: variables.get(use.group(1) or use.group(3)) or use.group(2) or "", text)
+    """Return a text with each variable replaced by its value, or else by its default, or else by nothing."""
+
+    def value_of(use):
+        # type: (Match[str]) -> str
+        braced_name, default, bare_name = use.groups()
+        value = variables.get(braced_name or bare_name)
+        if value:
+            return value
+        return default or ""
+
+    return _VARIABLE.sub(value_of, text)
 
 
 def variables_in(text):
@@ -64,7 +81,9 @@ def variables_in(text):
 
 def variables_of_images(text):
     # type: (str) -> Set[str]
-    return variables_in("\n".join(re.findall(r"\bimage:.*", _statements(text))))
+    """Return the names of the variables that the image lines of a text use."""
+    image_lines = re.findall(r"\bimage:.*", _statements(text))
+    return variables_in("\n".join(image_lines))
 
 
 def candidates(text, old, new):
@@ -73,18 +92,23 @@ def candidates(text, old, new):
     replacements = [
         (old, new),
         (_after_repository(old), _after_repository(new)),
-        (parse(old).tag.partition("-")[0], parse(new).tag.partition("-")[0]),
+        (_tag_without_variant(old), _tag_without_variant(new)),
     ]
     for before, after in replacements:
         if not before or not after or before == after:
             continue
         for place in re.finditer(r"(?<![\w./]){0}(?![\w./:])".format(re.escape(before)), text):
             line_start = text[: place.start()].rpartition("\n")[2]
-            # An image, an assignment, an anchor, or a value on a line of its own.
-            if "#" not in line_start and re.search(r"image|[=&]|^\s*$|^\w+:", line_start):
+            if "#" not in line_start and _BEFORE_IMAGE.search(line_start):
                 yield text[: place.start()] + after + text[place.end() :]
 
 
 def _after_repository(reference):
     # type: (str) -> str
+    """Return a reference's tag and digest, without the separator before them."""
     return reference[len(parse(reference).repository) + 1 :]
+
+
+def _tag_without_variant(reference):
+    # type: (str) -> str
+    return str(parse(reference).tag.partition("-")[0])

@@ -29,13 +29,28 @@ from .definition import unsafe
 
 try:
     from typing import Any, Dict, List, Optional, Sequence, Set  # noqa: F401 (read by type comments)
+
+    from .._host.command import Result  # noqa: F401 (read by type comments)
+    from .._runtime.container import Container  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 LABEL = "com.docker.compose."
-PLUGIN, STANDALONE = ["docker", "compose"], ["docker-compose"]
-SUPPLY = "if a start script sets variables, give them all in fleet_container_variables"
-CLONE_NEWNS, MS_BIND, MS_REC, MS_PRIVATE = 0x20000, 0x1000, 0x4000, 0x40000
+"""Begins the labels that Compose gives a container."""
+CONFIG_HASH = LABEL + "config-hash"
+"""Marks a container that Compose has made. An image that it has built passes on other labels, but not this one."""
+PODMAN_COMPOSE_LABEL = "io.podman.compose.project"
+PLUGIN = ["docker", "compose"]
+STANDALONE = ["docker-compose"]
+GIVE_VARIABLES = "if a start script sets variables, give them all in fleet_container_variables"
+FIRST_LOGIN_UID = 1000
+_VERSION_2_OR_LATER = re.compile(r"v?([2-9]|\d\d)\.|dev")
+
+# The flags of unshare(2) and mount(2).
+CLONE_NEWNS = 0x20000
+MS_BIND = 0x1000
+MS_REC = 0x4000
+MS_PRIVATE = 0x40000
 
 
 class Overlay(object):
@@ -46,12 +61,13 @@ class Overlay(object):
 
     def __init__(self, replacement, path):
         # type: (str, str) -> None
-        self._replacement, self._path = to_bytes(replacement), to_bytes(path)
+        self._replacement = to_bytes(replacement)
+        self._path = to_bytes(path)
         self._libc = ctypes.CDLL(None, use_errno=True)
 
     def switch(self):
         # type: () -> None
-        """Prepare the child process, or end it."""
+        """Mount the replacement for this child process alone, or end the process."""
         if self._libc.unshare(CLONE_NEWNS):
             os._exit(1)
         # Otherwise the next mount would reach the host.
@@ -62,32 +78,40 @@ class Overlay(object):
 
 
 class Project(object):
-    """container: the runtime. described: the engine's description of it."""
+    """The project of a container. Raises FleetError if root cannot run Compose on its files.
+
+    container: the runtime. described: the engine's description of it.
+    """
 
     def __init__(self, container, described):
-        # type: (Any, Dict[str, Any]) -> None
+        # type: (Container, Dict[str, Any]) -> None
         self._engine = container.engine
         self._labels = labels(described)
-        self.name, self.service = self._label("project"), self._label("service")
+        self.name = self._label("project")
+        self.service = self._label("service")
         self.directory = self._label("project.working_dir")
-        compose_paths, environment_paths = self._paths("project.config_files"), self._paths("project.environment_file")
+        compose_paths = self._paths("project.config_files")
+        environment_paths = self._paths("project.environment_file")
         self._require_usable(compose_paths, environment_paths)
+
         self.variables = start_variables.read(container.selection)
         self.files = compose_files.with_included(compose_paths + environment_paths, self.variables)
         self._add_file(os.path.join(self.directory, ".env"))
         self.environ = self._environment(described)
-        self.is_version_1 = False
-        self._base = self._program() + ["--project-name", self.name, "--project-directory", self.directory]
-        self._base += ["--file=" + path for path in compose_paths] + [
-            "--env-file=" + path for path in environment_paths
-        ]
-        has_underscores = re.match(re.escape("{0}_{1}_".format(self.name, self.service)) + r"\d+\Z", container.name)
-        self._keeps_old_name = has_underscores is not None and not self.is_version_1
+
+        self.is_version_1 = self._belongs_to_version_1()
+        program = STANDALONE if self.is_version_1 else self._current_program()
+        self._base = program + ["--project-name", self.name, "--project-directory", self.directory]
+        self._base += ["--file=" + path for path in compose_paths]
+        self._base += ["--env-file=" + path for path in environment_paths]
+        self._keeps_old_name = self._is_name_of_version_1(container.name) and not self.is_version_1
         self._profiles = []  # type: List[str]
         if not self.is_version_1:  # an edit must not change a service of another profile either
             self._profiles = ["--profile", "*"]
+
         self._model = {}  # type: Dict[str, Any]
         self._model_texts = []  # type: List[str]
+        """The texts of the files from which _model was made."""
 
     def _label(self, name):
         # type: (str) -> str
@@ -95,7 +119,14 @@ class Project(object):
 
     def _paths(self, label):
         # type: (str) -> List[str]
+        """Return the absolute paths of the files that a label lists."""
         return [os.path.normpath(os.path.join(self.directory, path)) for path in self._label(label).split(",") if path]
+
+    def _is_name_of_version_1(self, container_name):
+        # type: (str) -> bool
+        """Return whether a name is PROJECT_SERVICE_NUMBER. Later versions write it with dashes."""
+        prefix = "{0}_{1}_".format(self.name, self.service)
+        return bool(re.match(re.escape(prefix) + r"\d+\Z", container_name))
 
     def _add_file(self, path):
         # type: (str) -> None
@@ -107,18 +138,15 @@ class Project(object):
         remedy = "keep the project's files on this host, and start it once from there with docker compose up -d"
         missing = [path for path in compose_paths + environment_paths if not os.path.isfile(path)]
         if missing or not compose_paths:
-            raise unsafe(
-                "The Compose project {0} lacks {1} on this host".format(self.name, name_list(missing) or "its files"),
-                remedy,
-            )
-        if "io.podman.compose.project" in self._labels:
-            raise unsafe(
-                "podman-compose made the container, and cannot replace it without its other services",
-                remedy + ", or use Quadlet",
-            )
+            lacking = name_list(missing) or "its files"
+            raise unsafe("The Compose project {0} lacks {1} on this host".format(self.name, lacking), remedy)
+        if PODMAN_COMPOSE_LABEL in self._labels:
+            problem = "podman-compose made the container, and cannot replace it without its other services"
+            raise unsafe(problem, remedy + ", or use Quadlet")
 
     def _environment(self, described):
         # type: (Dict[str, Any]) -> Dict[str, str]
+        """Return Compose's environment: as near to the owner's as is known, but always with root's engine."""
         environ = {"DOCKER_CONFIG": os.path.expanduser("~/.docker"), "PWD": self.directory}
         environ.update(self._engine.environ)
         environ["HOME"] = self._home_of_owner(described) or environ["HOME"]
@@ -133,25 +161,27 @@ class Project(object):
             return ""
         sources = [mount["Source"] for mount in described["Mounts"]]
         for user in pwd.getpwall():
-            if user.pw_uid >= 1000 and any(source.startswith(user.pw_dir + "/") for source in sources):
+            if user.pw_uid >= FIRST_LOGIN_UID and any(source.startswith(user.pw_dir + "/") for source in sources):
                 return user.pw_dir
         return ""
 
-    def _program(self):
+    def _belongs_to_version_1(self):
+        # type: () -> bool
+        """Return whether docker-compose 1 has made the container on Docker, and is still installed."""
+        if self._engine.name != "docker" or not self._label("version").startswith("1."):
+            return False
+        return self._version(STANDALONE).startswith("1.")
+
+    def _current_program(self):
         # type: () -> List[str]
-        """Return the Compose to call. Version 1 is called only for a container that it made."""
-        is_docker = self._engine.name == "docker"
-        if is_docker and self._label("version").startswith("1.") and self._version(STANDALONE).startswith("1."):
-            self.is_version_1 = True
-            return STANDALONE
+        """Return the command of Compose 2 or later. Raises FleetError if root has none."""
         # Versions hash a service differently, so this should be the one that the owner calls.
-        programs = [PLUGIN, STANDALONE] if is_docker else [STANDALONE, PLUGIN]
+        programs = [PLUGIN, STANDALONE] if self._engine.name == "docker" else [STANDALONE, PLUGIN]
         for program in programs:
-            if re.match(r"v?([2-9]|\d\d)\.|dev", self._version(program)):
+            if _VERSION_2_OR_LATER.match(self._version(program)):
                 return program
-        raise unsafe(
-            "Compose made the container, but root has no Compose 2 or later", "install the Compose plugin of Docker"
-        )
+        problem = "Compose made the container, but root has no Compose 2 or later"
+        raise unsafe(problem, "install the Compose plugin of Docker")
 
     def _version(self, program):
         # type: (List[str]) -> str
@@ -165,18 +195,17 @@ class Project(object):
         # type: (Sequence[str]) -> List[str]
         """Return a command line, which needs environ."""
         options = list(self._profiles)
-        if (
-            self._keeps_old_name and arguments[0] == "up"
-        ):  # with this option, config of 2.26 forgets the default network
+        # Only up gets this option: with it, config of 2.26 forgets the default network.
+        if self._keeps_old_name and arguments[0] == "up":
             options.append("--compatibility")
         return self._base + options + list(arguments)
 
     def run(self, arguments, environ=None):
-        # type: (Sequence[str], Optional[Dict[str, str]]) -> Any
+        # type: (Sequence[str], Optional[Dict[str, str]]) -> Result
         return run_command(self.command(arguments), dict(self.environ, **(environ or {})))
 
     def error_of(self, result):
-        # type: (Any) -> str
+        # type: (Result) -> str
         """Return Compose's last error, without the values that it quotes."""
         text = re.sub(r'"[^"]*"', '"..."', self._engine.error_of(result))
         for name, value in self.variables.items():
@@ -186,17 +215,20 @@ class Project(object):
 
     def model(self):
         # type: () -> Dict[str, Any]
-        """Return the project as Compose understands its files."""
+        """Return the project as Compose understands its files now. Raises FleetError if that lacks the service."""
         texts = self.texts()
-        if texts != self._model_texts:
-            result = self.run(self._config())
-            if result.rc and "*" in self._profiles:  # a profile that nobody uses can be broken
-                self._profiles = self._own_profiles()
-                result = self.run(self._config())
-            if result.rc or self.service not in self._parsed(result)["services"]:
-                raise self._unusable(result)
-            self._model, self._model_texts = self._parsed(result), texts
-        return self._model
+        if texts == self._model_texts:
+            return self._model
+        result = self.run(self._config_arguments())
+        if result.rc and "*" in self._profiles:  # a profile that nobody uses can be broken
+            self._profiles = self._own_profiles()
+            result = self.run(self._config_arguments())
+        model = self._model_of(result)
+        if self.service not in model["services"]:
+            raise self._unusable(result)
+        self._model = model
+        self._model_texts = texts
+        return model
 
     def model_with_text(self, path, text):
         # type: (str, str) -> Dict[str, Any]
@@ -204,14 +236,14 @@ class Project(object):
         with tempfile.NamedTemporaryFile(dir=view.DIRECTORY) as copy:
             copy.write(to_bytes(text))
             copy.flush()
-            return self._parsed(
-                run_command(self.command(self._config()), self.environ, account=Overlay(copy.name, path))
-            )
+            command = self.command(self._config_arguments())
+            result = run_command(command, self.environ, account=Overlay(copy.name, path))
+        return self._model_of(result)
 
     def model_with_variable(self, name, value):
         # type: (str, str) -> Dict[str, Any]
         """Return the model if a variable had another value, like model_with_text()."""
-        return self._parsed(self.run(self._config(), {name: value}))
+        return self._model_of(self.run(self._config_arguments(), {name: value}))
 
     def used_variables(self):
         # type: () -> Set[str]
@@ -227,27 +259,31 @@ class Project(object):
         """Return the names of the variables that Compose gets from us or from a file."""
         return set(self.environ).union(compose_files.assigned_variables(self.files))
 
-    def _config(self):
+    def _config_arguments(self):
         # type: () -> List[str]
         return ["config"] if self.is_version_1 else ["config", "--format", "json"]
 
     def _own_profiles(self):
         # type: () -> List[str]
-        """Return the options that activate the service. Naming it to Compose does that too."""
-        services = self._parsed(run_command(self._base + self._config() + [self.service], self.environ))["services"]
-        return ["--profile=" + profile for profile in services.get(self.service, {}).get("profiles") or ()]
+        """Return the options that activate the service's profiles."""
+        # Naming a service to Compose activates it too, and so shows them.
+        result = run_command(self._base + self._config_arguments() + [self.service], self.environ)
+        service = self._model_of(result)["services"].get(self.service, {})
+        return ["--profile=" + profile for profile in service.get("profiles") or ()]
 
     def _unusable(self, result):
-        # type: (Any) -> Exception
+        # type: (Result) -> Exception
+        """Return the error for a config that has failed, or that lacks the service."""
         cause = self.error_of(result) if result.rc else "it has no service " + self.service
         unset = sorted(set(re.findall(r"(\w+)\W* variable is not set", result.err)))
         if unset:
             cause += " (not set: {0})".format(", ".join(unset))
-        remedy = "correct it until docker compose config works; " + SUPPLY
+        remedy = "correct it until docker compose config works; " + GIVE_VARIABLES
         return unsafe("Compose cannot use {0}: {1}".format(self.files[0], cause), remedy)
 
-    def _parsed(self, result):
-        # type: (Any) -> Dict[str, Any]
+    def _model_of(self, result):
+        # type: (Result) -> Dict[str, Any]
+        """Return the model that config has printed. It has no services if config has failed."""
         if result.rc:
             return {"services": {}}
         model = outline(native(result.out)) if self.is_version_1 else native(json.loads(result.out))
@@ -257,12 +293,18 @@ class Project(object):
 
 def outline(text):
     # type: (str) -> Any
-    """Return the nested mappings of the YAML that docker-compose 1 prints, which has no other format. All else stays text."""
-    entries = re.split(r"(?m)^([^\s:-][^\s:]*):(?=\s)", textwrap.dedent(text))
-    if entries[0].strip() or len(entries) == 1:
+    """Return the nested mappings of the YAML that docker-compose 1 prints, which has no other format.
+
+    All else stays text, and a key with the value {} is left out.
+    """
+    parts = re.split(r"(?m)^([^\s:-][^\s:]*):(?=\s)", textwrap.dedent(text))
+    before_first_key = parts[0]
+    keys = parts[1::2]
+    values = parts[2::2]
+    if before_first_key.strip() or not keys:  # it is no mapping
         return text.strip()
     mapping = {}
-    for key, value in zip(entries[1::2], entries[2::2]):
+    for key, value in zip(keys, values):
         if value.startswith("\n"):
             mapping[key.strip("'")] = outline(value)
         elif value.strip() != "{}":

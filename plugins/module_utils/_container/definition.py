@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The base of what defines a container, and so decides which image its next start runs."""
+"""The base of what defines a container, and so decides which image its next start runs.
+
+A change calls set_image() while the server runs, then stop_command(), replace() and start_command(). Before a running
+server gets another image, the container that the definition would create is compared with it once more. A stopped
+server is not compared, nor is a return to the image of preflight, so that a rollback stays possible.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -19,38 +24,43 @@ from . import comparison
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+
+    from .._runtime.container import Container  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
 def unsafe(problem, remedy):
     # type: (str, str) -> FleetError
+    """Return the error for a definition that cannot be changed safely."""
     return FleetError(problem, remedy=remedy, reason="container-definition")
 
 
-def rewrite(path, text):
+def _rewrite(path, text):
     # type: (str, str) -> None
+    """Replace a file's text, and keep its owner and mode."""
     owner = files.ownership(path)
     files.write_file(io.BytesIO(to_bytes(text)), path, (owner["uid"], owner["gid"], owner["mode"]))
 
 
 def require_writable(path):
     # type: (str) -> None
-    real = os.path.realpath(path)
-    if not (os.access(real, os.W_OK) and os.access(os.path.dirname(real), os.W_OK)) or real.startswith("/run/"):
-        raise unsafe(
-            "{0} names the image, but is read-only or temporary".format(path), "define the container in a writable file"
-        )
+    """Raise FleetError if a file cannot be replaced, or would not outlast a boot."""
+    real_path = os.path.realpath(path)
+    is_writable = os.access(real_path, os.W_OK) and os.access(os.path.dirname(real_path), os.W_OK)
+    if not is_writable or real_path.startswith("/run/"):
+        problem = "{0} names the image, but is read-only or temporary".format(path)
+        raise unsafe(problem, "define the container in a writable file")
 
 
 class Definition(object):
-    """container: the runtime. described: the engine's description."""
+    """container: the runtime. described: the engine's description of it."""
 
     pulls = False
     """Whether each start pulls the image."""
 
     def __init__(self, container, described):
-        # type: (Any, Dict[str, Any]) -> None
+        # type: (Container, Dict[str, Any]) -> None
         self.container = container
         self.engine = container.engine
         self.described = described
@@ -61,6 +71,7 @@ class Definition(object):
 
     def reference(self):
         # type: () -> str
+        """Return the reference to the image of the next start."""
         raise NotImplementedError
 
     def image(self):
@@ -84,18 +95,21 @@ class Definition(object):
         edits = self.edits(reference)
         self.require_as_planned(reference)
         for path, text in sorted(edits.items()):
-            rewrite(path, text)
+            _rewrite(path, text)
 
     def require_as_planned(self, reference):
         # type: (str) -> None
-        """Raise FleetError if the running server is to get another image, and its new container would differ in more."""
+        """Raise FleetError if the running server is to get another image, and its container would change in more."""
         if not self.container.server():
             return
-        # An automatic rollback returns to the image of preflight. The container that it replaces may be the one that differs.
-        known_images = (self.container.inspect().get("Image"), self.container.selection.get("image"))
-        if self.engine.inspect("image", reference).get("Id", "") not in known_images:
-            comparison.require_as_planned(self)
-            self._was_compared = True
+        running_id = self.container.inspect().get("Image")
+        # An automatic rollback returns to the image of preflight. The container that it replaces may be the one that
+        # differs.
+        preflight_id = self.container.selection.get("image")
+        if self.engine.inspect("image", reference).get("Id", "") in (running_id, preflight_id):
+            return
+        comparison.require_as_planned(self)
+        self._was_compared = True
 
     def require_compared(self):
         # type: () -> None

@@ -8,29 +8,40 @@ from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
-
 from .._host import procfs
 from .._runtime.engine import labels
 from . import compose, plain, unit
-from .compose_project import LABEL
+from .compose_project import CONFIG_HASH, PODMAN_COMPOSE_LABEL
 from .definition import unsafe
 
 try:
     from typing import Any  # noqa: F401 (read by type comments)
+
+    from .definition import Definition  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
 def definition_of(container):
-    # type: (Any) -> Any
-    """An image that Compose has built passes on its project and service labels, but no hash."""
-    described, name = container.described()[0], container.selection["unit"]
-    if {LABEL + "config-hash", "io.podman.compose.project"}.intersection(labels(described)):
+    # type: (Any) -> Definition
+    """Return what defines a container: a Compose project, a unit that creates it, or else the container itself.
+
+    Raises FleetError if that cannot be changed safely.
+    """
+    described = container.described().container
+    if CONFIG_HASH in labels(described) or PODMAN_COMPOSE_LABEL in labels(described):
         return compose.of(container, described)
-    paths = unit.files_of(name) if name else []
-    text = "".join(procfs.read_text(path) for path in paths)
-    if unit.CREATES.search(text):
-        return unit.Unit(container, described, name, paths, [one["reference"] for one in container.staged()])
-    if name and (described["Id"] in text or container.engine.name + " start" not in text):
-        raise unsafe("{0} starts the container in a way that cannot be changed safely".format(name), plain.REMEDY)
+
+    unit_name = container.selection["unit"]
+    if unit_name:
+        paths = unit.files_of(unit_name)
+        text = "".join(procfs.read_text(path) for path in paths)
+        if unit.CREATES.search(text):
+            staged_references = [record["reference"] for record in container.staged()]
+            return unit.Unit(container, described, unit_name, paths, staged_references)
+        # A successor has the container's name, but another id.
+        starts_by_name = container.engine.name + " start" in text and described["Id"] not in text
+        if not starts_by_name:
+            problem = "{0} starts the container in a way that cannot be changed safely".format(unit_name)
+            raise unsafe(problem, plain.REMEDY)
     return plain.Plain(container, described, container.staged())

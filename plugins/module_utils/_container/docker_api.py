@@ -23,6 +23,8 @@ from .._host.store import native
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
+
+    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -31,16 +33,15 @@ TIMEOUT = 300
 
 
 def send(engine, method, path, body=None):
-    # type: (Any, str, str, Optional[Dict[str, Any]]) -> Response
-    """Return the response, whatever its status."""
+    # type: (Engine, str, str, Optional[Dict[str, Any]]) -> Response
+    """Send a request, and return the response whatever its status. Raises FleetError if there is none."""
+    content = None if body is None else json.dumps(body)
     with contextlib.closing(HTTPConnection("localhost")) as connection:
         try:
             connection.sock = socket.socket(socket.AF_UNIX)
             connection.sock.settimeout(TIMEOUT)
             connection.sock.connect(engine.socket().replace("unix://", "", 1))
-            connection.request(
-                method, path, None if body is None else json.dumps(body), {"Content-Type": "application/json"}
-            )
+            connection.request(method, path, content, {"Content-Type": "application/json"})
             response = connection.getresponse()
             return Response(response.status, response.getheaders(), response.read())
         except (EnvironmentError, HTTPException) as error:
@@ -58,8 +59,8 @@ def parsed(body):
 
 
 def post(engine, path, body):
-    # type: (Any, str, Dict[str, Any]) -> None
-    """Send a request that creates or connects a container."""
+    # type: (Engine, str, Dict[str, Any]) -> None
+    """Send a request that creates or connects a container. Raises FleetError if the engine refuses it."""
     response = send(engine, "POST", path, body)
     if response.status >= 300:
         message = parsed(response.body).get("message") or "HTTP {0}".format(response.status)

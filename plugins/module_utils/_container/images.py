@@ -2,9 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Stages images for node_package. A small file stands for each, where a package would be.
+"""Stages images for node_package. A small file, the record, stands for each where a package would be.
 
+A new image is recorded only once it is on the node, runs the expected version, has the old image's ini files, and fits
+into the container's definition. Its test start (entry_test.py) does not decide here: the verdict goes into the result.
 The running image is also saved as an archive: neither a tag nor a stopped container keeps it from every prune.
+
+A record has the image's name, version, id, digests and reference, and the account of its server. That of a change
+within one version has the revision. That of the running image has own: the names of the container's own settings.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -25,15 +30,19 @@ from . import entry_test, ownership, plain, revisions, start_variables
 from .definitions import definition_of
 from .discovery import BINDING, shared_state
 from .logins import pull
-from .products import in_image, version_of
+from .products import run_in_image, version_of
 from .reference import parse
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+
+    from .._runtime.container import Container  # noqa: F401 (read by type comments)
+    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ARCHIVE = ".tar"
+"""Added to a record's path for the saved image."""
 SAVED_VIEW = "stage/view"
 
 
@@ -53,73 +62,84 @@ def unsaved_bytes(selection, image, version):
 
 def stage(container, options, check_mode):
     # type: (Any, Dict[str, Any], bool) -> Dict[str, Any]
-    """Return the result of node_package: for its option image, or else for the version that a rollback needs."""
-    old_revision, new_revision = revisions.of_change(options["backup_id"] or "")
-    revision = new_revision if options["image"] else old_revision
-    names = {"name": options["name"], "version": revisions.label(options["version"], revision)}
-    path = _record_path(options["dest"], options["name"], names["version"])
-    result = dict(names, arch="", source="image", path=path)
+    """Stage the option image or, without it, the version that a rollback needs. Return the result of node_package."""
+    change = revisions.of_change(options["backup_id"] or "")
+    revision = change.new if options["image"] else change.old
+    name = options["name"]
+    version = revisions.label(options["version"], revision)
+    path = _record_path(options["dest"], name, version)
+    package = {"name": name, "version": version, "arch": "", "source": "image", "path": path}
 
     earlier = read_json(path)
-    running_image = container.described()[1]
-    is_running = version_of(container.engine, running_image, container.selection["program"]) == options["version"]
-    is_running = is_running and revision in ("", revisions.revision_of(running_image))
+    is_running = _is_running(container, options["version"], revision)
     if not (earlier or options["image"] or is_running):
-        raise FleetError("The image of {name} {version} is not staged".format(**names), reason="no-rollback-package")
+        problem = "The image of {name} {version} is not staged".format(name=name, version=version)
+        raise FleetError(problem, reason="no-rollback-package")
     if check_mode:
-        return dict(result, changed=not (earlier and container.engine.inspect("image", earlier["id"])))
+        is_staged = bool(earlier and container.engine.inspect("image", earlier["id"]))
+        return dict(package, changed=not is_staged)
 
     make_dir(options["dest"])
+    result = dict(package)
     record = earlier
     if options["image"]:
-        if not (earlier and is_running):  # otherwise an interrupted run has started it
-            record = _new(container, options["image"], options["version"], revision)
-            result.update(_test(container, record, earlier, path))
+        was_started_by_earlier_run = earlier and is_running
+        if not was_started_by_earlier_run:
+            record = _record_of_new_image(container, options["image"], options["version"], revision)
+            result.update(_test_start(container, record, earlier, path))
     elif is_running:
         is_saved = bool(earlier) and os.path.exists(path + ARCHIVE)
         if not (is_saved and options["sources"] == ["cache"]):
-            record = _current(container, path + ARCHIVE, earlier)
-    record = dict(record, **names)
+            record = _save_running_image(container, path + ARCHIVE, earlier)
+    record = dict(record, name=name, version=version)
     if revision:
         record["revision"] = revision
 
     write_json(path, record, durable=True)
     provide(container.engine, path)
     file_facts = {"sha256": files.digest_of(path), "size": os.path.getsize(path)}
-    write_json(path + ".json", dict(names, arch="", source="image", path=path, **file_facts))
-    digests = record["digests"] + [revisions.content_digest(container.engine.inspect("image", record["id"]))]
-    return dict(
-        result,
-        changed=record != earlier,
-        account=record["account"],
-        image=record["reference"],
-        digests=digests,
-        **file_facts
-    )
+    write_json(path + ".json", dict(package, **file_facts))  # every staged package has such a note
+    content_digest = revisions.content_digest(container.engine.inspect("image", record["id"]))
+    result["changed"] = record != earlier
+    result["account"] = record["account"]
+    result["image"] = record["reference"]
+    result["digests"] = record["digests"] + [content_digest]
+    result.update(file_facts)
+    return result
 
 
-def _test(container, record, earlier, path):
-    # type: (Any, Dict[str, Any], Dict[str, Any], str) -> Dict[str, Any]
+def _is_running(container, version, revision):
+    # type: (Container, str, str) -> bool
+    """Return whether the container's image has a version and, unless it is empty, a revision."""
+    image = container.described().image
+    if version_of(container.engine, image, container.selection["program"]) != version:
+        return False
+    return revision in ("", revisions.revision_of(image))
+
+
+def _test_start(container, record, earlier, path):
+    # type: (Container, Dict[str, Any], Dict[str, Any], str) -> Dict[str, Any]
     """Test the start of a new image, and return the results. The record gets the account that its server really has."""
     if earlier.get("id") == record["id"] and not container.server():  # the interrupted run has tested it
         record["account"] = earlier["account"]
         return {}
     image = container.engine.inspect("image", record["id"])
-    verdict, record["account"] = entry_test.run(container, image, record["account"], path)
-    unwritable = ownership.unwritable(container.layout, container.invocation()["account"], record["account"])
+    verdict, account = entry_test.run(container, image, record["account"], path)
+    record["account"] = account
+    unwritable = ownership.unwritable(container.layout, container.invocation()["account"], account)
     return dict({"start_problem": "", "unwritable": unwritable}, **verdict)
 
 
-def _identity(image):
-    # type: (Dict[str, Any]) -> Dict[str, Any]
-    """An image that was loaded from a file has only its id."""
+def _digests(image):
+    # type: (Dict[str, Any]) -> List[str]
+    """Return an image's digests in registries, and then its id. An image that was loaded from a file has only that."""
     digests = [parse(name).digest for name in image.get("RepoDigests") or ()]
-    return {"id": image["Id"], "digests": digests + ["sha256:" + image["Id"].rpartition(":")[2]]}
+    return digests + ["sha256:" + image["Id"].rpartition(":")[2]]
 
 
 def _obtain(engine, source, revision):
-    # type: (Any, str, str) -> Dict[str, Any]
-    """Pull an image, and describe it. One that is on the node serves if no registry has it. revision: the planned one, or ""."""
+    # type: (Engine, str, str) -> Dict[str, Any]
+    """Pull an image, and describe it. If the pull fails, one on the node serves. revision: the planned one, or ""."""
     image = {}  # type: Dict[str, Any]
     if revision:  # detection has pulled it
         image = engine.inspect("image", source)
@@ -136,111 +156,134 @@ def _obtain(engine, source, revision):
     return dict(image)
 
 
-def _new(container, given, version, revision):
-    # type: (Any, str, str, str) -> Dict[str, Any]
+def _record_of_new_image(container, requested, version, revision):
+    # type: (Container, str, str, str) -> Dict[str, Any]
     """Return the record of a new image, once it is on the node and the definition can take it."""
-    engine, definition = container.engine, definition_of(container)
-    described, current = container.described()
-    written = parse(definition.reference())
-    source = revisions.source_of(given, described)
-    image = _obtain(engine, source, revision)
-    actual = version_of(engine, image, container.selection["program"], trusted=False)
-    if actual != version:
-        raise FleetError(
-            "The image {0} has version {1}".format(source, actual),
-            version,
-            "correct fleet_package or fleet_target_version",
-        )
-    _require_configuration(container, image, source)
-    reference = parse(given).spelled_like(written)
-    if written.digest and not reference.digest and image.get("RepoDigests"):
-        reference = reference._replace(digest=_identity(image)["digests"][0])
+    definition = definition_of(container)
+    described, running_image = container.described()
+    defined = parse(definition.reference())
+    source = revisions.source_of(requested, described)
+    image = _obtain(container.engine, source, revision)
+    actual_version = version_of(container.engine, image, container.selection["program"], trust_variable=False)
+    if actual_version != version:
+        problem = "The image {0} has version {1}".format(source, actual_version)
+        raise FleetError(problem, expected=version, remedy="correct fleet_package or fleet_target_version")
+    _require_ini_files(container, image, source)
+
+    reference = parse(requested).spelled_like(defined)
+    if defined.digest and not reference.digest and image.get("RepoDigests"):  # a definition with a digest keeps one
+        reference = reference._replace(digest=_digests(image)[0])
     definition.rehearse(str(reference))
-    return dict(_identity(image), reference=str(reference), account=_account(container, image, current))
+    return {
+        "id": image["Id"],
+        "digests": _digests(image),
+        "reference": str(reference),
+        "account": _declared_account(container, image, running_image),
+    }
 
 
-def _require_configuration(container, image, source):
-    # type: (Any, Dict[str, Any], str) -> None
-    """CouchDB would start without an ini file that was built into the old image."""
+def _require_ini_files(container, image, source):
+    # type: (Container, Dict[str, Any], str) -> None
+    """Raise FleetError if an image lacks an ini file that the container has without a mount."""
+    # CouchDB would start without a file that was built into the old image.
     needed = [path for path in view.copies(container.layout.root) if path.endswith(".ini")]
-    listed = in_image(container.engine, image, script(["ls"] + needed, {})).out.splitlines() if needed else []
-    missing = [path for path in needed if path not in listed]
+    if not needed:
+        return
+    present = run_in_image(container.engine, image, script(["ls"] + needed, {})).out.splitlines()
+    missing = [path for path in needed if path not in present]
     if missing:
-        raise FleetError(
-            "The image {0} lacks {1}".format(source, name_list(missing)), remedy="build them into it, or mount them"
-        )
+        problem = "The image {0} lacks {1}".format(source, name_list(missing))
+        raise FleetError(problem, remedy="build them into it, or mount them")
 
 
-def _account(container, image, current):
-    # type: (Any, Dict[str, Any], Dict[str, Any]) -> List[int]
-    """Return the account that an image declares. An entry point that starts as root may choose another, which its test shows."""
+def _declared_account(container, image, running_image):
+    # type: (Container, Dict[str, Any], Dict[str, Any]) -> List[int]
+    """Return the [uid, gid] that a container of an image is to have, or the server's if the image does not decide it.
+
+    An entry point that starts as root may choose another account, which the test start shows.
+    """
     user = container.own_user()
-    if container.has_fixed_user() or not (user or image["Config"].get("User") or current["Config"].get("User")):
+    has_any_user = user or image["Config"].get("User") or running_image["Config"].get("User")
+    if container.has_fixed_user() or not has_any_user:
         return list(container.invocation()["account"])
-    result = in_image(container.engine, image, "id -u; id -g", user)
+    result = run_in_image(container.engine, image, "id -u; id -g", user)
     if result.rc:
-        raise FleetError(
-            "The new image lacks the container's user: " + container.engine.error_of(result),
-            remedy="give it as a number",
-        )
+        problem = "The new image lacks the container's user: " + container.engine.error_of(result)
+        raise FleetError(problem, remedy="give it as a number")
     return [int(word) for word in result.out.split()]
 
 
-def _current(container, archive, earlier):
-    # type: (Any, str, Dict[str, Any]) -> Dict[str, Any]
+def _save_running_image(container, archive, earlier):
+    # type: (Container, str, Dict[str, Any]) -> Dict[str, Any]
+    """Save the container and its image, and return the image's record. An archive of the same image stays."""
     save_container(container)
-    (described, image), definition = container.described(), definition_of(container)
-    is_known = earlier.get("id") == image["Id"]
-    if not (is_known and os.path.exists(archive)):
-        require_disk_space(os.path.dirname(archive), image["Size"])
-        files.discard_new(archive)
-        container.engine.call(["save", "--output", archive + files.NEW, image["Id"]])
-        files.sync_path(archive + files.NEW)
-        os.rename(archive + files.NEW, archive)
-    reference = earlier["reference"] if is_known else image_of(described)
-    reference = definition.reference() if definition.image().get("Id") == image["Id"] else reference
-    return dict(
-        _identity(image),
-        reference=reference,
-        account=container.invocation()["account"],
-        own=plain.own_names(described, image),
-    )
+    described, image = container.described()
+    definition = definition_of(container)
+    is_recorded = earlier.get("id") == image["Id"]
+    if not (is_recorded and os.path.exists(archive)):
+        _write_archive(container.engine, image, archive)
+
+    if definition.image().get("Id") == image["Id"]:
+        reference = definition.reference()
+    elif is_recorded:
+        reference = earlier["reference"]
+    else:
+        reference = image_of(described)
+    return {
+        "id": image["Id"],
+        "digests": _digests(image),
+        "reference": reference,
+        "account": container.invocation()["account"],
+        "own": plain.own_names(described, image),
+    }
+
+
+def _write_archive(engine, image, archive):
+    # type: (Engine, Dict[str, Any], str) -> None
+    """Save an image to a file, which gets its name only once it is complete and on disk."""
+    require_disk_space(os.path.dirname(archive), image["Size"])
+    files.discard_new(archive)
+    unfinished = archive + files.NEW
+    engine.call(["save", "--output", unfinished, image["Id"]])
+    files.sync_path(unfinished)
+    os.rename(unfinished, archive)
 
 
 def save_container(container):
-    # type: (Any) -> None
-    """Save what is gone once the server has stopped, or the host has restarted."""
+    # type: (Container) -> None
+    """Save what is gone once the server has stopped, or the host has restarted. If it is down, save nothing.
+
+    This binds the state directory to the container. Raises FleetError if it belongs to another one.
+    """
     if not container.server():
         return
-    state_dir, (described, image) = container.selection["state_dir"], container.described()
-    with view.locked(os.path.dirname(os.path.join(state_dir, SAVED))):
-        bound = read_json(os.path.join(state_dir, BINDING))
-        if bound.get("name") not in (
-            container.selection["bound"],
-            container.name,
-        ):  # by another inventory host of this run
+    state_dir = container.selection["state_dir"]
+    saved_path = os.path.join(state_dir, SAVED)
+    binding_path = os.path.join(state_dir, BINDING)
+    described, image = container.described()
+    with view.locked(os.path.dirname(saved_path)):
+        # Another inventory host of this run may have bound the directory since detection.
+        bound = read_json(binding_path)
+        if bound.get("name") not in (container.selection["bound"], container.name):
             raise shared_state(state_dir, bound)
         files.mirror_entry(container.layout.root, os.path.join(state_dir, SAVED_VIEW))
-        write_json(
-            os.path.join(state_dir, SAVED),
-            {"container": described, "image": image, "invocation": container.invocation()},
-            True,
-        )
-        write_json(os.path.join(state_dir, BINDING), dict(container.selection, format=1), durable=True)
+        saved = {"container": described, "image": image, "invocation": container.invocation()}
+        write_json(saved_path, saved, durable=True)
+        write_json(binding_path, dict(container.selection, format=1), durable=True)
         start_variables.save(container.selection)
 
 
 def provide(engine, path):
-    # type: (Any, str) -> None
-    """Bring a staged image back after a prune."""
+    # type: (Engine, str) -> None
+    """Make sure that the node has the image of a record. After a prune, load its archive or else pull its digest."""
     record = read_json(path)
     if engine.inspect("image", record["id"]):
         return
     if os.path.exists(path + ARCHIVE):
         engine.call(["load", "--input", path + ARCHIVE])
     else:
-        pull(engine, str(parse(record["reference"])._replace(tag="", digest=record["digests"][0])))
+        by_digest = parse(record["reference"])._replace(tag="", digest=record["digests"][0])
+        pull(engine, str(by_digest))
     if not engine.inspect("image", record["id"]):
-        raise FleetError(
-            "The staged image {0} was removed from the node".format(record["reference"]), remedy="pull or load it again"
-        )
+        problem = "The staged image {0} was removed from the node".format(record["reference"])
+        raise FleetError(problem, remedy="pull or load it again")

@@ -21,7 +21,7 @@ from .._runtime.container import Container
 from .._runtime.engine import image_of, labels, name_of, pid_of
 from .._runtime.launcher import ENDING, ImageLauncher
 from . import addresses, comparison, discovery, losses, mounts, revisions, start_variables, surroundings, unit
-from .compose_project import LABEL
+from .compose_project import CONFIG_HASH
 from .definitions import definition_of
 from .images import ARCHIVE, SAVED_VIEW, provide, unsaved_bytes
 from .manager import defined_version
@@ -29,14 +29,18 @@ from .products import PRODUCTS, package_name, version_of
 from .reference import parse
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
+
+    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
+    from .definition import Definition  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
 def inspect(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    if os.geteuid():
+    """Find and describe a server's container. The result's selection directs the other modules to it."""
+    if os.geteuid() != 0:
         raise FleetError("The module does not run as root, and cannot inspect containers", remedy="set become: true")
     wait_for_swap(params["state_dir"], params["wait"], time.sleep)
     engine, described, program, others = discovery.find(params["name"] or None, params["programs"], params["state_dir"])
@@ -44,7 +48,7 @@ def inspect(params, check_mode):
     container = _select(engine, described, program, params["state_dir"])
     if params["survey"]:
         start_variables.give(container.selection, params["variables"])
-    image = container.described()[1]
+    image = container.described().image
     if not check_mode:
         _load_if_pruned(container, image)
     version = version_of(engine, image, program)
@@ -63,7 +67,8 @@ def inspect(params, check_mode):
         result["unsaved_bytes"] = unsaved_bytes(container.selection, image, version)
 
     _add_surroundings(container, described, others, result)
-    result.update(account=container.invocation()["account"], command=ImageLauncher(container).prefix())
+    result["account"] = container.invocation()["account"]
+    result["command"] = ImageLauncher(container).prefix()
     return dict(result, selection=container.selection, changed=False)
 
 
@@ -73,13 +78,15 @@ def _load_if_pruned(container, image):
     if container.server() or container.engine.inspect("image", image["Id"]):
         return
     for archive in glob.glob(os.path.join(container.selection["state_dir"], "stage", "*" + ENDING + ARCHIVE)):
-        provide(container.engine, archive[: -len(ARCHIVE)])
+        record_path = archive[: -len(ARCHIVE)]
+        provide(container.engine, record_path)
 
 
 def _add_surroundings(container, described, others, result):
     # type: (Container, Dict[str, Any], List[Dict[str, Any]], Dict[str, Any]) -> None
     """Add what a new container means for its neighbors and clients, and who else updates it."""
-    engine, selection = container.engine, container.selection
+    engine = container.engine
+    selection = container.selection
     selection["updaters"] = surroundings.updaters(described, others)
     result["dependents"] = surroundings.dependents(described, others)
     result["moving_address"] = addresses.survey(engine, described, others, selection["files"])
@@ -89,11 +96,11 @@ def _add_surroundings(container, described, others, result):
 
 
 def _select(engine, described, program, state_dir):
-    # type: (Any, Dict[str, Any], str, str) -> Container
-    """A stopped unit does not show which container it starts."""
-    name, bound = name_of(described), read_json(os.path.join(state_dir, discovery.BINDING))
-    started_by = "" if LABEL + "config-hash" in labels(described) else unit.find(described)
-    started_by = started_by or ("" if pid_of(described) else bound.get("unit", ""))
+    # type: (Engine, Dict[str, Any], str, str) -> Container
+    """Return the runtime of a container. Raises FleetError if its server is down and nothing was saved about it."""
+    name = name_of(described)
+    bound = read_json(os.path.join(state_dir, discovery.BINDING))
+    unit_name = _starting_unit(described, bound)
     container = Container(
         {
             "engine": engine.name,
@@ -104,21 +111,33 @@ def _select(engine, described, program, state_dir):
             "mounts": mounts.describe(engine, described),
             "root": os.path.join(view.DIRECTORY, name),
             "state_dir": state_dir,
-            "unit": started_by,
-            "enabled": surroundings.starts_at_boot(engine.name, described, started_by),
+            "unit": unit_name,
+            "enabled": surroundings.starts_at_boot(engine.name, described, unit_name),
         }
     )
     if not (container.server() or container.saved()):
+        problem = "No server runs in the container " + name
         remedy = (
             "start it. If it fails since its image was changed, see {0} logs, and return to the image that last served"
         )
-        raise FleetError(
-            "No server runs in the container " + name, remedy=remedy.format(engine.name), reason="service-not-running"
-        )
-    if not os.path.isdir(container.layout.root) and container.saved():
+        raise FleetError(problem, remedy=remedy.format(engine.name), reason="service-not-running")
+    if not os.path.isdir(container.layout.root) and container.saved():  # the view ends with the boot
         make_dir(view.DIRECTORY)
         files.mirror_entry(os.path.join(state_dir, SAVED_VIEW), container.layout.root)
     return container
+
+
+def _starting_unit(described, bound):
+    # type: (Dict[str, Any], Dict[str, Any]) -> str
+    """Return the unit that starts a container, or "". None is searched for a container of Compose."""
+    if CONFIG_HASH not in labels(described):
+        unit_name = unit.find(described)
+        if unit_name:
+            return unit_name
+    if pid_of(described):
+        return ""
+    # A stopped unit does not show which container it starts.
+    return bound.get("unit", "")
 
 
 def _add_definition(container, params, result):
@@ -134,24 +153,29 @@ def _add_definition(container, params, result):
 
 def _read_definition(container, params, result):
     # type: (Container, Dict[str, Any], Dict[str, Any]) -> None
+    """Add what the definition names and, with the option survey, what it would create. Raises FleetError."""
     definition = definition_of(container)
-    result["reference"], version = definition.reference(), defined_version(definition)
+    reference = definition.reference()
+    version = defined_version(definition)
+    result["reference"] = reference
     container.selection.update(files=definition.files, version=version or result["running"])
     if not params["survey"]:
         return
     differences = comparison.compare(definition)
     if not version:  # only a registry knows it
         differences.vital.append(comparison.IMAGE)
-        differences.values[comparison.IMAGE] = "{0} -> {1}".format(image_of(definition.described), result["reference"])
+        differences.values[comparison.IMAGE] = "{0} -> {1}".format(image_of(definition.described), reference)
     _add_differences(definition, differences, result)
     container.selection["expected"] = differences.acceptable + definition.follows_image()
     if params["image"]:
-        result["edits"] = sorted(definition.edits(str(parse(params["image"]).spelled_like(parse(result["reference"])))))
+        target = parse(params["image"]).spelled_like(parse(reference))
+        result["edits"] = sorted(definition.edits(str(target)))
     result["image_variables"] = definition.image_variables()
 
 
 def _add_differences(definition, differences, result):
-    # type: (Any, comparison.Differences, Dict[str, Any]) -> None
+    # type: (Definition, comparison.Differences, Dict[str, Any]) -> None
+    """Add the differences by their weight, and the variables that may be behind them."""
     names = differences.vital + differences.acceptable
     variables = {}  # type: Dict[str, List[str]]
     if names:  # it calls Compose once for each variable
@@ -159,5 +183,8 @@ def _add_differences(definition, differences, result):
     result["pending"] = differences.texts(differences.vital, variables)
     result["pending_others"] = differences.texts(differences.acceptable, variables)
     result["pending_defaults"] = differences.harmless
-    result["pending_variables"] = sorted({variable for behind in variables.values() for variable in behind})
+    all_variables = set()  # type: Set[str]
+    for variables_of_setting in variables.values():
+        all_variables.update(variables_of_setting)
+    result["pending_variables"] = sorted(all_variables)
     result["not_compared"] = differences.gap

@@ -4,8 +4,9 @@
 
 """Pulls an image with root's registry logins, wherever the engine's login command has put them.
 
-The place depends on the session. Podman uses XDG_RUNTIME_DIR, which root's own SSH session has and sudo lacks, and su can keep another
-user's HOME. Engine drops XDG_RUNTIME_DIR, because it would also move Podman's state. Other users' logins are never used.
+The place depends on the session. Podman uses XDG_RUNTIME_DIR, which root's own SSH session has and sudo lacks, and su
+can keep another user's HOME. Engine drops XDG_RUNTIME_DIR, because it would also move Podman's state. Beyond the
+engine's default, only files that root owns are tried.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -18,7 +19,10 @@ import pwd
 from .._host.command import PROXIES
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Dict, List  # noqa: F401 (read by type comments)
+
+    from .._host.command import Result  # noqa: F401 (read by type comments)
+    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -27,8 +31,8 @@ ROOT_RUNTIME_DIR = "/run/user/0"
 
 
 def pull(engine, reference):
-    # type: (Any, str) -> Any
-    """Pull with the engine's default logins, then with each of root's others. Return the first success, or the first failure."""
+    # type: (Engine, str) -> Result
+    """Pull with the default logins, then with each of root's others. Return the success, or else the first failure."""
     proxies = {name: os.environ[name] for name in PROXIES if name in os.environ}
     arguments = ["pull", "--quiet", reference]
     first = engine.attempt(arguments, proxies)
@@ -55,9 +59,15 @@ def other_logins(engine_name, environ, root_home):
     paths = [os.path.join(directory, PODMAN_FILE) for directory in directories if directory]
     if has_other_home:
         paths += [os.path.join(root_home, ".config", PODMAN_FILE), os.path.join(docker_config, "config.json")]
-    return [{"REGISTRY_AUTH_FILE": path} for path in sorted(set(paths), key=paths.index) if _is_roots(path)]
+    logins = []  # type: List[Dict[str, str]]
+    for path in paths:
+        login = {"REGISTRY_AUTH_FILE": path}
+        if login not in logins and _is_roots(path):
+            logins.append(login)
+    return logins
 
 
 def _is_roots(path):
     # type: (str) -> bool
+    """Return whether a path is a file that root owns."""
     return os.path.isfile(path) and os.stat(path).st_uid == 0

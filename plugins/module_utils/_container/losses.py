@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds what a server has only in its container, and a new one would lack."""
+"""Finds what a server has only in its container, and a new one would lack.
+
+Only the configuration files of the view are compared. Anything else that was added to the container is not seen.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -15,10 +18,12 @@ from .._runtime import view
 from .._runtime.description import SHORT_ID
 from .._runtime.engine import variables
 from .._runtime.launcher import script
-from .products import in_image
+from .products import run_in_image
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+
+    from .._runtime.container import Container  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -26,36 +31,50 @@ COOKIE = "/opt/couchdb/.erlang.cookie"
 
 
 def edited_files(container, described, image):
-    # type: (Any, Dict[str, Any], Dict[str, Any]) -> List[str]
-    """Return the files of the view that differ from the image's. CouchDB's entry point adds the node's name at each start."""
-    touched = {line[2:] for line in container.engine.call(["container", "diff", container.name]).splitlines()}
-    generated = {"-name couchdb@" + variables(described).get("NODENAME", ""), ""}
-    found = []
+    # type: (Container, Dict[str, Any], Dict[str, Any]) -> List[str]
+    """Return the configuration files that were edited inside the container. Secrets are not compared."""
+    touched = {line[len("C ") :] for line in _file_changes(container)}
+    edited = []
     for path in sorted(touched.intersection(view.copies(container.layout.root))):
-        if not path.startswith("/run/secrets/"):
-            texts = (
-                procfs.read_text(container.layout.root + path),
-                in_image(container.engine, image, script(["cat", path], {}), "0").out,
-            )
-            now, then = ([line for line in text.splitlines() if line not in generated] for text in texts)
-            found += [path] if now != then else []
-    return found
+        if path.startswith("/run/secrets/"):
+            continue
+        text = procfs.read_text(container.layout.root + path)
+        text_of_image = run_in_image(container.engine, image, script(["cat", path], {}), user="0").out
+        if _significant_lines(text, described) != _significant_lines(text_of_image, described):
+            edited.append(path)
+    return edited
+
+
+def _file_changes(container):
+    # type: (Container) -> List[str]
+    """Return a line for each path that the container has touched: A, C or D (added, changed, deleted) and the path."""
+    return container.engine.call(["container", "diff", container.name]).splitlines()
+
+
+def _significant_lines(text, described):
+    # type: (str, Dict[str, Any]) -> List[str]
+    """Return a file's lines without empty ones, and without the node name that CouchDB's entry point adds."""
+    node_name_line = "-name couchdb@" + variables(described).get("NODENAME", "")
+    return [line for line in text.splitlines() if line not in (node_name_line, "")]
 
 
 def erlang_identity(container, described):
-    # type: (Any, Dict[str, Any]) -> Dict[str, bool]
+    # type: (Container, Dict[str, Any]) -> Dict[str, bool]
     """Return whether a new container would give CouchDB another node name, and another cookie."""
     args = container.invocation()["args"]
-    name = "".join(re.findall(r" -s?name (\S+)", " ".join(args))[:1])
-    host = name.partition("@")[2] or described["Config"]["Hostname"]
-    has_cookie = (
-        "-setcookie" in args
-        or "COUCHDB_ERLANG_COOKIE" in variables(described)
-        or container.layout.mount_of(COOKIE, "target")
-    )
-    is_generated = (
-        name
-        and not has_cookie
-        and "A " + COOKIE in container.engine.call(["container", "diff", container.name]).splitlines()
-    )
-    return {"name": bool(name) and bool(SHORT_ID.match(host.partition(".")[0])), "cookie": bool(is_generated)}
+    node_name = re.search(r" -s?name (\S+)", " ".join(args))
+    if not node_name:
+        return {"name": False, "cookie": False}
+    host = node_name.group(1).partition("@")[2] or described["Config"]["Hostname"]
+    is_named_after_container_id = bool(SHORT_ID.match(host.partition(".")[0]))
+    return {"name": is_named_after_container_id, "cookie": _has_generated_cookie(container, described, args)}
+
+
+def _has_generated_cookie(container, described, args):
+    # type: (Container, Dict[str, Any], List[str]) -> bool
+    """Return whether the Erlang cookie exists only as a file that was added to the container."""
+    if "-setcookie" in args or "COUCHDB_ERLANG_COOKIE" in variables(described):
+        return False
+    if container.layout.mount_of(COOKIE, "target"):
+        return False
+    return "A " + COOKIE in _file_changes(container)

@@ -21,61 +21,74 @@ from .products import version_of
 from .reference import parse
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
+
+    from .._runtime.container import Container  # noqa: F401 (read by type comments)
+    from .definition import Definition  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
 def defined_version(definition):
-    # type: (Any) -> str
+    # type: (Definition) -> str
     """Return the version of the next start, or "" if only a registry knows it."""
-    image, program = definition.image(), definition.container.selection["program"]
-    return version_of(definition.engine, image, program) if image else parse(definition.reference()).version
+    image = definition.image()
+    if image:
+        return version_of(definition.engine, image, definition.container.selection["program"])
+    return parse(definition.reference()).version
 
 
 class ImageManager(object):
-    """change_id: the swap's. new_path, old_path: its staged images; a rollback has no new one."""
+    """change_id: the swap's. new_path, old_path: the records of its staged images; new_path is "" in a rollback."""
 
     def __init__(self, container, change_id, new_path, old_path):
-        # type: (Any, str, str, str) -> None
+        # type: (Container, str, str, str) -> None
         self._container = container
         self._revisions = revisions.of_change(change_id)
         self._new_path = new_path
         self._old_path = old_path
-        self._definition = None  # type: Any
+        self._definition = None  # type: Optional[Definition]
         self._last_installed = ""
         self.lock = PackageLock()
 
     @property
     def definition(self):
-        # type: () -> Any
-        """A call that only follows a running swap does not need it."""
-        self._definition = self._definition or definition_of(self._container)
+        # type: () -> Definition
+        """The container's definition. It is read at its first use: a call that only follows a swap does not need it."""
+        if self._definition is None:
+            self._definition = definition_of(self._container)
         return self._definition
 
     def installed(self, _name):
         # type: (str) -> Installed
-        return Installed(self._defined_label(), True)
+        return Installed(self._defined_label(), intact=True)
 
     def _defined_label(self):
         # type: () -> str
         """Return the defined version, with its revision if the swap changes only that."""
         version = defined_version(self.definition)
         old, new = self._revisions
-        if not new or revisions.label(version, old) != read_json(self._old_path)["version"]:
+        if not new:
             return version
-        # A third revision means that the former tag has moved. pin() corrects that.
+        is_version_of_swap = revisions.label(version, old) == read_json(self._old_path)["version"]
+        if not is_version_of_swap:
+            return version
         image = self.definition.image()
-        is_new = bool(image) and revisions.revision_of(image) == new
-        return revisions.label(version, new if is_new else old)
+        if image and revisions.revision_of(image) == new:
+            return revisions.label(version, new)
+        # A third revision means that the former tag has moved. pin() corrects that.
+        return revisions.label(version, old)
 
     def fields(self, path):
         # type: (str) -> Fields
-        return Fields(*map(read_json(path).get, Fields._fields))
+        record = read_json(path)
+        return Fields(record.get("name"), record.get("version"))
 
     def install(self, path):
         # type: (str) -> None
-        engine, record = self._container.engine, read_json(path)
+        """Make the definition name a staged image. The running container is saved, and stays as it is."""
+        engine = self._container.engine
+        record = read_json(path)
         images.save_container(self._container)
         images.provide(engine, path)
         if path == self._old_path:
@@ -87,15 +100,21 @@ class ImageManager(object):
 
     def pin(self):
         # type: () -> None
-        """Make the definition name exactly the staged image. It can have the right version by a moving tag, or an image that is gone."""
+        """Make the definition name exactly the staged image of its version.
+
+        It can have the right version by a moving tag, or by an image that is gone.
+        """
         version = self._defined_label()
-        for path in filter(None, [self._new_path, self._old_path]):
+        for path in (self._new_path, self._old_path):
+            if not path:
+                continue
             record = read_json(path)
             if record["version"] == version and not self._is_pinned(path, record):
                 self.install(path)
 
     def _is_pinned(self, path, record):
         # type: (str, Dict[str, Any]) -> bool
+        """Return whether the definition names a staged image as install() would, or as safely."""
         if self.definition.image().get("Id") != record["id"]:
             return False
         reference = self.definition.reference()
@@ -105,10 +124,13 @@ class ImageManager(object):
 
     def changed_at(self, _name):
         # type: (str) -> float
-        """Return when the definition last changed. A pull can move its tag to a rebuild, and leaves no time to compare with."""
-        if any(self._revisions) and self._container.inspect().get("Image") != self.definition.image().get("Id"):
+        """Return when the definition's files last changed; 0 without files; infinity if a rebuild has yet to start."""
+        # A pull can move the definition's tag to a rebuild, and leaves no time to compare with.
+        is_rebuild = bool(self._revisions.new)
+        if is_rebuild and self._container.inspect().get("Image") != self.definition.image().get("Id"):
             return float("inf")
-        return max([0.0] + [os.stat(path).st_ctime for path in self.definition.files])
+        change_times = [os.stat(path).st_ctime for path in self.definition.files]
+        return max([0.0] + change_times)
 
     def conffiles(self):
         # type: () -> NoConffiles
@@ -116,8 +138,8 @@ class ImageManager(object):
 
     def restore_links(self):
         # type: () -> None
-        """An image has no files on the host."""
+        """Do nothing: an image has no files on the host."""
 
     def remove(self, names):
         # type: (List[str]) -> None
-        """An image displaces nothing."""
+        """Do nothing: an image displaces no package."""

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Describes a container's mounts for a Layout, and says which of them cannot hold a server's data."""
+"""Describes a container's mounts for a Layout, and says which of them cannot hold a server's data.
+
+Data is safe only where the host reaches it while the container is stopped, and where the next container finds it again.
+So these have a problem: an anonymous volume, a volume that is mounted only while the container runs, a file system in
+memory or on a network, and a directory that was moved or mounted over since the start.
+
+A file system is judged by its type alone. One that the lists here do not have counts as a local disk.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -13,11 +20,13 @@ import stat
 
 from .._host import procfs
 from .._runtime import view
-from .._runtime.engine import ANONYMOUS, pid_of
+from .._runtime.engine import ANONYMOUS, SHORT_ID_LENGTH, pid_of
 from .._runtime.layout import is_below
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+
+    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -26,42 +35,58 @@ REMOTE = ("nfs", "nfs4", "cifs", "smb3", "ceph", "9p", "fuse.sshfs", "fuse.glust
 
 
 def describe(engine, container):
-    # type: (Any, Dict[str, Any]) -> List[Dict[str, Any]]
-    """Return the volumes and directories of a container. outside: the path beside which snapshots may go."""
+    # type: (Engine, Dict[str, Any]) -> List[Dict[str, Any]]
+    """Return the volumes and bind mounts of a container, sorted by target.
+
+    Each has source, target, is_writable, outside (the path beside which snapshots may go) and problem (or "").
+    """
     file_systems = procfs.mounts()
-    mounts = [
-        _described(engine, container, mount, file_systems)
-        for mount in container["Mounts"]
-        if mount["Type"] in ("bind", "volume")
-    ]
+    mounts = []
+    for mount in container["Mounts"]:
+        if mount["Type"] in ("bind", "volume"):
+            mounts.append(_describe_mount(engine, container, mount, file_systems))
     return sorted(mounts, key=lambda mount: mount["target"])
 
 
-def _described(engine, container, mount, file_systems):
-    # type: (Any, Dict[str, Any], Dict[str, Any], Dict[str, str]) -> Dict[str, Any]
+def _describe_mount(engine, container, mount, file_systems):
+    # type: (Engine, Dict[str, Any], Dict[str, Any], Dict[str, str]) -> Dict[str, Any]
     volume = {}  # type: Dict[str, Any]
     if mount["Type"] == "volume":
         volume = engine.inspect("volume", mount["Name"])
     options = volume.get("Options") or {}
-    is_bound = "bind" in options.get("o", "")  # the engine mounts it only while the container runs
-    source = os.path.realpath(options["device"] if is_bound else mount["Source"])
-    source = os.path.normpath(os.path.join(source, _subpath(container, mount)))
+    binds_directory = "bind" in options.get("o", "")
+    if binds_directory:  # the engine mounts it at the volume's path only while the container runs
+        top = options["device"]
+        volume_type = ""
+    else:
+        top = mount["Source"]
+        volume_type = options.get("type", "")
+    source = os.path.normpath(os.path.join(os.path.realpath(top), _subpath(container, mount)))
     target = os.path.normpath(mount["Destination"])
+
     outside = source
-    if volume and not is_bound:  # an engine takes every directory among its volumes for one
+    if volume and not binds_directory:
+        # An engine takes every directory among its volumes for one. The source is ENGINE/volumes/NAME/_data.
         outside = os.path.normpath(os.path.join(mount["Source"], "../../..", mount["Name"]))
-    mount_point = max((point for point in file_systems if is_below(source, point)), key=len)
-    problem = _problem(mount, "" if is_bound else options.get("type", ""), file_systems[mount_point])
+
+    problem = _storage_problem(mount, volume_type, _file_system_of(source, file_systems))
     if not problem and _was_replaced(source, target, pid_of(container)):
         problem = "a directory that is no longer at {0}, so a new container would not get it".format(source)
     return {"source": source, "target": target, "is_writable": mount["RW"], "outside": outside, "problem": problem}
 
 
+def _file_system_of(path, file_systems):
+    # type: (str, Dict[str, str]) -> str
+    """Return the type of the file system that has a path. file_systems: the types by mount point."""
+    mount_points = [point for point in file_systems if is_below(path, point)]
+    return file_systems[max(mount_points, key=len)]
+
+
 def _was_replaced(source, target, pid):
     # type: (str, str, int) -> bool
-    """Return whether a running container has another directory than the host now has at the source, as after mv or mount."""
+    """Return whether a running container has another directory than is now at the source, as after mv or mount."""
     try:
-        mounted = os.stat(view.inside("/proc/{0}/root".format(pid), target))
+        mounted = os.stat(view.inside(view.root_of(pid), target))
     except OSError:  # it does not run
         return False
     if not stat.S_ISDIR(mounted.st_mode):  # an editor replaces a file, and the next start reads that
@@ -71,24 +96,25 @@ def _was_replaced(source, target, pid):
 
 def _subpath(container, mount):
     # type: (Dict[str, Any], Dict[str, Any]) -> str
-    given = [one for one in container["HostConfig"].get("Mounts") or () if one["Target"] == mount["Destination"]]
-    return str(
-        mount.get("SubPath") or "".join((one.get("VolumeOptions") or {}).get("Subpath", "") for one in given)
-    ).lstrip("/")
+    """Return the relative path of the part of a volume that is mounted, or "" for all of it."""
+    if mount.get("SubPath"):
+        return str(mount["SubPath"]).lstrip("/")
+    for request in container["HostConfig"].get("Mounts") or ():
+        if request["Target"] == mount["Destination"]:
+            volume_options = request.get("VolumeOptions") or {}
+            return str(volume_options.get("Subpath", "")).lstrip("/")
+    return ""
 
 
-def _problem(mount, volume_type, file_system):
+def _storage_problem(mount, volume_type, file_system):
     # type: (Dict[str, Any], str, str) -> str
+    """Return why a kind of mount cannot hold data, or "". volume_type: a volume's option type, such as nfs."""
     if ANONYMOUS.match(mount.get("Name", "")):
-        return "the anonymous volume {0}, which a stop can delete and a new container does not get".format(
-            mount["Name"][:12]
-        )
+        problem = "the anonymous volume {0}, which a stop can delete and a new container does not get"
+        return problem.format(mount["Name"][:SHORT_ID_LENGTH])
     if volume_type or mount.get("Driver") not in (None, "", "local"):
-        return "the {0} volume {1}, which is mounted only while the container runs".format(
-            volume_type or mount["Driver"], mount["Name"]
-        )
-    return (
-        "a mount of the type {0}, which is not a local disk".format(file_system)
-        if file_system in VOLATILE + REMOTE
-        else ""
-    )
+        problem = "the {0} volume {1}, which is mounted only while the container runs"
+        return problem.format(volume_type or mount["Driver"], mount["Name"])
+    if file_system in VOLATILE + REMOTE:
+        return "a mount of the type {0}, which is not a local disk".format(file_system)
+    return ""

@@ -4,7 +4,11 @@
 
 """A container that is its own definition, as docker run, podman run and Ansible's modules make it.
 
-Its successor is created and compared while it runs, and takes its name after the stop. No command here removes a volume.
+Its successor is a copy with another image. The copy gets the container's own settings, but none that came from the old
+image. It is created under a temporary name while the server runs, and removed again if it differs in more than the
+image and the engine's defaults. After the stop, it takes the container's name. No command here removes a volume.
+
+A setting that equals the image's default cannot be told from it, unless staging has recorded it as the container's own.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -14,56 +18,84 @@ __metaclass__ = type
 from .._errors import FleetError, name_list
 from .._host.job import wait_until
 from .._runtime import description
-from .._runtime.engine import image_of, labels, variables
+from .._runtime.engine import has_run_command, image_of, labels, variables
 from . import docker_create, podman_create, probe_container
 from .comparison import Forecast
 from .definition import Definition, unsafe
 
 try:
     from typing import Any, Dict, List, Sequence  # noqa: F401 (read by type comments)
+
+    from .._runtime.container import Container  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SUCCESSOR = "-dbfleet-next"
+"""Added to a container's name for its successor."""
 REMEDY = "define the container in a Compose or Quadlet file, start it from there, and run again"
+REMOVAL_SECONDS = 10
 
 
 def own_config(container, image, kept=()):
     # type: (Dict[str, Any], Dict[str, Any], Sequence[str]) -> Dict[str, Any]
-    """Return a container's Config without what its image and the engine have added. kept: names that are known to be its own."""
-    config, defaults = container["Config"], image["Config"]
-    own = {key: value for key, value in config.items() if _text(value) != _text(defaults.get(key)) or key in kept}
-    if "Entrypoint" in own:  # which discards the image's command
-        own.update(Cmd=config.get("Cmd"), Entrypoint=own["Entrypoint"] or [""])
-    if container["Id"].startswith(own.get("Hostname") or "-"):
+    """Return a container's Config without what its image and the engine have added.
+
+    kept: the names of fields and variables that are known to be its own.
+    """
+    config = container["Config"]
+    defaults = image["Config"]
+    own = {}
+    for key, value in config.items():
+        if _comparable(value) != _comparable(defaults.get(key)) or key in kept:
+            own[key] = value
+    if "Entrypoint" in own:  # an entry point of its own discards the image's command
+        own["Cmd"] = config.get("Cmd")
+        own["Entrypoint"] = own["Entrypoint"] or [""]
+    if own.get("Hostname") and container["Id"].startswith(own["Hostname"]):  # the engine has chosen it
         del own["Hostname"]
-    own["Env"] = [
-        "=".join(one)
-        for one in sorted(variables(container).items())
-        if one not in variables(image).items() or one[0] in kept
-    ]
+
+    default_variables = variables(image)
+    own["Env"] = []
+    for name, value in sorted(variables(container).items()):
+        if default_variables.get(name) != value or name in kept:
+            own["Env"].append(name + "=" + value)
     own["Labels"] = {key: value for key, value in labels(container).items() if labels(image).get(key) != value}
     for key in ("ExposedPorts", "Volumes"):
-        own[key] = {name: {} for name in config.get(key) or () if name not in (defaults.get(key) or ())}
+        inherited = defaults.get(key) or ()
+        own[key] = {name: {} for name in config.get(key) or () if name not in inherited}
     return own
+
+
+def _comparable(value):
+    # type: (Any) -> Any
+    """Return one spelling of a field's value, which is None for all that are empty."""
+    if isinstance(value, list):  # Podman 4 shows an entry point as one string
+        value = " ".join(str(word) for word in value)
+    return value or None
 
 
 def own_names(container, image):
     # type: (Dict[str, Any], Dict[str, Any]) -> List[str]
-    """The next image may have the same values as defaults, and a rollback must not drop them."""
+    """Return the names of a container's own fields and variables, for the record of its image.
+
+    The next image may have the same values as defaults, and a rollback must not drop them.
+    """
     own = own_config(container, image)
     return sorted(list(own) + list(variables({"Config": own})))
 
 
-def _text(value):
-    # type: (Any) -> Any
-    """Podman 4 shows an entry point as one string."""
-    return " ".join(map(str, value)) or None if isinstance(value, list) else value or None
+def recorded_own_names(staged):
+    # type: (List[Dict[str, Any]]) -> List[str]
+    """Return the results of own_names() from the records of the staged images."""
+    names = []  # type: List[str]
+    for record in staged:
+        names += record.get("own", ())
+    return names
 
 
 def differences(old, old_image, new, new_image):
     # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> List[str]
-    """Name the settings that a successor has lost, changed or gained, other than by its image or the engine's defaults."""
+    """Name the settings that a successor has lost, changed or gained, except by its image or the engine's defaults."""
     names = description.differing(
         description.settings(old),
         description.settings(new),
@@ -74,39 +106,45 @@ def differences(old, old_image, new, new_image):
 
 
 class Plain(Definition):
-    """staged: the records of the staged images."""
+    """Its image is that of the successor while one exists. staged: the records of the staged images."""
 
     def __init__(self, container, described, staged):
-        # type: (Any, Dict[str, Any], List[Dict[str, Any]]) -> None
+        # type: (Container, Dict[str, Any], List[Dict[str, Any]]) -> None
         super(Plain, self).__init__(container, described)
-        self._next = container.name + SUCCESSOR
-        self._kept = [name for one in staged for name in one.get("own", ())]
+        self._successor_name = container.name + SUCCESSOR
+        self._kept = recorded_own_names(staged)
         self.new_labels = {}  # type: Dict[str, str]
         """Labels that a successor on Docker gets in place of the container's."""
 
     def _successor(self):
         # type: () -> Dict[str, Any]
-        return dict(self.engine.inspect("container", self._next))
+        """Return the successor's description, or {} if there is none."""
+        return dict(self.engine.inspect("container", self._successor_name))
+
+    def _next_to_start(self):
+        # type: () -> Dict[str, Any]
+        return self._successor() or self.container.described().container
 
     def reference(self):
         # type: () -> str
-        return image_of(self._successor() or self.container.described()[0])
+        return image_of(self._next_to_start())
 
     def image(self):
         # type: () -> Dict[str, Any]
-        return dict(self.engine.inspect("image", (self._successor() or self.container.described()[0])["Image"]))
+        return dict(self.engine.inspect("image", self._next_to_start()["Image"]))
 
     def edits(self, reference):
         # type: (str) -> Dict[str, str]
-        if self.engine.name == "podman" and not podman_create.is_repeatable(self.described):
+        """Return no edits, because there are no files. Raises FleetError if Podman cannot repeat the container."""
+        if self.engine.name == "podman" and not has_run_command(self.described):
             raise unsafe("Podman has no run command on record for the container, as after its API or kube play", REMEDY)
         return {}
 
     def forecast(self, running):
         # type: (Dict[str, Any]) -> Forecast
-        """A difference is no edit that the operator could apply, so it is an error here."""
+        """Describe a copy of the container. A difference is no edit that the operator could apply, so it raises."""
         self.edits(image_of(running))
-        image = self.container.described()[1]
+        image = self.container.described().image
         copy = self._probe(running, image, image)
         self._require_alike(running, image, copy, image)
         return Forecast(copy, [])
@@ -114,79 +152,99 @@ class Plain(Definition):
     def rehearse(self, reference):
         # type: (str) -> None
         self.edits(reference)
-        (old, old_image), image = self.container.described(), self.engine.inspect("image", reference)
-        self._require_alike(old, old_image, self._probe(old, old_image, image), image)
+        old, old_image = self.container.described()
+        new_image = self.engine.inspect("image", reference)
+        copy = self._probe(old, old_image, new_image)
+        self._require_alike(old, old_image, copy, new_image)
 
     def _probe(self, model, model_image, image):
         # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
-        """Describe the copy of a container with an image."""
-        config, name = own_config(model, model_image, self._kept), self.container.name
+        """Describe the copy of a container with an image, through a probe container."""
+        config = own_config(model, model_image, self._kept)
+        name = self.container.name
         if self.engine.name == "docker":
             request = docker_create.request_like(model, config, name, image["Id"])
             return probe_container.of_request(self.container, request, image["Id"])
         command = podman_create.command_like(self.engine, model, config, name, image["Id"])
-        described = probe_container.of_command(self.container, command, image["Id"], {}, "/")
+        described = probe_container.of_command(self.container, command, image["Id"], environ={}, directory="/")
         for network, aliases in podman_create.later_networks(model, described).items():
-            described["NetworkSettings"].setdefault("Networks", {})[network] = {"Aliases": aliases}
+            networks = described["NetworkSettings"].setdefault("Networks", {})
+            networks[network] = {"Aliases": aliases}
         return described
 
     def _require_alike(self, old, old_image, new, new_image):
         # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> None
         names = differences(old, old_image, new, new_image)
         if names:
-            raise unsafe(
-                "A new container would differ from {0} in: {1}".format(self.container.name, name_list(names)), REMEDY
-            )
+            problem = "A new container would differ from {0} in: {1}".format(self.container.name, name_list(names))
+            raise unsafe(problem, REMEDY)
 
     def set_image(self, reference):
         # type: (str) -> None
-        self._discard()
-        (old, old_image), image = self.container.described(), self.engine.inspect("image", reference)
-        if image["Id"] == self.container.inspect().get("Image"):
+        """Create a successor with an image, in place of any earlier one. The container's own image needs none."""
+        self._remove_successor()
+        old, old_image = self.container.described()
+        new_image = self.engine.inspect("image", reference)
+        if new_image["Id"] == self.container.inspect().get("Image"):
             return
         try:
-            self._create(old, old_image, self._next, reference)
-            self._require_alike(old, old_image, probe_container.renamed(self._successor(), self.container.name), image)
+            self._create(old, old_image, self._successor_name, reference)
+            under_final_name = probe_container.renamed(self._successor(), self.container.name)
+            self._require_alike(old, old_image, under_final_name, new_image)
         except FleetError:
-            self._discard()
+            self._remove_successor()
             raise
 
     def require_compared(self):
         # type: () -> None
-        """The successor was compared when it was created."""
+        """Do nothing: the successor was compared when it was created."""
 
-    def _create(self, model, image, name, reference):
+    def _create(self, model, model_image, name, reference):
         # type: (Dict[str, Any], Dict[str, Any], str, str) -> None
-        config = own_config(model, image, self._kept)
+        """Create a copy of a container, with a name and an image."""
+        config = own_config(model, model_image, self._kept)
         if self.engine.name == "podman":
-            podman_create.create(self.engine, podman_create.command_like(self.engine, model, config, name, reference))
+            command = podman_create.command_like(self.engine, model, config, name, reference)
+            podman_create.create(self.engine, command)
             podman_create.connect_later_networks(self.engine, model, name)
             return
         config["Labels"].update(self.new_labels)
         request = docker_create.request_like(model, config, name, reference)
-        if name == self._next:  # the old container still uses the data
+        if name == self._successor_name:  # the old container still uses the data
             request = docker_create.defer_relabelling(request)
         docker_create.create(self.engine, request)
 
-    def _discard(self):
+    def _remove_successor(self):
         # type: () -> None
         if self._successor():
-            self.engine.call(["rm", self._next])
+            self.engine.call(["rm", self._successor_name])
 
     def replace(self):
         # type: () -> None
-        name, successor = self.container.name, self._successor()
+        """Put the successor in the stopped container's place. Without one, recreate a container that is gone."""
+        name = self.container.name
+        successor = self._successor()
         if not successor:
             if not self.container.inspect():  # it had --rm
-                old, image = self.container.described()
-                self._create(old, image, name, image_of(old))
+                old, old_image = self.container.described()
+                self._create(old, old_image, name, image_of(old))
             return
-        # With --rm, the engine may be removing the old container already.
-        if self.engine.attempt(["rm", name]).rc and not wait_until(lambda: not self.container.inspect(), 10):
-            self.engine.call(["rm", name])
+
+        self._remove_stopped_container()
         if self.engine.name == "docker" and not docker_create.has_deferred_relabelling(successor):
-            self.engine.call(["rename", self._next, name])
+            self.engine.call(["rename", self._successor_name, name])
             return
-        # Podman would keep the temporary name in its recorded command, which units and roles read.
-        self._create(successor, self.engine.inspect("image", successor["Image"]), name, image_of(successor))
-        self.engine.call(["rm", self._next])
+        # A renamed container would lack the deferred option Z. And Podman would keep the temporary name in its
+        # recorded command, which units and roles read.
+        image = self.engine.inspect("image", successor["Image"])
+        self._create(successor, image, name, image_of(successor))
+        self.engine.call(["rm", self._successor_name])
+
+    def _remove_stopped_container(self):
+        # type: () -> None
+        if not self.engine.attempt(["rm", self.container.name]).rc:
+            return
+        # With --rm, the engine may be removing it already.
+        is_gone = wait_until(lambda: not self.container.inspect(), REMOVAL_SECONDS)
+        if not is_gone:
+            self.engine.call(["rm", self.container.name])

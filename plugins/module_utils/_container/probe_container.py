@@ -4,9 +4,12 @@
 
 """Lets the engine say what container a request would give, with all the defaults that it adds.
 
-The engine creates a probe container, which never starts and is removed at once. It gets none of the requested volumes and
-directories, because creating a container can create, fill or relabel them. It gets no labels, by which Compose, proxies and updaters
-would adopt it. Both are added to its description afterwards, as are its name and, for a request to the API, its networks.
+The engine creates a probe container, which never starts and is removed at once. It gets none of the requested volumes
+and directories, because creating a container can create, fill or relabel them. It gets none of the requested labels, by
+which Compose, proxies and updaters would adopt it; only those of a --label-file are not held back. Mounts and labels
+are added to its description afterwards, as are its name and, for a request to the API, its networks.
+
+So these parts of the description repeat the request, and do not show whether the engine would accept them.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -20,13 +23,16 @@ import os
 
 from .._host.store import native
 from .._runtime import description, view
-from .._runtime.engine import name_of, pid_of
+from .._runtime.engine import name_of, networks_of, pid_of
 from .._runtime.launcher import MARK
 from . import docker_api, run_options
 from .run_options import Option
 
 try:
     from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+
+    from .._runtime.container import Container  # noqa: F401 (read by type comments)
+    from .docker_create import Request  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -34,6 +40,7 @@ ENDING = "-dbfleet-probe"
 WITH_DATA = ("bind", "volume")
 """The types of mount that a probe container does not get."""
 BUILT_IN_NETWORKS = ("bridge", "host", "none")
+OMITTED_OPTIONS = run_options.OF_ONE_CALL + ("conmon-pidfile", "pidfile")
 GUARD = "/.dbfleet"
 """A mount whose source ends with the boot, so that a probe container that a crash has left cannot start.
 
@@ -42,14 +49,15 @@ Podman starts containers with a restart policy at boot, even if they never ran.
 
 
 def of_request(container, request, image_id):
-    # type: (Any, Any, str) -> Dict[str, Any]
-    """Describe the container that a docker_create.Request would give with an image."""
+    # type: (Container, Request, str) -> Dict[str, Any]
+    """Describe the container that a request to the API would give with an image."""
     host_config = dict(request.body.get("HostConfig") or {})
     requested_mounts = host_config.get("Mounts") or []
     mounts = [_mount_of_bind(bind, "/") for bind in host_config.get("Binds") or ()]
     mounts += [_mount_of_request(mount) for mount in requested_mounts if mount["Type"] in WITH_DATA]
-    host_config["Binds"] = _guard(container)
+    host_config["Binds"] = _guard_binds(container)
     host_config["Mounts"] = [mount for mount in requested_mounts if mount["Type"] not in WITH_DATA]
+
     mode = description.first_network(host_config)
     has_own_network = mode not in BUILT_IN_NETWORKS and ":" not in mode
     if has_own_network:
@@ -61,39 +69,50 @@ def of_request(container, request, image_id):
         # type: (str) -> None
         docker_api.post(container.engine, request.version + "/containers/create?name=" + name, body)
 
-    described = _described(container, create, request.name, mounts, request.body.get("Labels") or {})
+    described = _probe(container, create, request.name, mounts, request.body.get("Labels") or {})
     if has_own_network:
         described["HostConfig"]["NetworkMode"] = mode
     if has_own_network or container.engine.name == "docker":  # Podman's bridge has another name
         described["NetworkSettings"]["Networks"] = copy.deepcopy(request.networks)
     if container.engine.name == "podman":
-        _as_podman_shows(described, host_config, container.described()[0])
+        _as_podman_shows(described, host_config, container.described().container)
     return described
 
 
 def _as_podman_shows(described, host_config, running):
     # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> None
-    """Adapt a description to Podman, which does not show whether a client of its API asked for a port, an address or a limit."""
+    """Adapt a description to Podman, which does not show whether its API got a request for a limit, port or address.
+
+    host_config: the requested one. running: the container with which the description will be compared.
+    """
+    # A limit that Podman sets only at the start will be the running container's.
     limits = described["HostConfig"].get("Ulimits") or []
     left_to_podman = set(description.LIMITS_AT_START).difference(limit["Name"] for limit in limits)
     limits += [limit for limit in running["HostConfig"].get("Ulimits") or () if limit["Name"] in left_to_podman]
     described["HostConfig"]["Ulimits"] = limits
+
+    # A host port that the request leaves open stays open, in place of Podman's choice.
     for port, bindings in (host_config.get("PortBindings") or {}).items():
         if not all(binding.get("HostPort") for binding in bindings or ()):
             described["HostConfig"]["PortBindings"][port] = bindings
-    for network, endpoint in (described["NetworkSettings"].get("Networks") or {}).items():
-        now = (running["NetworkSettings"].get("Networks") or {}).get(network, {})
-        addresses = endpoint.get("IPAMConfig") or {}
-        requested = {addresses[key] for key in ("IPv4Address", "IPv6Address") if addresses.get(key)}
-        if requested <= {now.get("IPAddress"), now.get("GlobalIPv6Address")} or not pid_of(running):
+
+    # A requested address is no difference if the running container has it. A stopped one has none to compare.
+    for network, endpoint in networks_of(described).items():
+        present = networks_of(running).get(network, {})
+        present_addresses = {present.get("IPAddress"), present.get("GlobalIPv6Address")}
+        request = endpoint.get("IPAMConfig") or {}
+        requested_addresses = {request[key] for key in ("IPv4Address", "IPv6Address") if request.get(key)}
+        if requested_addresses.issubset(present_addresses) or not pid_of(running):
             endpoint["IPAMConfig"] = None
 
 
 def of_command(container, command, image_id, environ, directory):
-    # type: (Any, run_options.Command, str, Dict[str, str], str) -> Dict[str, Any]
+    # type: (Container, run_options.Command, str, Dict[str, str], str) -> Dict[str, Any]
     """Describe the container that a command would give with an image, if it ran with an environment in a directory."""
-    options = [Option("label", MARK, True)] + [Option("volume", bind, True) for bind in _guard(container)]
-    mounts, labels = [], {}
+    options = [Option("label", MARK, is_joined=True)]
+    options += [Option("volume", bind, is_joined=True) for bind in _guard_binds(container)]
+    mounts = []
+    labels = {}
     for option in command.options:
         mount = _mount_of_option(option, directory)
         if mount:
@@ -105,7 +124,7 @@ def of_command(container, command, image_id, environ, directory):
             options.append(option._replace(value=os.path.join(directory, option.value)))
         elif option.name == "pod":
             options.append(run_options.with_existing_pod(option))
-        elif option.name not in run_options.OF_ONE_CALL + ("conmon-pidfile", "pidfile"):
+        elif option.name not in OMITTED_OPTIONS:
             options.append(option)
     options, hidden = run_options.with_hidden_variables(options)
 
@@ -114,27 +133,32 @@ def of_command(container, command, image_id, environ, directory):
         arguments = ["create", "--name", name] + run_options.written(options) + [image_id] + command.arguments
         container.engine.call(arguments, dict(environ, **hidden))
 
-    names = run_options.values(command.options, "name") or ["chosen at each start"]
-    return _described(container, create, names[-1], mounts, labels)
+    names = run_options.values(command.options, "name")
+    wanted_name = names[-1] if names else "chosen at each start"
+    return _probe(container, create, wanted_name, mounts, labels)
 
 
 def renamed(described, name):
     # type: (Dict[str, Any], str) -> Dict[str, Any]
     """Return a description as it would be under another name, which also occurs in links."""
-    text = json.dumps(described).replace(name_of(described), json.dumps(name)[1:-1])
+    escaped_name = json.dumps(name)[1:-1]  # without the quotes
+    text = json.dumps(described).replace(name_of(described), escaped_name)
     return dict(native(json.loads(text)))
 
 
-def _guard(container):
-    # type: (Any) -> List[str]
+def _guard_binds(container):
+    # type: (Container) -> List[str]
+    """Return the bind for GUARD on Podman, and none on Docker."""
     if container.engine.name != "podman":
         return []
     return ["{0}:{1}:ro".format(container.layout.root, GUARD)]
 
 
-def _described(container, create, wanted_name, mounts, labels):
-    # type: (Any, Callable[[str], None], str, List[Dict[str, Any]], Dict[str, str]) -> Dict[str, Any]
-    engine, name = container.engine, container.name + ENDING
+def _probe(container, create, wanted_name, mounts, labels):
+    # type: (Container, Callable[[str], None], str, List[Dict[str, Any]], Dict[str, str]) -> Dict[str, Any]
+    """Create a probe container with create(name), and remove it. Describe it with a name, mounts and labels added."""
+    engine = container.engine
+    name = container.name + ENDING
     remove = ["rm", "--volumes", name]  # these are the empty ones that the image declares
     with view.locked(view.DIRECTORY):
         if engine.inspect("container", name):  # left by a process that was killed
@@ -147,9 +171,8 @@ def _described(container, create, wanted_name, mounts, labels):
     described["Config"]["Labels"].pop(MARK)
     described["Config"]["Labels"].update(labels)
     replaced = [GUARD] + [mount["Destination"] for mount in mounts]
-    described["Mounts"] = mounts + [
-        mount for mount in described["Mounts"] if os.path.normpath(mount["Destination"]) not in replaced
-    ]
+    remaining = [mount for mount in described["Mounts"] if os.path.normpath(mount["Destination"]) not in replaced]
+    described["Mounts"] = mounts + remaining
     return described
 
 
@@ -169,10 +192,10 @@ def _mount(kind, source, target, is_read_only, propagation="", subpath=""):
 
 def _mount_of_bind(bind, directory):
     # type: (str, str) -> Dict[str, Any]
-    """Read [SOURCE:]TARGET[:OPTIONS]."""
+    """Return the mount for [SOURCE:]TARGET[:OPTIONS]. A source is a volume's name, or a path from a directory."""
     parts = bind.split(":")
     if len(parts) == 1:
-        return _mount("volume", "", bind, False)
+        return _mount("volume", source="", target=bind, is_read_only=False)
     source, target = parts[:2]
     options = ",".join(parts[2:]).split(",")
     if not source.startswith(("/", ".")):
@@ -183,10 +206,16 @@ def _mount_of_bind(bind, directory):
 
 def _mount_of_request(mount):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    propagation = (mount.get("BindOptions") or {}).get("Propagation", "")
-    subpath = (mount.get("VolumeOptions") or {}).get("Subpath", "")
+    """Return the mount for an entry of a request's Mounts."""
+    bind_options = mount.get("BindOptions") or {}
+    volume_options = mount.get("VolumeOptions") or {}
     return _mount(
-        mount["Type"], mount.get("Source") or "", mount["Target"], bool(mount.get("ReadOnly")), propagation, subpath
+        kind=mount["Type"],
+        source=mount.get("Source") or "",
+        target=mount["Target"],
+        is_read_only=bool(mount.get("ReadOnly")),
+        propagation=bind_options.get("Propagation", ""),
+        subpath=volume_options.get("Subpath", ""),
     )
 
 
@@ -195,24 +224,32 @@ def _mount_of_option(option, directory):
     """Return the volume or directory that an option mounts, or {}."""
     if option.name == "volume":
         return _mount_of_bind(option.value, directory)
-    if option.name != "mount":
-        return {}
+    if option.name == "mount":
+        return _mount_of_fields(option.value, directory)
+    return {}
+
+
+def _mount_of_fields(text, directory):
+    # type: (str, str) -> Dict[str, Any]
+    """Return the volume or directory for the value of --mount, or {} for any other type of mount."""
     fields = {}
-    for field in next(csv.reader([option.value])):
+    for field in next(csv.reader([text])):
         key, _equals, value = field.partition("=")
         fields[key.lower()] = value or "true"
 
-    def value_of(*keys):
+    def value_of(*spellings):
         # type: (*str) -> str
-        return "".join(fields.get(key, "") for key in keys)
+        """Return the value of a field, which a command gives in one of several spellings; "" if it is missing."""
+        return "".join(fields.get(key, "") for key in spellings)
 
-    kind, source = value_of("type") or "volume", value_of("source", "src")
+    kind = value_of("type") or "volume"
     if kind not in WITH_DATA:
         return {}
+    source = value_of("source", "src")
     if kind == "bind":
         source = os.path.join(directory, source)
-    is_read_only = value_of("readonly", "ro").lower() in ("true", "1") or value_of("rw").lower() == "false"
     target = value_of("target", "destination", "dst", "dest")
-    return _mount(
-        kind, source, target, is_read_only, value_of("bind-propagation"), value_of("volume-subpath", "subpath")
-    )
+    is_read_only = value_of("readonly", "ro").lower() in ("true", "1") or value_of("rw").lower() == "false"
+    propagation = value_of("bind-propagation")
+    subpath = value_of("volume-subpath", "subpath")
+    return _mount(kind, source, target, is_read_only, propagation, subpath)

@@ -18,17 +18,28 @@ from .._runtime.launcher import TEMPORARY
 
 try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
+
+    from .._host.command import Result  # noqa: F401 (read by type comments)
+    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-Product = collections.namedtuple("Product", ["name", "port", "configuration", "variable", "command"])
-"""configuration: its directories. variable and command give an image's version."""
+Product = collections.namedtuple("Product", ["name", "port", "configuration", "version_variable", "version_command"])
+"""port: the usual one of its API. configuration: its directories."""
 PRODUCTS = {
     "influxd": Product(
-        "influxdb", 8086, ["/etc/influxdb", "/etc/influxdb2", "/etc/defaults"], "INFLUXDB_VERSION", "influxd version"
+        name="influxdb",
+        port=8086,
+        configuration=["/etc/influxdb", "/etc/influxdb2", "/etc/defaults"],
+        version_variable="INFLUXDB_VERSION",
+        version_command="influxd version",
     ),
     "beam.smp": Product(
-        "couchdb", 5984, ["/opt/couchdb/etc"], "COUCHDB_VERSION", "grep -h vsn /opt/couchdb/lib/couch-*/ebin/couch.app"
+        name="couchdb",
+        port=5984,
+        configuration=["/opt/couchdb/etc"],
+        version_variable="COUCHDB_VERSION",
+        version_command="grep -h vsn /opt/couchdb/lib/couch-*/ebin/couch.app",
     ),
 }
 """By the server's program."""
@@ -38,35 +49,44 @@ _VERSION = re.compile(r"\d+\.\d+\.\d+(?:-c\d[\d.]*|[-~]?rc\d+)?")
 def package_name(program, version):
     # type: (str, str) -> str
     """Return the name that this version has as a package."""
-    return "influxdb2" if program == "influxd" and version.startswith("2.") else str(PRODUCTS[program].name)
+    if program == "influxd" and version.startswith("2."):
+        return "influxdb2"
+    return str(PRODUCTS[program].name)
 
 
-def in_image(engine, image, script, user=""):
-    # type: (Any, Dict[str, Any], str, str) -> Any
-    """Run a shell script in an image, without mounts or network."""
-    return engine.attempt(
-        TEMPORARY + ["--network=none"] + ["--user=" + user] * bool(user) + [image["Id"]], data=script + "\n"
-    )
+def run_in_image(engine, image, script, user=""):
+    # type: (Engine, Dict[str, Any], str, str) -> Result
+    """Run a shell script in an image, without mounts or network. The user is the image's by default."""
+    arguments = TEMPORARY + ["--network=none"]
+    if user:
+        arguments.append("--user=" + user)
+    return engine.attempt(arguments + [image["Id"]], data=script + "\n")
 
 
-def version_of(engine, image, program, trusted=True):
-    # type: (Any, Dict[str, Any], str, bool) -> str
-    """trusted: the image's variable suffices."""
+def version_of(engine, image, program, trust_variable=True):
+    # type: (Engine, Dict[str, Any], str, bool) -> str
+    """Return the version of an image's server: from its variable if that is trusted, or else by running it.
+
+    Raises FleetError if the image does not run the product, or runs InfluxDB Enterprise.
+    """
     product = PRODUCTS[program]
-    found = _VERSION.match(variables(image).get(product.variable, "")) if trusted else None
-    if not found:
-        result = in_image(engine, image, product.command)
-        found = _VERSION.search(result.out)
-        if not found:
-            name = (image.get("RepoTags") or [image["Id"]])[0]
-            problem = "The image {0} does not run {1} on this host: {2}".format(
-                name, product.name, engine.error_of(result)
-            )
-            raise FleetError(
-                problem, remedy="use an image that is built like the official one", reason="container-unsupported"
-            )
-    if "-c" in found.group():
-        raise FleetError(
-            "The image is one of InfluxDB Enterprise", remedy="upgrade it by hand", reason="container-unsupported"
-        )
-    return number(found.group())
+    declared = None
+    if trust_variable:
+        declared = _VERSION.match(variables(image).get(product.version_variable, ""))
+    version = declared.group() if declared else _printed_version(engine, image, product)
+    if "-c" in version:
+        problem = "The image is one of InfluxDB Enterprise"
+        raise FleetError(problem, remedy="upgrade it by hand", reason="container-unsupported")
+    return number(version)
+
+
+def _printed_version(engine, image, product):
+    # type: (Engine, Dict[str, Any], Product) -> str
+    """Return the version that a product's command prints in an image. Raises FleetError if it prints none."""
+    result = run_in_image(engine, image, product.version_command)
+    printed = _VERSION.search(result.out)
+    if printed:
+        return printed.group()
+    name = image["RepoTags"][0] if image.get("RepoTags") else image["Id"]
+    problem = "The image {0} does not run {1} on this host: {2}".format(name, product.name, engine.error_of(result))
+    raise FleetError(problem, remedy="use an image that is built like the official one", reason="container-unsupported")

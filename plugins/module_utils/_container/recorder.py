@@ -4,8 +4,12 @@
 
 """Records what a client such as Compose would do to an engine, without letting it.
 
-The client gets a socket of its own. Its reads reach the engine. Every other request is only recorded, and answered as if it had
-succeeded. The result is exact for every version of the client, because nothing here knows how it reads its files.
+The client gets a socket of its own. Only its reads, GET and HEAD, reach the engine. Every other request is recorded,
+and gets a response as if it had succeeded. The result is exact for every version of the client, because nothing here
+knows how it reads its files.
+
+Once the client has created its new container and turns to the running one, it gets an error. What it would do after
+that is not seen.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -33,6 +37,7 @@ except ImportError:  # Python 2.7
 
 from .._errors import FleetError
 from .._runtime import description
+from .._runtime.engine import SHORT_ID_LENGTH
 from . import docker_api
 from .docker_api import Response
 from .docker_create import Request
@@ -40,13 +45,18 @@ from .plain import SUCCESSOR
 
 try:
     from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
+
+    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 NEW_ID = "0123456789ab" * 5 + "cdef"
 """The id that the client gets for the container that it creates."""
 _PATH = re.compile(r"(?P<version>/v[\d.]+)?/(?P<kind>[^/?]*)/?(?P<rest>[^?]*)\??(?P<query>.*)")
+"""As in /v1.41/containers/create?name=db, whose kind is containers and whose rest is create."""
 _FRAMING = ("connection", "content-length", "transfer-encoding")
+"""The headers of the engine's response that are not passed on."""
+_SHUTDOWN_POLL_SECONDS = 0.02
 
 
 def _json(status, value):
@@ -55,40 +65,52 @@ def _json(status, value):
 
 
 class Recording(object):
-    """running: the description of the container that the client is to replace.
+    """Takes the place of an engine's API, and keeps what the client requests.
 
-    hides_running: whether lists omit it and its successor.
+    running: the description of the container that the client is to replace. hides_running: whether lists omit it and
+    its successor.
     """
 
     def __init__(self, engine, running, hides_running=False):
-        # type: (Any, Dict[str, Any], bool) -> None
+        # type: (Engine, Dict[str, Any], bool) -> None
         self._engine = engine
         self._running = running
         self._hides_running = hides_running
         self._invented = {}  # type: Dict[str, Dict[str, Any]]
+        """The networks and volumes that the client believes to have created, by KIND/NAME."""
         self.requests = []  # type: List[Request]
+        """One for each container that the client would create."""
         self.side_effects = []  # type: List[str]
         """What the client would do to anything but that container."""
         self.was_used = False
         self.is_complete = False
         """Whether the client has created the new container and turned to the old one. It then gets an error."""
 
-    def answer(self, method, path, body):
+    def respond(self, method, path, body):
         # type: (str, str, bytes) -> Response
+        """Pass a read on to the engine, or record any other request."""
         self.was_used = True
         parts = _PATH.match(path)
         if not parts:
             return _json(400, {"message": "not a path"})
-        version, kind, rest = parts.group("version") or "", parts.group("kind"), unquote(parts.group("rest"))
+        kind = parts.group("kind")
+        rest = unquote(parts.group("rest"))
         if method in ("GET", "HEAD"):
             return self._read(method, path, kind, rest)
         content = docker_api.parsed(body)
+        if kind == "containers" and rest == "create":
+            names = parse_qs(parts.group("query")).get("name", ())
+            return self._create("".join(names), content, parts.group("version") or "")
+        return self._record_change(method, kind, rest, content)
+
+    def _record_change(self, method, kind, rest, content):
+        # type: (str, str, str, Dict[str, Any]) -> Response
+        """Record a request that is neither a read nor the creation of a container."""
         name, _slash, action = rest.partition("/")
-        if (kind, rest) == ("containers", "create"):
-            return self._create("".join(parse_qs(parts.group("query")).get("name", ())), content, version)
         if kind in ("networks", "volumes") and rest == "create":  # the container shows whether it uses them
-            self._invented[kind + "/" + content["Name"]] = dict(content, Id=content["Name"], Containers={})
-            return _json(201, self._invented[kind + "/" + content["Name"]])
+            invented = dict(content, Id=content["Name"], Containers={})  # type: Dict[str, Any]
+            self._invented[kind + "/" + content["Name"]] = invented
+            return _json(201, invented)
         if kind == "networks" and action:
             self._connect(name, action, content)
             return _json(200, {})
@@ -97,34 +119,37 @@ class Recording(object):
         if kind == "containers" and name == self._running["Id"] and self.requests:
             self.is_complete = True
             return _json(500, {"message": "the recording has ended"})
-        self._note(method, kind, name)
+        self._note_side_effect(method, kind, name)
         return Response(204, [], b"")
 
     def _read(self, method, path, kind, rest):
         # type: (str, str, str, str) -> Response
+        """Return the engine's response, adapted to what the client believes to have done."""
         if kind + "/" + rest in self._invented:
             return _json(200, self._invented[kind + "/" + rest])
-        if (kind, rest) == ("containers", NEW_ID + "/json"):
+        if kind == "containers" and rest == NEW_ID + "/json":
             return _json(200, self._new_container())
         response = docker_api.send(self._engine, method, path)
         if kind == "images" and response.status == 404:  # the defined image need not have been pulled
             return docker_api.send(self._engine, method, "/images/{0}/json".format(self._running["Image"]))
-        if (kind, rest) == ("containers", "json") and self._hides_running and response.status == 200:
-            own_names = {self._running["Name"], self._running["Name"] + SUCCESSOR}
-            return _json(
-                200, [other for other in docker_api.parsed(response.body) if own_names.isdisjoint(other["Names"])]
-            )
+        is_list = kind == "containers" and rest == "json"
+        if is_list and self._hides_running and response.status == 200:
+            hidden_names = {self._running["Name"], self._running["Name"] + SUCCESSOR}
+            containers = docker_api.parsed(response.body)
+            return _json(200, [container for container in containers if hidden_names.isdisjoint(container["Names"])])
         return response
 
     def _create(self, name, body, version):
         # type: (str, Dict[str, Any], str) -> Response
-        # Compose renames the new container once the old one is gone.
-        name = re.sub("^/?{0}_".format(self._running["Id"][:12]), "", name)
-        request = Request(name, body, {}, version)
-        self.requests.append(request)
+        """Record the request for a container, under its final name and with the networks that it starts with."""
+        # Compose puts the old container's id before the name, and renames the new one once the old one is gone.
+        name = re.sub("^/?{0}_".format(self._running["Id"][:SHORT_ID_LENGTH]), "", name)
+        self.requests.append(Request(name, body, networks={}, version=version))
         first = description.first_network(body.get("HostConfig") or {})
-        endpoints = (body.get("NetworkingConfig") or {}).get("EndpointsConfig") or {}
-        if ":" not in first and first not in ("host", "none"):
+        networking = body.get("NetworkingConfig") or {}
+        endpoints = networking.get("EndpointsConfig") or {}
+        is_network = ":" not in first and first not in ("host", "none")  # and not a mode, such as container:NAME
+        if is_network:
             self._connect(first, "connect", {"Container": NEW_ID})
         for network, endpoint in endpoints.items():
             self._connect(network, "connect", {"Container": NEW_ID, "EndpointConfig": endpoint})
@@ -132,6 +157,7 @@ class Recording(object):
 
     def _new_container(self):
         # type: () -> Dict[str, Any]
+        """Return a minimal description of the container that the client believes to have created."""
         request = self.requests[-1]
         return {
             "Id": NEW_ID,
@@ -143,23 +169,25 @@ class Recording(object):
 
     def _connect(self, network, action, content):
         # type: (str, str, Dict[str, Any]) -> None
+        """Record a connection of the new container. Connecting or disconnecting any other is a side effect."""
         network = self._name_of("networks", network)
         if content.get("Container") != NEW_ID:
             self._add_side_effect("the network {0}, whose containers would be disconnected".format(network))
         elif action == "connect":
             endpoint = dict(content.get("EndpointConfig") or {})
-            endpoint["Aliases"] = [alias for alias in endpoint.get("Aliases") or () if alias != NEW_ID[:12]]
+            short_id = NEW_ID[:SHORT_ID_LENGTH]
+            endpoint["Aliases"] = [alias for alias in endpoint.get("Aliases") or () if alias != short_id]
             self.requests[-1].networks[network] = endpoint
 
-    def _note(self, method, kind, name):
+    def _note_side_effect(self, method, kind, name):
         # type: (str, str, str) -> None
+        """Record a request as a side effect, unless it is about the running container."""
         if kind == "images":
             self._add_side_effect("the image, which would be pulled")
         elif name != self._running["Id"]:
+            singular = kind.rstrip("s")
             effect = "removed" if method == "DELETE" else "stopped or changed"
-            self._add_side_effect(
-                "the {0} {1}, which would be {2}".format(kind.rstrip("s"), self._name_of(kind, name), effect)
-            )
+            self._add_side_effect("the {0} {1}, which would be {2}".format(singular, self._name_of(kind, name), effect))
 
     def _add_side_effect(self, text):
         # type: (str) -> None
@@ -171,8 +199,11 @@ class Recording(object):
         """Return the name of an object that a client may have given by its id."""
         if not re.match(r"[0-9a-f]{12,64}\Z", name):
             return name
-        path = "/{0}/{1}{2}".format(kind, name, "/json" if kind == "containers" else "")
-        return str(docker_api.parsed(docker_api.send(self._engine, "GET", path).body).get("Name", name)).lstrip("/")
+        path = "/{0}/{1}".format(kind, name)
+        if kind == "containers":
+            path += "/json"
+        described = docker_api.parsed(docker_api.send(self._engine, "GET", path).body)
+        return str(described.get("Name", name)).lstrip("/")
 
 
 class _Server(ThreadingMixIn, UnixStreamServer):
@@ -188,7 +219,7 @@ class _Handler(BaseHTTPRequestHandler):
     def _serve(self):
         # type: () -> None
         try:
-            response = self.server.recording.answer(self.command, self.path, self._body())
+            response = self.server.recording.respond(self.command, self.path, self._body())
         except FleetError as error:
             response = _json(500, {"message": str(error)})
         self.send_response(response.status)
@@ -227,7 +258,7 @@ def listening(recording, parent=None):
     path = os.path.join(directory, "socket")
     server = _Server(path, _Handler)
     server.recording = recording
-    thread = threading.Thread(target=server.serve_forever, args=(0.02,))
+    thread = threading.Thread(target=server.serve_forever, args=(_SHUTDOWN_POLL_SECONDS,))
     thread.start()
     try:
         yield "unix://" + path

@@ -21,15 +21,23 @@ _MOVING = re.compile(r"(latest|alpine|stable|v?\d+(\.\d+)?(-[a-z]\w*)*)?\Z")
 
 
 class Reference(collections.namedtuple("Reference", ["repository", "tag", "digest"])):
+    """REPOSITORY[:TAG][@DIGEST]. A part that is missing is ""."""
+
     def __str__(self):
         # type: () -> str
-        return str(self.repository + (self.tag and ":" + self.tag) + (self.digest and "@" + self.digest))
+        text = self.repository
+        if self.tag:
+            text += ":" + self.tag
+        if self.digest:
+            text += "@" + self.digest
+        return str(text)
 
     @property
     def version(self):
         # type: () -> str
         """The full version in the tag, or ""."""
-        return "".join(re.findall(r"^v?(\d+\.\d+\.\d+)(?:$|[-_.])", self.tag))
+        match = re.match(r"^v?(\d+\.\d+\.\d+)(?:$|[-_.])", self.tag)
+        return match.group(1) if match else ""
 
     @property
     def is_moving(self):
@@ -60,15 +68,21 @@ class Reference(collections.namedtuple("Reference", ["repository", "tag", "diges
 
     def shares_repository(self, other):
         # type: (Reference) -> bool
-        """Engines complete a short name with a registry."""
-        short, full = sorted((re.sub(r"(^|/)library/", r"\1", one.repository) for one in (self, other)), key=len)
+        """Return whether two repositories are equal, or one is the other with a registry before it."""
+        # Engines complete a short name with a registry, and that of an official image also with library/.
+        short, full = sorted([_without_library(self.repository), _without_library(other.repository)], key=len)
         return bool(re.match(r"(([^/]*[.:][^/]*|localhost)/)?" + re.escape(short) + r"\Z", full))
 
     def spelled_like(self, other):
         # type: (Reference) -> Reference
-        """A short name means the repository that is in use."""
+        """Return this reference with the other's repository if its own is a short name for that; else unchanged."""
         is_short = self.shares_repository(other) and len(self.repository) <= len(other.repository)
         return self._replace(repository=other.repository) if is_short else self
+
+
+def _without_library(repository):
+    # type: (str) -> str
+    return re.sub(r"(^|/)library/", r"\1", repository)
 
 
 def is_valid(text):
@@ -78,5 +92,9 @@ def is_valid(text):
 
 def parse(text):
     # type: (str) -> Reference
-    found = _FORM.match(text)
-    return Reference(*(found.groups("") if found else (text, "", "")))
+    """Split a reference. A text that is not valid becomes the repository as a whole."""
+    match = _FORM.match(text)
+    if not match:
+        return Reference(text, tag="", digest="")
+    repository, tag, digest = match.groups("")
+    return Reference(repository, tag, digest)

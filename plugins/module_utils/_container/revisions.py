@@ -4,17 +4,18 @@
 
 """Tells the images of one version apart: a rebuild, another variant, or a digest.
 
-An image's revision is the start of a digest of its content. A change between two revisions is planned and recorded like one between
-two revisions of a package, with the id PATH-VERSION_REVISION-VERSION_REVISION.
+An image's revision is the start of a digest of its content. A change between two revisions is planned and recorded like
+one between two revisions of a package, with the id PATH-VERSION_REVISION-VERSION_REVISION.
 
-The image's id cannot serve. It is the digest of the configuration in Podman and in Docker's classic store, but that of the manifest
-in the containerd store. An image that was loaded from a file has no other digest.
+The image's id cannot serve. It is the digest of the configuration in Podman and in Docker's classic store, but that of
+the manifest in the containerd store. An image that was loaded from a file has no other digest.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import hashlib
 import json
 import re
@@ -26,7 +27,9 @@ from .definitions import definition_of
 from .reference import NOT_PULLED, parse
 
 try:
-    from typing import Any, Dict, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+
+    from .._runtime.container import Container  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -34,6 +37,9 @@ SETTINGS = ("Cmd", "Entrypoint", "Env", "ExposedPorts", "Labels", "StopSignal", 
 """Those that every engine and store shows alike. Podman drops the health check of an image in the OCI format."""
 LENGTH = 12
 _CHANGE = re.compile(r"\w+-[^-_]+_([^-]+)-[^-_]+_([^-]+)\Z")
+
+Change = collections.namedtuple("Change", ["old", "new"])
+"""The revisions before and after a change. Both are "" for a change of version."""
 
 
 def content_digest(image):
@@ -50,10 +56,12 @@ def revision_of(image):
 
 
 def of_change(change_id):
-    # type: (str) -> Tuple[str, str]
-    """Return the revisions before and after a change. They are empty for a change of version."""
+    # type: (str) -> Change
+    """Return the revisions in a change's id."""
     match = _CHANGE.match(change_id)
-    return (match.group(1), match.group(2)) if match else ("", "")
+    if not match:
+        return Change(old="", new="")
+    return Change(old=match.group(1), new=match.group(2))
 
 
 def label(version, revision):
@@ -69,35 +77,50 @@ def source_of(reference, described):
 
 
 def compare(container, image, version, params, check_mode):
-    # type: (Any, Dict[str, Any], str, Dict[str, Any], bool) -> bool
-    """Return whether the requested image would replace the container's, which has a version. params: those of node_container.
+    # type: (Container, Dict[str, Any], str, Dict[str, Any], bool) -> bool
+    """Return whether the requested image would replace the container's image of a version. params: node_container's.
 
-    Adds revision to the selection and, if the requested image has the same version, target_revision.
+    Adds revision to the selection and, if the requested image has the same version, target_revision. An image of that
+    version that is not on the node counts as another one.
     """
     selection = container.selection
-    selection["revision"] = revision_of(image if container.server() else _defined_image(container) or image)
+    if container.server():
+        selection["revision"] = revision_of(image)
+    else:  # the description of a stopped unit's container can be from before its change
+        selection["revision"] = revision_of(_defined_image(container) or image)
     if not params["image"]:
         return False
-    if (parse(params["image"]).version or params["version"]) != version:
+    target_version = parse(params["image"]).version or params["version"]
+    if target_version != version:
         return True
 
-    engine, described = container.engine, container.described()[0]
-    source = source_of(params["image"], described)
-    target = engine.inspect("image", source)
-    if not target and source == image_of(described):  # only the name was removed
-        target = image
-    is_running = bool(target) and revision_of(target) == revision_of(image)
-    # A pull could move the tag that the definition names, so the running image is not looked up in the registry.
-    if params["pull"] and not (check_mode or is_running or source.startswith("localhost/")):
-        logins.pull(engine, source)  # staging reports a failure
-        target = engine.inspect("image", source)
+    may_pull = params["pull"] and not check_mode
+    target = _target_image(container, params["image"], image, may_pull)
     selection["target_revision"] = revision_of(target) if target else NOT_PULLED
     return bool(selection["target_revision"] != revision_of(image))
 
 
+def _target_image(container, requested, running_image, may_pull):
+    # type: (Container, str, Dict[str, Any], bool) -> Dict[str, Any]
+    """Describe the image that a reference names, after a pull if that is allowed; {} if it is not on the node."""
+    engine = container.engine
+    described = container.described().container
+    source = source_of(requested, described)
+    target = engine.inspect("image", source)
+    if not target and source == image_of(described):  # only the name was removed
+        return running_image
+    if target and revision_of(target) == revision_of(running_image):
+        # A pull could move the tag that the definition names, so the running image is not looked up in the registry.
+        return target
+    if may_pull and not source.startswith("localhost/"):
+        logins.pull(engine, source)  # staging reports a failure
+        return engine.inspect("image", source)
+    return target
+
+
 def _defined_image(container):
-    # type: (Any) -> Dict[str, Any]
-    """Return the image of the next start, or {}. The description of a stopped unit's container can be from before its change."""
+    # type: (Container) -> Dict[str, Any]
+    """Return the image of the next start; {} if it is not on the node, or the definition cannot be read."""
     try:
         return dict(definition_of(container).image())
     except FleetError:

@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The service interface for containers: started by their engine, or by a systemd unit."""
+"""The service interface of _host/service.py for containers: started by their engine, or by a systemd unit.
+
+A stop first makes sure that the definition was compared with the container. A start first replaces the container if its
+image has changed, and gives the data to that image's user.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -18,21 +22,30 @@ from .._host.error_output import excerpt
 from .._host.job import finish, launch
 from .._host.service import STOP_LIMIT, TAIL, State, Systemd, Sysv
 from .._runtime.engine import pid_of
+from .._runtime.launcher import KILLED
 
 try:
     from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+
+    from .._host.job import Log  # noqa: F401 (read by type comments)
+    from .._runtime.container import Container  # noqa: F401 (read by type comments)
+    from .manager import ImageManager  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-KILLED = str(128 + signal.SIGKILL)
+SIGNAL_SECONDS = 3
+"""How long a stop may take before a server behind a shell gets the signal directly."""
 
 
-class _Common(object):
-    """packages: the ImageManager. prepare() returns the work that precedes the start of the defined image."""
+class _ContainerService(object):
+    """What both kinds share. It is mixed in before Sysv or Systemd.
+
+    prepare() returns the work that precedes the start of the defined image.
+    """
 
     def __init__(self, name, container, packages, log, prepare):
-        # type: (str, Any, Any, Any, Callable[[], Callable[[], None]]) -> None
-        self._base = super(_Common, self)  # type: Any
+        # type: (str, Container, ImageManager, Log, Callable[[], Callable[[], None]]) -> None
+        self._base = super(_ContainerService, self)  # type: Any
         self._base.__init__(name, lambda argv: launch(argv, log.path), finish)  # type: ignore[misc]  # Sysv or Systemd
         self._container = container
         self._packages = packages
@@ -43,68 +56,98 @@ class _Common(object):
 
     def files(self):
         # type: () -> List[str]
-        """No package script can change them."""
+        """Return no files to protect: no package script runs that could change them."""
         return []
 
     def pids(self, since):
         # type: (float) -> List[int]
-        return [one.pid for one in [self._container.server()] if one]
+        server = self._container.server()
+        if not server:
+            return []
+        return [server.pid]
 
     def reload(self):
         # type: () -> None
+        """Prepare the next start: make the definition name exactly the staged image, and let the manager reload."""
         self._packages.pin()
         self._before_start = self._prepare()
         self._base.reload()
 
     def last_lines(self, since):
         # type: (float) -> List[str]
+        """Return an excerpt of the container's output, or else of the service's, with secrets masked."""
         lines = excerpt(self._container.output(since - 1), TAIL) or self._base.last_lines(since)
+        return self._masked(lines)
+
+    def _masked(self, lines):
+        # type: (List[str]) -> List[str]
         return [self._container.engine.mask(line) for line in lines]
 
     def _container_state(self):
         # type: () -> State
-        found = self._container.inspect()
-        is_restarting = bool(found and found["State"].get("Restarting"))
-        return State(bool(pid_of(found)) and not is_restarting, False, is_restarting, pid_of(found), False)
+        """Return the state that the engine reports. Its pid is the container's first process."""
+        described = self._container.inspect()
+        pid = pid_of(described)
+        is_restarting = bool(described and described["State"].get("Restarting"))
+        is_running = bool(pid) and not is_restarting
+        return State(running=is_running, failed=False, restarting=is_restarting, pid=pid, starting=False)
 
     def _stop_with(self, argv, environ=None):
         # type: (List[str], Optional[Dict[str, str]]) -> None
-        """The stop commands succeed also if they kill the server, so its exit code is read."""
-        found, server, position = self._container.inspect(), self._container.server(), self._log.position()
-        waiting = launch(self._container.engine.command(["wait", found["Id"]]), self._log.path) if server else None
-        job = launch(argv, self._log.path, environ)
-        if server and _ignores_stop(pid_of(found), server.pid) and finish(job, 3) is None and procfs.alive(server):
-            os.kill(server.pid, signal.SIGTERM)
-        code = finish(job, 2 * STOP_LIMIT)
+        """Run a stop command, and set was_killed if it kills the server. Raises FleetError if it fails or hangs."""
+        described = self._container.inspect()
+        server = self._container.server()
+        position = self._log.position()
+        # A stop command succeeds also if it kills the server, so wait prints the container's exit code into the log.
+        waiting = None
+        if server:
+            waiting = launch(self._container.engine.command(["wait", described["Id"]]), self._log.path)
+
+        stopping = launch(argv, self._log.path, environ)
+        if server and _swallows_stop_signal(pid_of(described), server.pid):
+            if finish(stopping, SIGNAL_SECONDS) is None and procfs.alive(server):
+                os.kill(server.pid, signal.SIGTERM)
+        code = finish(stopping, 2 * STOP_LIMIT)
+
         if waiting and finish(waiting, 0) is None:
             waiting.kill()
-        self.was_killed |= KILLED in self._log.text(position).splitlines()
+        if str(KILLED) in self._log.text(position).splitlines():
+            self.was_killed = True
         if code != 0:
-            lines = [self._container.engine.mask(line) for line in self._log.tail(position)]
-            raise FleetError("stopping the container {0} failed".format(self._container.name), log_tail=lines)
+            log_tail = self._masked(self._log.tail(position))
+            raise FleetError("stopping the container {0} failed".format(self._container.name), log_tail=log_tail)
 
     def stop_by_script(self):
         # type: () -> None
-        """A unit may leave its container running."""
+        """Stop the container through its engine. A unit may leave it running."""
         self._stop_with(self._container.engine.command(["stop", "-t", str(int(STOP_LIMIT)), self._container.name]))
 
 
-def _ignores_stop(first, server):
+def _swallows_stop_signal(first_pid, server_pid):
     # type: (int, int) -> bool
-    """A shell as the first process gets only the signals that it catches, and so passes none on."""
-    caught = re.search(r"SigCgt:\s*(\w+)", procfs.read_text("/proc/{0}/status".format(first)))
-    is_shell = procfs.INTERPRETER.match(procfs.read_text("/proc/{0}/comm".format(first)))
-    return bool(first != server and is_shell and caught and not int(caught.group(1), 16) >> (signal.SIGTERM - 1) & 1)
+    """Return whether a container's first process is a shell or an interpreter that does not catch SIGTERM."""
+    # The first process gets only the signals that it catches, and so passes no other on.
+    if first_pid == server_pid:
+        return False
+    caught = re.search(r"SigCgt:\s*(\w+)", procfs.read_text("/proc/{0}/status".format(first_pid)))
+    is_shell = procfs.INTERPRETER.match(procfs.read_text("/proc/{0}/comm".format(first_pid)))
+    if not (is_shell and caught):
+        return False
+    sigterm_bit = 1 << (signal.SIGTERM - 1)
+    return not int(caught.group(1), 16) & sigterm_bit
 
 
-class EngineService(_Common, Sysv):
-    """Like an init script, an engine has no start timeout. Nothing can hold it."""
+class EngineService(_ContainerService, Sysv):
+    """A container without a unit. Like an init script, an engine has no start timeout. Nothing can hold it."""
 
     def state(self):
         # type: () -> State
-        """The engine's client would take the CPU from a starting server."""
+        """Return the state with the server's pid, or with 0 if no server runs."""
+        # The engine is queried only without a server: its client would take the CPU from a starting one.
         server = self._container.server()
-        return State(True, False, False, server.pid, False) if server else self._container_state()._replace(pid=0)
+        if server:
+            return State(running=True, failed=False, restarting=False, pid=server.pid, starting=False)
+        return self._container_state()._replace(pid=0)
 
     def stop(self):
         # type: () -> None
@@ -121,20 +164,26 @@ class EngineService(_Common, Sysv):
 
     def adopt(self, pid):
         # type: (int) -> None
+        """Move a process of ours out of the login session, if the host has systemd."""
         if os.path.isdir("/run/systemd/system"):
             Systemd(self.name, self._launch, finish).adopt(pid)
 
 
-class UnitService(_Common, Systemd):
+class UnitService(_ContainerService, Systemd):
+    """A container that a unit starts."""
+
     def state(self):
         # type: () -> State
-        """A unit without a main process stays active after its container has exited."""
-        found = Systemd.state(self)
-        return self._container_state() if found.running and not (found.pid or found.starting) else found
+        """Return the unit's state, or the container's if the unit is active without a main process."""
+        state = Systemd.state(self)
+        # Such a unit stays active after its container has exited.
+        if state.running and not state.pid and not state.starting:
+            return self._container_state()
+        return state
 
     def stop(self):
         # type: () -> None
-        """The units that require this one keep running."""
+        """Stop the unit. The units that require it keep running."""
         self._packages.definition.require_compared()
         self._unit.allow_stops()
         self._stop_with(["systemctl", "stop", "--job-mode=ignore-requirements", self.name])
@@ -147,10 +196,16 @@ class UnitService(_Common, Systemd):
 
 
 class Processes(object):
-    """What a swap uses of procfs."""
+    """The functions of procfs that a swap uses, for a container."""
 
-    process, alive = staticmethod(procfs.process), staticmethod(procfs.alive)
+    process = staticmethod(procfs.process)
+    alive = staticmethod(procfs.alive)
 
     def __init__(self, container):
-        # type: (Any) -> None
-        self.serving = lambda _port: container.server()
+        # type: (Container) -> None
+        self._container = container
+
+    def serving(self, _port):
+        # type: (int) -> Optional[procfs.Process]
+        """Return the container's server, whatever the port."""
+        return self._container.server()

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Keeps the variables that the operator's start script gives Compose, for all modules of a run and for a later rollback.
+"""Keeps the variables that the operator's start script gives Compose, for all modules of a run and for a rollback.
 
 They can be secret, so they pass between modules in files that only root can read.
 """
@@ -26,7 +26,7 @@ SAVED = "stage/variables.json"
 
 def run_file(view_root):
     # type: (str) -> str
-    """Return the file with the variables that were given last. It is written in check mode too, and ends with the boot."""
+    """Return the file with the variables of the last run. It is written in check mode too, and ends with the boot."""
     return view_root + ".variables"
 
 
@@ -42,6 +42,7 @@ def give(selection, variables):
 
 def read(selection):
     # type: (Dict[str, Any]) -> Dict[str, str]
+    """Return the variables of this run, or else the saved ones."""
     return read_json(run_file(selection["root"])) or read_json(os.path.join(selection["state_dir"], SAVED))
 
 

@@ -12,38 +12,65 @@ import re
 
 from .._host.command import run_command
 from .._runtime import health, published
-from .._runtime.engine import image_of, labels, name_of, pid_of, variables
+from .._runtime.engine import image_of, labels, name_of, networks_of, pid_of, variables
 
 try:
     from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
+
+    from .._runtime.container import Container  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 UPDATERS = (("watchtower", "Watchtower"), ("ouroboros", "Ouroboros"))
+"""A word in an updater's image, and its name."""
 AUTO_UPDATE = "io.containers.autoupdate"
 WATCHTOWER = "com.centurylinklabs.watchtower."
 
 
 def network(container, others, port):
     # type: (Dict[str, Any], List[Dict[str, Any]], int) -> Dict[str, Any]
-    """Return the published TCP ports, and the container's address if a port is not among them. A pod has both in another container."""
-    mode = container["HostConfig"]["NetworkMode"]
-    owner = next((one for one in others if mode in ("container:" + one["Id"], "container:" + name_of(one))), container)
-    bindings = owner["NetworkSettings"].get("Ports") or owner["HostConfig"].get("PortBindings") or {}
-    ports = {
-        key[: -len("/tcp")]: int(found[0]["HostPort"] or 0)
-        for key, found in bindings.items()
-        if found and key.endswith("/tcp")
-    }
-    addresses = sorted(
-        one["IPAddress"] for one in (owner["NetworkSettings"].get("Networks") or {}).values() if one.get("IPAddress")
-    )
-    return {"ports": ports, "address": "" if str(port) in ports else "".join(addresses[:1])}
+    """Return the published TCP ports, and the container's address if a port is not among them; otherwise "".
+
+    Of several addresses, the first in alphabetical order counts. A pod has ports and addresses in another container.
+    """
+    owner = _network_owner(container, others)
+    ports = _published_tcp_ports(owner)
+    addresses = [endpoint["IPAddress"] for endpoint in networks_of(owner).values() if endpoint.get("IPAddress")]
+    if str(port) in ports or not addresses:
+        return {"ports": ports, "address": ""}
+    return {"ports": ports, "address": min(addresses)}
+
+
+def _network_owner(container, others):
+    # type: (Dict[str, Any], List[Dict[str, Any]]) -> Dict[str, Any]
+    """Return the one of the others whose network a container uses, or else the container itself."""
+    for other in others:
+        if _uses_network_of(container, other):
+            return other
+    return container
+
+
+def _uses_network_of(container, owner):
+    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    return container["HostConfig"]["NetworkMode"] in ("container:" + owner["Id"], "container:" + name_of(owner))
+
+
+def _published_tcp_ports(container):
+    # type: (Dict[str, Any]) -> Dict[str, int]
+    """Return the first host port for each of a container's TCP ports; 0 if the engine has yet to choose it."""
+    bindings_by_port = container["NetworkSettings"].get("Ports")
+    if not bindings_by_port:
+        bindings_by_port = container["HostConfig"].get("PortBindings") or {}
+    ports = {}
+    for port, bindings in bindings_by_port.items():
+        if bindings and port.endswith("/tcp"):
+            ports[port[: -len("/tcp")]] = int(bindings[0]["HostPort"] or 0)
+    return ports
 
 
 def for_clients(container, described):
-    # type: (Any, Dict[str, Any]) -> Dict[str, Any]
-    """Return the engine's verdict on a container's health, and the published ports that a new container may not keep."""
+    # type: (Container, Dict[str, Any]) -> Dict[str, Any]
+    """Return the engine's verdict on a container's health, and the published ports that a new one may not keep."""
     owner = published.network_owner(container.engine, described)
     # Another container keeps its ports. Only a unit's pod can end with its last container.
     is_recreated = owner is described or bool(described.get("Pod") and container.selection["unit"])
@@ -57,42 +84,60 @@ def for_clients(container, described):
 def dependents(container, others):
     # type: (Dict[str, Any], List[Dict[str, Any]]) -> List[str]
     """Return the running containers that are tied to this one's id, and would lose it."""
-    own = ["container:" + container["Id"], "container:" + name_of(container)]
+    return sorted(name_of(other) for other in others if pid_of(other) and _is_tied_to(other, container))
 
-    def is_tied(other):
-        # type: (Dict[str, Any]) -> bool
-        config = other["HostConfig"]
-        is_linked = any(link.startswith("/{0}:".format(name_of(container))) for link in config.get("Links") or ())
-        return is_linked or config["NetworkMode"] in own or container["Id"] in (other.get("Dependencies") or ())
 
-    return sorted(name_of(one) for one in others if pid_of(one) and is_tied(one))
+def _is_tied_to(other, container):
+    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    """Return whether another container has a link to a container, uses its network, or has it as a dependency."""
+    link_prefix = "/{0}:".format(name_of(container))
+    is_linked = any(link.startswith(link_prefix) for link in other["HostConfig"].get("Links") or ())
+    dependencies = other.get("Dependencies") or ()
+    return is_linked or _uses_network_of(other, container) or container["Id"] in dependencies
 
 
 def updaters(container, others):
     # type: (Dict[str, Any], List[Dict[str, Any]]) -> List[Tuple[str, str]]
-    """Return the name and the source of each automatic updater."""
-    own = labels(container)
-    found = [("podman auto-update", "label " + AUTO_UPDATE)] if own.get(AUTO_UPDATE, "disabled") != "disabled" else []
-    for other, name in (
-        (one, name) for one in others for word, name in UPDATERS if pid_of(one) and word in image_of(one)
-    ):
-        switches = [key for key, value in variables(other).items() if value.lower() in ("true", "1")] + (
-            other.get("Args") or []
-        )
-        is_opt_in, only_reports = (
-            any(re.search(word, one.lower()) for one in switches) for word in ("label.enable", "monitor.only")
-        )
-        is_enabled = own.get(WATCHTOWER + "enable", str(not is_opt_in).lower()) == "true"
-        if is_enabled and not only_reports and own.get(WATCHTOWER + "monitor-only") != "true":
-            found.append((name, "container " + name_of(other)))
-    return found
+    """Return the name and the source of each automatic updater that would change a container's image."""
+    active = []
+    if labels(container).get(AUTO_UPDATE, "disabled") != "disabled":
+        active.append(("podman auto-update", "label " + AUTO_UPDATE))
+    for other in others:
+        if not pid_of(other):
+            continue
+        for word, name in UPDATERS:
+            if word in image_of(other) and _would_update(other, container):
+                active.append((name, "container " + name_of(other)))
+    return active
 
 
-def starts_at_boot(engine, container, unit):
+def _would_update(updater, container):
+    # type: (Dict[str, Any], Dict[str, Any]) -> bool
+    """Return whether an updater would change a container. Watchtower's switches and labels apply to every updater."""
+    own_labels = labels(container)
+    if _has_switch(updater, "monitor.only") or own_labels.get(WATCHTOWER + "monitor-only") == "true":
+        return False
+    if WATCHTOWER + "enable" in own_labels:
+        return own_labels[WATCHTOWER + "enable"] == "true"
+    return not _has_switch(updater, "label.enable")  # with it, only containers with that label are updated
+
+
+def _has_switch(updater, pattern):
+    # type: (Dict[str, Any], str) -> bool
+    """Return whether an argument or a variable that is true matches a pattern, in which a dot stands for - or _."""
+    switches = [name for name, value in variables(updater).items() if value.lower() in ("true", "1")]
+    switches += updater.get("Args") or []
+    return any(re.search(pattern, switch.lower()) for switch in switches)
+
+
+def starts_at_boot(engine_name, container, unit):
     # type: (str, Dict[str, Any], str) -> bool
+    """Return whether a container's unit or, if it has none, its restart policy starts it at boot."""
     if unit:
         shown = run_command(["systemctl", "show", "--property=WantedBy,RequiredBy", unit]).out
         return bool(re.search(r"=\S", shown))
-    policy = (container["HostConfig"].get("RestartPolicy") or {}).get("Name")
-    is_applied = engine == "docker" or not run_command(["systemctl", "is-enabled", "podman-restart"]).rc
-    return is_applied and policy in ("always", "unless-stopped")
+    # At boot, Podman applies restart policies only through a service.
+    if engine_name != "docker" and run_command(["systemctl", "is-enabled", "podman-restart"]).rc:
+        return False
+    policy = container["HostConfig"].get("RestartPolicy") or {}
+    return policy.get("Name") in ("always", "unless-stopped")

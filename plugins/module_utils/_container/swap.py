@@ -18,54 +18,76 @@ from .ownership import Ownership
 from .service import EngineService, Processes, UnitService
 
 try:
-    from typing import Any, Callable, Dict, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
+
+    from .._runtime.container import Container  # noqa: F401 (read by type comments)
+    from .._runtime.layout import Layout  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
 def adapted(container, parameters):
     # type: (Any, Dict[str, Any]) -> Dict[str, Any]
-    """Return the options of node_swap without what guards against package scripts. A package on the host stays untouched."""
+    """Return the options of node_swap for a container. Raises FleetError if its old image is not staged.
+
+    They lack what guards against package scripts, so a package on the host stays untouched. Of the directories and
+    files, only the mounted ones remain.
+    """
     if not parameters["rollback_package"]:  # its record has the former owner of the data
-        raise FleetError(
-            "A container is not changed without its old image", remedy="resolve rollback-none instead of accepting it"
-        )
+        problem = "A container is not changed without its old image"
+        raise FleetError(problem, remedy="resolve rollback-none instead of accepting it")
     layout = container.layout
-    folders = [path if layout.mount_of(path) else layout.host_path(path) for path in parameters["folders"]]
-    return dict(
-        parameters,
-        service="container-" + container.name,
-        stop_first=False,
-        preserve=[],
-        folders=[path for path in folders if layout.mount_of(path).get("is_writable")],
-        storage=parameters["storage"] and dict(parameters["storage"], compaction_guard=False),
-        **{
-            key: [one for one in parameters[key] if layout.is_mounted(one["dest"])]
-            for key in ("files", "rollback_files")
-        }
-    )
+    options = dict(parameters)
+    options["service"] = "container-" + container.name
+    options["stop_first"] = False
+    options["preserve"] = []
+    options["folders"] = _in_writable_mounts(layout, parameters["folders"])
+    if parameters["storage"]:
+        options["storage"] = dict(parameters["storage"], compaction_guard=False)
+    for key in ("files", "rollback_files"):
+        options[key] = [entry for entry in parameters[key] if layout.is_mounted(entry["dest"])]
+    return options
+
+
+def _in_writable_mounts(layout, directories):
+    # type: (Layout, List[str]) -> List[str]
+    """Return the host paths of the directories that lie in writable mounts. Each may be the host's or the server's."""
+    paths = []
+    for directory in directories:
+        path = directory if layout.mount_of(directory) else layout.host_path(directory)
+        if layout.mount_of(path).get("is_writable"):
+            paths.append(path)
+    return paths
 
 
 def parts(container, parameters, log):
-    # type: (Any, Dict[str, Any], Any) -> Tuple[Any, Any, Any]
+    # type: (Any, Dict[str, Any], Any) -> Tuple[Any, ImageManager, Processes]
     """Return the service, the package manager and the processes."""
     new_path = parameters["package"]["path"] if parameters["package"] else ""
     packages = ImageManager(container, parameters["id"], new_path, parameters["rollback_package"]["path"])
-    record = os.path.join(parameters["state_dir"], "backup", parameters["id"], "owners.json")
-
-    def owner_change():
-        # type: () -> Callable[[], None]
-        """Every start gets it, also after a restored snapshot and after a failed rollback."""
-        image, old = packages.definition.image().get("Id"), read_json(parameters["rollback_package"]["path"])
-        new = [one for one in container.staged() if one["id"] == image != old["id"]]
-        ownership = Ownership(container.layout, [] if container.has_fixed_user() else parameters["folders"], record)
-        if not new:
-            return ownership.give_back
-        ownership.prepare(old["account"], new[0]["account"])
-        return functools.partial(ownership.give, old["account"], new[0]["account"])
-
+    prepare = functools.partial(_prepare_owner_change, container, packages, parameters)
     unit = container.selection["unit"]
-    service = (UnitService if unit else EngineService)(
-        unit or parameters["service"], container, packages, log, owner_change
-    )
+    service_class = UnitService if unit else EngineService
+    service = service_class(unit or parameters["service"], container, packages, log, prepare)
     return service, packages, Processes(container)
+
+
+def _prepare_owner_change(container, packages, parameters):
+    # type: (Container, ImageManager, Dict[str, Any]) -> Callable[[], None]
+    """Return the function that gives the data to the user of the defined image.
+
+    It runs before every start, also after a restored snapshot and after a failed rollback.
+    """
+    defined_id = packages.definition.image().get("Id")
+    old = read_json(parameters["rollback_package"]["path"])
+    defined_records = [record for record in container.staged() if record["id"] == defined_id]
+    directories = parameters["folders"]
+    if container.has_fixed_user():  # every image then runs as the same account
+        directories = []
+    owners_path = os.path.join(parameters["state_dir"], "backup", parameters["id"], "owners.json")
+    ownership = Ownership(container.layout, directories, owners_path)
+    if not defined_records or defined_id == old["id"]:
+        return ownership.give_back
+    new_account = defined_records[0]["account"]
+    ownership.prepare(old["account"], new_account)
+    return functools.partial(ownership.give, old["account"], new_account)

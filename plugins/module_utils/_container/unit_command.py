@@ -20,19 +20,20 @@ from .._runtime import view
 from .definition import unsafe
 
 try:
-    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Dict, List  # noqa: F401 (read by type comments)
+
+    from .._runtime.engine import Engine  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Invocation = collections.namedtuple("Invocation", ["words", "environ", "directory"])
-GENERATORS = [
-    parent + "/lib/systemd/system-generators/podman-system-generator" for parent in ("/usr/local", "/usr", "")
-]
+GENERATOR = "/lib/systemd/system-generators/podman-system-generator"
+"""Quadlet's program, below one of several prefixes."""
 
 
 def creating(engine, unit):
-    # type: (Any, str) -> List[Invocation]
-    """Return the commands of a unit that run or create a container. Those of a script or a shell are not among them."""
+    # type: (Engine, str) -> List[Invocation]
+    """Return the commands of a unit that run or create a container. Those of a script or a shell are not seen."""
     service = _directives(engine, unit)
     environ = unit_environment.of_unit(service, run_command, inherited=unit_environment.of_manager(run_command))
     directory = unit_files.value(service, "WorkingDirectory").lstrip("-") or "/"
@@ -41,23 +42,30 @@ def creating(engine, unit):
         words = _words(line, environ)
         if os.path.basename(words[0]) == "env" and len(words) > 1:
             words = words[1:]
-        if os.path.basename(words[0]) == engine.name and {"run", "create"}.intersection(words[1:3]):
-            if words[1] in ("run", "create", "container"):
-                invocations.append(Invocation(words, environ, directory))
+        if os.path.basename(words[0]) == engine.name and _creates_container(words[1:]):
+            invocations.append(Invocation(words, environ, directory))
     return invocations
 
 
+def _creates_container(arguments):
+    # type: (List[str]) -> bool
+    """Return whether an engine's arguments begin with run, create, container run or container create."""
+    if arguments and arguments[0] == "container":
+        arguments = arguments[1:]
+    return bool(arguments) and arguments[0] in ("run", "create")
+
+
 def _directives(engine, unit):
-    # type: (Any, str) -> Dict[str, List[str]]
-    """Return the unit's [Service] section from its files. systemctl would show neither an edit nor the quotes of a command."""
+    # type: (Engine, str) -> Dict[str, List[str]]
+    """Return the unit's [Service] section from its files. Raises FleetError if Quadlet no longer generates the unit."""
+    # systemctl would show neither an edit nor the quotes of a command.
     shown = unit_environment.show(unit, run_command)
     source = unit_files.value(shown, "SourcePath")
     if not source.endswith(".container"):
         return unit_files.directives(unit_files.fragment(shown) + unit_files.drop_ins(shown), unit)
     directory = tempfile.mkdtemp(dir=view.DIRECTORY)
     try:
-        generator = next((path for path in GENERATORS if os.path.exists(path)), GENERATORS[1])
-        result = run_command([generator, "--no-kmsg-log", directory])
+        result = run_command([_quadlet_generator(), "--no-kmsg-log", directory])
         generated = os.path.join(directory, unit)
         if not os.path.exists(generated):
             problem = "Quadlet no longer makes {0} from {1}: {2}".format(unit, source, engine.error_of(result))
@@ -67,14 +75,25 @@ def _directives(engine, unit):
         shutil.rmtree(directory)
 
 
+def _quadlet_generator():
+    # type: () -> str
+    """Return the path of Quadlet's program, or the usual one if it is not installed."""
+    for prefix in ("/usr/local", "/usr", ""):
+        if os.path.exists(prefix + GENERATOR):
+            return prefix + GENERATOR
+    return "/usr" + GENERATOR
+
+
 def _words(line, environ):
     # type: (str, Dict[str, str]) -> List[str]
     """Return the words of a command line with its variables expanded, as in systemd.service(5)."""
     words = unit_files.words(line)
     program = words[0].lstrip("@-:+!")
     prefix = words[0][: len(words[0]) - len(program)]
-    arguments = words[2:] if "@" in prefix else words[1:]
-    if ":" in prefix:
+    arguments = words[1:]
+    if "@" in prefix:  # the second word is the process's name
+        arguments = words[2:]
+    if ":" in prefix:  # it turns the expansion off
         return [program] + arguments
     return [program] + restart.expanded(arguments, environ)
 

@@ -2,12 +2,20 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The runtime of a server in a container of Docker or Podman."""
+"""The runtime of a server in a container of Docker or Podman.
+
+The container is known by its name, so this runtime follows it through a replacement. Its server is the oldest process
+of the server's program in its mount namespace. Environment, arguments and account are read from that process.
+
+While the container or its server is gone, the state that staging has saved is used instead. It shows them as they last
+ran, and not what the next start will give.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import contextlib
 import ctypes
 import errno
@@ -30,7 +38,7 @@ from .launcher import ENDING, ImageLauncher, script
 from .layout import Layout
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -38,24 +46,32 @@ SAVED = "stage/container.json"
 """In the state directory: the container and its server as they last ran. A stopped container may not exist."""
 DEFAULT_CONFIG = "/etc/influxdb/influxdb.conf"
 LOOKUP_PAUSE = 0.5
-LOOP_SECONDS = 5
+"""The seconds before the engine is queried again about the same processes."""
+RESTART_LOOP_SECONDS = 5
+"""In a container that was restarted, a server counts as up only once it has run this long."""
 ENGINE_FAILED = 125
+"""From this exit code on, exec is taken to have failed, and not its command."""
 LOG_LINES = 50000
+LOG_SECONDS = 20
+
+Descriptions = collections.namedtuple("Descriptions", ["container", "image"])
+"""What the engine's inspect prints for a container and for its image."""
 
 
 def namespace(pid, kind="mnt"):
     # type: (Any, str) -> Optional[str]
+    """Return the id of a process's namespace, or None if the process is gone or cannot be inspected."""
     return procfs.try_inspect(pid, "ns/" + kind, os.readlink)
 
 
-def named(program):
+def pids_named(program):
     # type: (str) -> List[int]
-    """Return the processes of a program, in any container. This is fast enough for polling."""
+    """Return the processes of a program, on the host and in any container. This is fast enough for polling."""
     return [pid for pid in procfs.pids() if procfs.read_text("/proc/{0}/comm".format(pid)) == program + "\n"]
 
 
 class Container(Host):
-    """selection: that result of node_container. The name stays when the container is replaced, and this object follows it."""
+    """Host's methods for one container. selection: that result of node_container."""
 
     def __init__(self, selection):
         # type: (Dict[str, Any]) -> None
@@ -64,97 +80,130 @@ class Container(Host):
         self.name = selection["name"]
         self.engine = Engine(selection["engine"])
         self.layout = Layout.of(selection)
-        self._server = None  # type: Any
+        self._server = None  # type: Optional[procfs.Process]
         self._namespace = None  # type: Optional[str]
-        self._lookup = ([], 0.0)  # type: Tuple[List[int], float]
+        self._last_candidates = []  # type: List[int]
+        self._next_lookup = 0.0
 
     def inspect(self):
         # type: () -> Dict[str, Any]
+        """Return the container's description, or {} if it does not exist."""
         return self.engine.inspect("container", self.name)
 
     def saved(self):
         # type: () -> Dict[str, Any]
+        """Return the saved container, image and invocation, or {} if nothing was saved."""
         return read_json(os.path.join(self.selection["state_dir"], SAVED))
 
     def staged(self):
         # type: () -> List[Dict[str, Any]]
         """Return the records of the staged images."""
-        return [
-            read_json(path)
-            for path in sorted(glob.glob(os.path.join(self.selection["state_dir"], "stage", "*" + ENDING)))
-        ]
+        pattern = os.path.join(self.selection["state_dir"], "stage", "*" + ENDING)
+        return [read_json(path) for path in sorted(glob.glob(pattern))]
 
     def described(self):
-        # type: () -> Tuple[Dict[str, Any], Dict[str, Any]]
-        """Return the descriptions of the container and of its image."""
-        found = self.inspect()
-        if not found:
-            return self.saved()["container"], self.saved()["image"]
-        return found, self.engine.inspect("image", found["Image"])
+        # type: () -> Descriptions
+        """Return the descriptions of the container and of its image; the saved ones if the container is gone."""
+        container = self.inspect()
+        if not container:
+            saved = self.saved()
+            return Descriptions(saved["container"], saved["image"])
+        return Descriptions(container, self.engine.inspect("image", container["Image"]))
 
     def server(self):
         # type: () -> Optional[procfs.Process]
-        """Return the server's process. The engine is slow, so it is asked when a process of that name has appeared."""
+        """Return the server's process, or None if it is down. Finding a new process also refreshes the view."""
         if self._server and procfs.alive(self._server):
             return self._server
-        self._server, candidates = None, named(self.selection["program"])
-        if candidates and (candidates != self._lookup[0] or monotonic() > self._lookup[1]):
-            described = self.inspect()
-            self._namespace = namespace(pid_of(described))
-            own = filter(None, [procfs.process(pid) for pid in candidates if self._has(pid)])
-            self._server = next(iter(sorted(own, key=lambda one: one.ticks)), None)
-            if self._server and described.get("RestartCount") and _exits_soon(self._server):
-                self._server = None
-            self._lookup = candidates, monotonic() + LOOKUP_PAUSE
-        try:
-            if self._server:
-                view.refresh(self.layout, self._server.pid, self.selection["configuration"])
-        except EnvironmentError:
-            if namespace(self._server.pid):  # otherwise it has just exited
-                raise
+        self._server = None
+        candidates = pids_named(self.selection["program"])
+        if self._is_lookup_due(candidates):
+            self._look_up_server(candidates)
+        if self._server:
+            self._refresh_view(self._server)
         return self._server
 
-    def _has(self, pid):
+    def _is_lookup_due(self, candidates):
+        # type: (List[int]) -> bool
+        """Return whether to query the engine about some processes. It is slow, and callers poll."""
+        if not candidates:
+            return False
+        return candidates != self._last_candidates or monotonic() > self._next_lookup
+
+    def _look_up_server(self, candidates):
+        # type: (List[int]) -> None
+        """Take the oldest of the candidates that is in the container as the server."""
+        described = self.inspect()
+        self._namespace = namespace(pid_of(described))
+        processes = [procfs.process(pid) for pid in candidates if self._contains(pid)]
+        existing = [process for process in processes if process]
+        if existing:
+            self._server = min(existing, key=lambda process: process.ticks)
+            # A server in a restart loop is down, although it has a process at times.
+            if described.get("RestartCount") and _exits_soon(self._server):
+                self._server = None
+        self._last_candidates = candidates
+        self._next_lookup = monotonic() + LOOKUP_PAUSE
+
+    def _refresh_view(self, server):
+        # type: (procfs.Process) -> None
+        try:
+            view.refresh(self.layout, server.pid, self.selection["configuration"])
+        except EnvironmentError:
+            if namespace(server.pid):  # otherwise it has just exited
+                raise
+
+    def _contains(self, pid):
         # type: (int) -> bool
+        """Return whether a process is in the container, as it was at the last lookup."""
         return bool(self._namespace) and namespace(pid) == self._namespace
 
     def invocation(self):
         # type: () -> Dict[str, Any]
-        """Return the server's environment, arguments and account. Entry points change all three, so the process is asked."""
+        """Return the server's environ, args and account ([uid, gid]); the saved ones if it is down."""
+        # Entry points change all three, so the engine's description would be wrong.
         server = self.server()
-        environ = server and procfs.try_inspect(server.pid, "environ", procfs.variables)
-        if not (server and environ):
-            if not self.saved():
-                raise FleetError("The server in the container {0} has stopped".format(self.name))
-            return dict(self.saved()["invocation"])
-        return {"environ": environ, "args": procfs.command_line(server.pid), "account": procfs.account_of(server.pid)}
+        if server:
+            environ = procfs.try_inspect(server.pid, "environ", procfs.variables)
+            if environ:
+                args = procfs.command_line(server.pid)
+                return {"environ": environ, "args": args, "account": procfs.account_of(server.pid)}
+        saved = self.saved()
+        if not saved:
+            raise FleetError("The server in the container {0} has stopped".format(self.name))
+        return dict(saved["invocation"])
 
     def processes(self, program):
         # type: (str) -> List[Dict[str, Any]]
-        return [one for one in procfs.find(program, contained=True) if self._has(one["pid"])] if self.server() else []
+        if not self.server():
+            return []
+        return [process for process in procfs.find(program, contained=True) if self._contains(process["pid"])]
 
-    def _seen_by(self, pid, path):
+    def _host_path_of(self, pid, path):
         # type: (int, str) -> str
-        """A test server has its directory at the host's path."""
         server = self._server or self.server()
-        return self.layout.host_path(path) if server and server.pid == pid else path
+        if server and server.pid == pid:
+            return self.layout.host_path(path)
+        return path  # a test server has its directory at the host's path
 
     def service(self, name):
         # type: (str) -> Dict[str, Any]
-        server, invocation = self.server(), self.invocation()
-        command = {"exec": None if server else " ".join(procfs.mask_args(invocation["args"]))}
-        return dict(
+        server = self.server()
+        invocation = self.invocation()
+        uid, gid = invocation["account"]
+        service = dict(
             NO_SERVICE,
             name=self.name,
             unit=None,
             manager=self.engine.name,
             exists=True,
             active=bool(server),
-            pid=server and server.pid,
-            user=procfs.user_name(invocation["account"][0]),
-            group=procfs.group_name(invocation["account"][1]),
-            **command
+            pid=server.pid if server else None,
+            user=procfs.user_name(uid),
+            group=procfs.group_name(gid),
         )
+        service["exec"] = None if server else " ".join(procfs.mask_args(invocation["args"]))
+        return service
 
     def next_variables(self, service, files):
         # type: (str, List[str]) -> Dict[str, str]
@@ -162,41 +211,44 @@ class Container(Host):
 
     def config_file(self, detected):
         # type: (str) -> str
-        """A file that is not mounted belongs to the image, and another image can have it elsewhere."""
         if self.layout.is_mounted(detected) or not self.server():
             return detected
+        # A file that is not mounted belongs to the image, and another image can have it elsewhere.
         invocation = self.invocation()
-        named = procfs.flag_value(invocation["args"], "config") or invocation["environ"].get("INFLUXDB_CONFIG_PATH")
-        if named:
-            return str(self.layout.host_path(os.path.join(self.working_directory(), named)))
+        path = procfs.flag_value(invocation["args"], "config") or invocation["environ"].get("INFLUXDB_CONFIG_PATH")
+        if path:
+            return str(self.layout.host_path(os.path.join(self.working_directory(), path)))
         default = self.layout.host_path(DEFAULT_CONFIG)
         return default if os.path.exists(default) else os.devnull
 
     def output(self, since):
-        # type: (float) -> Optional[List[str]]
-        options = ["--since", str(int(since)), "--tail", str(LOG_LINES)]
-        result = run_command(
-            ["sh", "-c", '"$@" 2>&1', "sh", "timeout", "20"] + self.engine.command(["logs"] + options + [self.name])
-        )
-        return [] if result.rc else native(result.out).splitlines()
+        # type: (float) -> List[str]
+        """Return the last lines of the container's log since a time; none if the engine fails to print them."""
+        logs = self.engine.command(["logs", "--since", str(int(since)), "--tail", str(LOG_LINES), self.name])
+        with_merged_streams = ["sh", "-c", '"$@" 2>&1', "sh"]
+        result = run_command(with_merged_streams + ["timeout", str(LOG_SECONDS)] + logs)
+        if result.rc:
+            return []
+        return native(result.out).splitlines()
 
     @contextlib.contextmanager
     def network(self):
         # type: () -> Iterator[None]
-        """A published port would accept connections before the server does, and the container's address can change."""
+        """Move this thread into the server's network namespace. Raises a refused connection if the server is down."""
+        # A published port would accept connections before the server does, and the container's address can change.
         server = self.server()
         if not server:
             raise socket.error(errno.ECONNREFUSED, "no server runs in the container " + self.name)
-        with open("/proc/thread-self/ns/net") as own, open("/proc/{0}/ns/net".format(server.pid)) as other:
-            _enter(other)
+        with open("/proc/thread-self/ns/net") as own, open("/proc/{0}/ns/net".format(server.pid)) as servers:
+            _enter_namespace(servers)
             try:
                 yield
             finally:
-                _enter(own)
+                _enter_namespace(own)
 
     def bind_error(self, host):
         # type: (str) -> str
-        """The next container gets its names and addresses when it starts."""
+        """Report no error: the next container gets its names and addresses only when it starts."""
         return ""
 
     def account(self, program, service):
@@ -205,30 +257,32 @@ class Container(Host):
 
     def run(self, argv, environ=None):
         # type: (List[str], Optional[Dict[str, str]]) -> Any
-        """Run a command beside the server, as its user."""
+        """Run a command as the server's user: in its container if that is possible, or else in a temporary one."""
         if not self.server():
             return ImageLauncher(self).run("", argv, environ)
         invocation = self.invocation()
-        shell = [self.name, "env", "-i", "PATH=" + invocation["environ"].get("PATH", os.defpath), "sh"]
+        user = "{0}:{1}".format(*invocation["account"])
+        shell = ["env", "-i", "PATH=" + invocation["environ"].get("PATH", os.defpath), "sh"]
         text = script([self.layout.server_path(word) for word in argv], environ or {})
-        result = self.engine.attempt(
-            ["exec", "--interactive", "--user", "{0}:{1}".format(*invocation["account"])] + shell, data=text
-        )
-        # Podman cannot enter a Quadlet whose cgroups v1 systemd has tidied.
-        return ImageLauncher(self).run("", argv, environ) if result.rc >= ENGINE_FAILED else result
+        result = self.engine.attempt(["exec", "--interactive", "--user", user, self.name] + shell, data=text)
+        if result.rc >= ENGINE_FAILED:  # Podman cannot enter a Quadlet whose cgroups v1 systemd has tidied
+            return ImageLauncher(self).run("", argv, environ)
+        return result
 
     def tool(self, directory):
         # type: (str) -> Callable[..., Any]
-        return functools.partial(ImageLauncher(self, {"account": (0, 0)}).run_tool, directory)
+        as_root = ImageLauncher(self, {"account": (0, 0)})
+        return functools.partial(as_root.run_tool, directory)
 
     def launcher(self, program, user, service):
         # type: (str, str, Optional[str]) -> Any
+        """Return an ImageLauncher: for a staged image if program is its record, or else for the server's image."""
         if not program.endswith(ENDING):
             return ImageLauncher(self)
-        image = read_json(program)
+        record = read_json(program)
         if self.has_fixed_user():
-            image["account"] = self.invocation()["account"]
-        return ImageLauncher(self, image, successor.of(self, program))
+            record["account"] = self.invocation()["account"]
+        return ImageLauncher(self, record, successor.of(self, program))
 
     def working_directory(self):
         # type: () -> str
@@ -241,32 +295,37 @@ class Container(Host):
     def own_user(self):
         # type: () -> str
         """Return the user that the container sets in place of its image's, or ""."""
-        user, default = (one["Config"].get("User") or "" for one in self.described())
+        container, image = self.described()
+        user = container["Config"].get("User") or ""
+        default = image["Config"].get("User") or ""
         return user if user != default else ""
 
     def has_fixed_user(self):
         # type: () -> bool
-        """A name can have another number in each image."""
+        """Return whether the container sets its user as a number. A name can have another number in each image."""
         return self.own_user()[:1].isdigit()
 
     def program_of(self, package, unpack):
         # type: (str, Callable[[], str]) -> str
+        """Return the staged image's record itself, which launcher() takes in place of a program."""
         return package
 
     def packaged_text(self, package, path, unpack):
         # type: (str, str, Callable[[str, str], None]) -> str
-        return str(ImageLauncher(self, read_json(package)).run("", ["cat", path]).out)
+        staged_image = ImageLauncher(self, read_json(package))
+        return str(staged_image.run("", ["cat", path]).out)
 
 
 def _exits_soon(process):
     # type: (procfs.Process) -> bool
-    """A server in a restart loop is down, although it has a process at times."""
-    return bool(wait_until(lambda: not procfs.alive(process), process.started + LOOP_SECONDS - time.time()))
+    """Wait until a process is RESTART_LOOP_SECONDS old, and return whether it has exited by then."""
+    seconds_left = process.started + RESTART_LOOP_SECONDS - time.time()
+    return bool(wait_until(lambda: not procfs.alive(process), seconds_left))
 
 
-def _enter(stream):
+def _enter_namespace(namespace_file):
     # type: (Any) -> None
-    if ctypes.CDLL(None, use_errno=True).setns(stream.fileno(), 0):
-        raise OSError(
-            ctypes.get_errno(), "the container's network cannot be entered: " + os.strerror(ctypes.get_errno())
-        )
+    libc = ctypes.CDLL(None, use_errno=True)
+    if libc.setns(namespace_file.fileno(), 0) != 0:
+        code = ctypes.get_errno()
+        raise OSError(code, "the container's network cannot be entered: " + os.strerror(code))

@@ -22,20 +22,26 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 VARIABLE = "DBFLEET_CONTAINER"
 """The result selection of node_container. Steps pass it to every module that runs on the node."""
-_known = {"": Host()}  # type: Dict[str, Host]
+_runtimes = {"": Host()}  # type: Dict[str, Host]
+"""By the value of VARIABLE."""
 
 
 def encode(selection):
     # type: (Any) -> str
-    """Ansible would turn plain JSON into a dictionary."""
-    return base64.b64encode(json.dumps(selection).encode("ascii")).decode("ascii") if selection else ""
+    """Return the value of VARIABLE for a selection, or "" for the host."""
+    if not selection:
+        return ""
+    # Ansible would turn plain JSON into a dictionary.
+    return base64.b64encode(json.dumps(selection).encode("ascii")).decode("ascii")
 
 
 def runtime():
     # type: () -> Host
-    selection = os.environ.get(VARIABLE, "")
-    if selection not in _known:
+    """Return the container that VARIABLE selects, or else the host. The same selection gives the same object."""
+    encoded = os.environ.get(VARIABLE, "")
+    if encoded not in _runtimes:
         from .container import Container  # other nodes do not compile it
 
-        _known[selection] = Container(native(json.loads(base64.b64decode(selection).decode("ascii"))))
-    return _known[selection]
+        selection = json.loads(base64.b64decode(encoded).decode("ascii"))
+        _runtimes[encoded] = Container(native(selection))
+    return _runtimes[encoded]

@@ -4,9 +4,10 @@
 
 """Turns an engine's description of a container into named settings, so that two containers can be compared.
 
-Every field of Config and HostConfig becomes a setting, also one that this file does not know. A field is left out only if it differs
-between any two containers, or has another setting that says the same. Values get one spelling, so that a container that was only
-created equals the same one running, whichever client asked for it.
+Every field of Config and HostConfig becomes a setting, also one that this file does not know. A field is left out only
+if another setting says the same, or if it says how the container was requested and not what it is. The image is no
+setting, nor are the labels and variables that engines and clients add by themselves. Values get one spelling, so that a
+container that was only created equals the same one running, whichever client requested it.
 
 It cannot see which anonymous volume is mounted, nor whether a mount is relabelled: Podman forgets that at the start.
 """
@@ -20,28 +21,38 @@ import os
 import re
 
 from .._host import procfs
-from .engine import ANONYMOUS, labels, name_of, variables
+from .engine import ANONYMOUS, create_command, has_run_command, labels, name_of, networks_of, variables
 
 try:
     from typing import Any, Dict, List  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-NAME, USER, COMMAND, ENTRY_POINT, HEALTH_CHECK = (
-    "the name",
-    "the user",
-    "the command",
-    "the entry point",
-    "the health check",
-)
-HOST_NAME, NETWORK_MODE = "the host name", "the network mode"
-VARIABLE, LABEL, MOUNT, PORT = "the variable ", "the label ", "the mount at ", "the published port "
-NETWORK, ALIASES, OPTION, FIELD = "the network ", "the aliases on ", "the option ", "the setting "
+# The names of settings.
+NAME = "the name"
+USER = "the user"
+COMMAND = "the command"
+ENTRY_POINT = "the entry point"
+HEALTH_CHECK = "the health check"
+HOST_NAME = "the host name"
+NETWORK_MODE = "the network mode"
+
+# The prefixes of the names of settings of which a container can have several.
+VARIABLE = "the variable "
+LABEL = "the label "
+MOUNT = "the mount at "
+PORT = "the published port "
+NETWORK = "the network "
+ALIASES = "the aliases on "
+OPTION = "the option "
+FIELD = "the setting "
+
 ANONYMOUS_VOLUME = "an anonymous volume"
 ANY_PORT = "any"
 LIMITS_AT_START = ("RLIMIT_NOFILE", "RLIMIT_NPROC")
+"""The limits that Podman may set only when it starts a container."""
 SHORT_ID = re.compile(r"[0-9a-f]{12}\Z")
-"""A host name or an alias that the engine chose. A copy that Watchtower or Portainer has made keeps that of its predecessor."""
+"""A host name or an alias that the engine chose. A copy by Watchtower or Portainer keeps that of its predecessor."""
 
 _READ_BY_NAME = (
     "Binds",
@@ -61,6 +72,7 @@ _READ_BY_NAME = (
     "Volumes",
     "WorkingDir",
 )
+"""These are read by name, or another setting says the same."""
 _OF_THE_CLIENT = (
     "ArgsEscaped",
     "AttachStderr",
@@ -81,11 +93,21 @@ _BOOKKEEPING = re.compile(r"com\.docker\.compose\.|desktop\.docker\.io/|dbfleet\
 _HEALTH_DEFAULTS = {"Interval": 30 * 10**9, "Timeout": 30 * 10**9, "Retries": 3}
 _UNSHOWN_OPTIONS = ("--ip", "--ip6", "--mac-address", "--secret")
 """Podman's description lacks these until the start."""
+_VARIABLES_AT_START = (
+    "HOME",
+    "HOSTNAME",
+    "NOTIFY_SOCKET",
+    "LISTEN_FDS",
+    "LISTEN_FDNAMES",
+    "LISTEN_PID",
+    "container_uuid",
+)
+"""Podman adds these when it starts a container."""
 
 
 def settings(container):
     # type: (Dict[str, Any]) -> Dict[str, str]
-    """Return the text of each setting by its name. An empty setting is absent. A text can be secret: see is_public()."""
+    """Return the text of each setting that is not empty, by its name. A text can be secret: see is_public()."""
     named = _config_settings(container)
     named[NAME] = name_of(container)
     named.update(_other_fields(container))
@@ -104,7 +126,8 @@ def image_settings(image):
     """Return the settings that an image gives a container without any of its own."""
     config = dict(image["Config"])
     # Podman has the health check beside Config.
-    config["Healthcheck"] = config.get("Healthcheck") or image.get("Healthcheck") or image.get("HealthCheck")
+    if not config.get("Healthcheck"):
+        config["Healthcheck"] = image.get("Healthcheck") or image.get("HealthCheck")
     named = _config_settings({"Config": config})
     for path in config.get("Volumes") or ():
         named[MOUNT + os.path.normpath(path)] = ANONYMOUS_VOLUME
@@ -114,7 +137,7 @@ def image_settings(image):
 
 def differing(before, after, defaults_before, defaults_after):
     # type: (Dict[str, str], Dict[str, str], Dict[str, str], Dict[str, str]) -> List[str]
-    """Return the names of the settings that differ. A setting that each container has from its image is no difference."""
+    """Return the names of the settings that differ. One that each container has from its image is no difference."""
     names = []
     for name in sorted(set(before).union(after)):
         follows_image = before.get(name) == defaults_before.get(name) and after.get(name) == defaults_after.get(name)
@@ -137,10 +160,10 @@ def is_harmless(name):
 
 def fixed_mac_address(container, network):
     # type: (Dict[str, Any], str) -> str
-    """Return the MAC address that the operator gave a Docker container on a network, or "" if the engine chooses it."""
+    """Return the MAC address that the operator gave a Docker container on a network, or "" if the engine chooses."""
     if _is_podman(container):
         return ""
-    # A running container shows its address alike in both cases. From version 25 on, Docker's own record tells them apart.
+    # A running container shows its address alike in both cases. From Docker 25 on, its own record tells them apart.
     stored = _stored_endpoint(container, network)
     if "DesiredMacAddress" in stored:
         return str(stored["DesiredMacAddress"])
@@ -162,6 +185,7 @@ def first_network(host_config):
 
 def _stored_endpoint(container, network):
     # type: (Dict[str, Any], str) -> Dict[str, Any]
+    """Return a container's endpoint on a network from Docker's own file, or {} if that cannot be read."""
     # A container that shares another's network, or has never run, does not show its directory.
     directory = os.path.dirname(container.get("HostnamePath") or "")
     if os.path.basename(directory) != container["Id"]:
@@ -190,12 +214,13 @@ def _text(value):
 
 def _without_empty(value):
     # type: (Any) -> Any
+    """Return a value without the empty entries of its dictionaries, at any depth."""
     if isinstance(value, list):
-        return [_without_empty(item) for item in value]
+        return [_without_empty(element) for element in value]
     if not isinstance(value, dict):
         return value
-    reduced = {key: _without_empty(item) for key, item in value.items()}
-    return {key: item for key, item in reduced.items() if item}
+    reduced = {key: _without_empty(entry) for key, entry in value.items()}
+    return {key: entry for key, entry in reduced.items() if entry}
 
 
 def _config_settings(described):
@@ -205,9 +230,8 @@ def _config_settings(described):
     entry_point = config.get("Entrypoint") or ""
     if isinstance(entry_point, list):  # Podman 4 shows one string
         entry_point = " ".join(entry_point)
-    health_check = {
-        key: value for key, value in (config.get("Healthcheck") or {}).items() if value != _HEALTH_DEFAULTS.get(key)
-    }
+    health_fields = config.get("Healthcheck") or {}
+    health_check = {key: value for key, value in health_fields.items() if value != _HEALTH_DEFAULTS.get(key)}
     named = {
         USER: config.get("User") or "",
         COMMAND: json.dumps(config["Cmd"]) if config.get("Cmd") else "",
@@ -215,8 +239,10 @@ def _config_settings(described):
         HEALTH_CHECK: _text(health_check),
         FIELD + "WorkingDir": (config.get("WorkingDir") or "").rstrip("/"),
     }
-    if str(config.get("StopSignal") or "15") not in ("15", "SIGTERM"):
-        named[FIELD + "StopSignal"] = str(config["StopSignal"])
+    stop_signal = str(config.get("StopSignal") or "SIGTERM")
+    if stop_signal not in ("15", "SIGTERM"):
+        named[FIELD + "StopSignal"] = stop_signal
+    # With the "=", an empty value differs from a missing one.
     for name, value in variables(described).items():
         if not name.startswith("affinity:"):  # docker-compose 1 adds this when it recreates a container
             named[VARIABLE + name] = "=" + value
@@ -230,20 +256,9 @@ def _config_settings(described):
 
 def _other_fields(container):
     # type: (Dict[str, Any]) -> Dict[str, str]
-    fields = dict(container["HostConfig"], Pod=container.get("Pod"), **container["Config"])  # type: Dict[str, Any]
-    if _is_podman(container):  # it adds its own and the image's
-        fields["Annotations"] = _podman_values(container, "--annotation")
-    if (fields.get("RestartPolicy") or {}).get("Name") == "no":
-        fields["RestartPolicy"] = None
-    if fields["NetworkMode"].startswith("container:"):  # the start copies it from the other container
-        fields["Domainname"] = None
-    for field in ("CapAdd", "CapDrop"):  # newer clients add the prefix
-        fields[field] = list({re.sub("^CAP_", "", name.upper()) for name in fields.get(field) or ()})
-    fields["Ulimits"] = [
-        limit for limit in fields.get("Ulimits") or () if not _is_limit_of_podman(container, limit["Name"])
-    ]
+    """Return a setting for each field of Config and HostConfig that no other function reads, and for the pod."""
     named = {}
-    for field, value in fields.items():
+    for field, value in _normalized_fields(container).items():
         if field in _READ_BY_NAME or field in _OF_THE_CLIENT:
             continue
         if isinstance(value, list) and not field.startswith("Dns"):  # the order of resolvers matters
@@ -252,13 +267,32 @@ def _other_fields(container):
     return named
 
 
+def _normalized_fields(container):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    """Return the fields of Config and HostConfig, without what depends on the client or on the container's start."""
+    fields = dict(container["HostConfig"], Pod=container.get("Pod"))  # type: Dict[str, Any]
+    fields.update(container["Config"])
+    if _is_podman(container):  # it adds its own and the image's
+        fields["Annotations"] = _podman_values(container, "--annotation")
+    if (fields.get("RestartPolicy") or {}).get("Name") == "no":
+        fields["RestartPolicy"] = None
+    if fields["NetworkMode"].startswith("container:"):  # the start copies it from the other container
+        fields["Domainname"] = None
+    for field in ("CapAdd", "CapDrop"):  # newer clients add the prefix
+        fields[field] = list({re.sub("^CAP_", "", name.upper()) for name in fields.get(field) or ()})
+    limits = fields.get("Ulimits") or ()
+    fields["Ulimits"] = [limit for limit in limits if not _is_limit_of_podman(container, limit["Name"])]
+    return fields
+
+
 def _is_limit_of_podman(container, name):
     # type: (Dict[str, Any], str) -> bool
     """Return whether the container's command leaves a limit to Podman, which may set it only at the start."""
-    has_command = {"run", "create"}.intersection(container["Config"].get("CreateCommand") or ())
-    if not has_command or name not in LIMITS_AT_START:
+    if not has_run_command(container) or name not in LIMITS_AT_START:
         return False
-    return name[len("RLIMIT_") :].lower() not in " ".join(_podman_values(container, "--ulimit")).lower()
+    short_name = name[len("RLIMIT_") :].lower()
+    requested = " ".join(_podman_values(container, "--ulimit")).lower()
+    return short_name not in requested
 
 
 def _mounts(container):
@@ -268,7 +302,10 @@ def _mounts(container):
     for mount in container["Mounts"]:
         target = os.path.normpath(mount["Destination"])
         request = requests.get(target, {})
-        subpath = mount.get("SubPath") or (request.get("VolumeOptions") or {}).get("Subpath") or ""
+        subpath = mount.get("SubPath") or ""
+        if not subpath:
+            volume_options = request.get("VolumeOptions") or {}
+            subpath = volume_options.get("Subpath") or ""
         parts = [_mount_source(mount), subpath.strip("/"), _text(request.get("TmpfsOptions"))]
         if not mount["RW"]:
             parts.append("read-only")
@@ -299,23 +336,27 @@ def _published_ports(container):
             if host_port in (None, "", "0") or _podman_chooses(container, port):
                 host_port = ANY_PORT
             addresses.add("{0}:{1}".format(binding.get("HostIp") or "0.0.0.0", host_port))
-        named[PORT + (port if "/" in port else port + "/tcp")] = ", ".join(sorted(addresses))
+        with_protocol = port if "/" in port else port + "/tcp"
+        named[PORT + with_protocol] = ", ".join(sorted(addresses))
     return named
 
 
 def _podman_chooses(container, port):
     # type: (Dict[str, Any], str) -> bool
-    """Return whether Podman chose the host's port. Unlike Docker, it shows its choice as if it had been requested."""
+    """Return whether Podman's recorded command leaves the host's port for a container's port open."""
+    # Unlike Docker, Podman shows its choice as if it had been requested.
     if not _is_podman(container):
         return False
     number = port.partition("/")[0]
-    requests = [
-        value.partition("/")[0] for value in _podman_values(container, "-p") + _podman_values(container, "--publish")
-    ]
-    own = [request for request in requests if request.rpartition(":")[2] == number]
-    if not own:
-        return bool({"-P", "--publish-all"}.intersection(container["Config"].get("CreateCommand") or ()))
-    return any(request == number or request.endswith("::" + number) for request in own)
+    requests = []
+    for value in _podman_values(container, "-p", "--publish"):
+        request = value.partition("/")[0]  # [[ADDRESS:][HOST_PORT]:]PORT, without the protocol
+        if request.rpartition(":")[2] == number:
+            requests.append(request)
+    if not requests:
+        words = create_command(container)
+        return "-P" in words or "--publish-all" in words
+    return any(request == number or request.endswith("::" + number) for request in requests)
 
 
 def _networks(container):
@@ -323,7 +364,7 @@ def _networks(container):
     mode = first_network(container["HostConfig"])
     if mode.startswith("container:"):
         return {NETWORK_MODE: "that of another container"}
-    endpoints = container["NetworkSettings"].get("Networks") or {}
+    endpoints = networks_of(container)
     named = {}
     host_name = container["Config"].get("Hostname") or ""
     if not SHORT_ID.match(host_name):
@@ -343,7 +384,10 @@ def _networks(container):
 
 def _podman_aliases(container):
     # type: (Dict[str, Any]) -> List[str]
-    return [alias for value in _podman_values(container, "--network-alias") for alias in value.split(",")]
+    aliases = []  # type: List[str]
+    for value in _podman_values(container, "--network-alias"):
+        aliases += value.split(",")
+    return aliases
 
 
 def _fixed_properties(container, network, endpoint):
@@ -354,34 +398,35 @@ def _fixed_properties(container, network, endpoint):
         _text(endpoint.get("IPAMConfig")),
         _text(endpoint.get("DriverOpts")),
     ]
-    for value in _podman_values(container, "--network") + _podman_values(container, "--net"):
+    for value in _podman_values(container, "--network", "--net"):
         name, _colon, options = value.partition(":")
         if name == network:
             properties.append(options)
     return [text for text in properties if text]
 
 
-def _podman_values(container, option):
-    # type: (Dict[str, Any], str) -> List[str]
-    """Return the values of an option in the command that Podman has recorded."""
-    words = container["Config"].get("CreateCommand") or []
+def _podman_values(container, *spellings):
+    # type: (Dict[str, Any], *str) -> List[str]
+    """Return the values of an option in the command that Podman has recorded, for one spelling after the other."""
+    words = create_command(container)
     values = []
-    for word, following in zip(words, words[1:]):
-        if word == option:
-            values.append(following)
-        elif word.startswith(option + "="):
-            values.append(word[len(option) + 1 :])
+    for option in spellings:
+        for word, following in zip(words, words[1:]):
+            if word == option:
+                values.append(following)
+            elif word.startswith(option + "="):
+                values.append(word[len(option) + 1 :])
     return values
 
 
 def _added_at_start(container):
     # type: (Dict[str, Any]) -> List[str]
-    """Return the variables that Podman adds when it starts a container."""
+    """Return the variables that Podman adds when it starts a container, unless the container's command sets them."""
     if not _is_podman(container):
         return []
-    names = ["HOME", "HOSTNAME", "NOTIFY_SOCKET", "LISTEN_FDS", "LISTEN_FDNAMES", "LISTEN_PID", "container_uuid"]
+    names = list(_VARIABLES_AT_START)
     for secret in _podman_values(container, "--secret"):
         if "type=env" in secret:
-            names += re.findall(r"[^,=]+", secret)
-    given = [value.partition("=")[0] for value in _podman_values(container, "-e") + _podman_values(container, "--env")]
-    return [name for name in names if name not in given]
+            names += re.findall(r"[^,=]+", secret)  # the variable's name is one of these words
+    requested = [value.partition("=")[0] for value in _podman_values(container, "-e", "--env")]
+    return [name for name in names if name not in requested]

@@ -24,29 +24,43 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SETTINGS = re.compile(r"(DOCKER_(HOST|CONFIG)|CONTAINERS_\w+|REGISTRY_AUTH_FILE)$")
+ENGINE_VARIABLE = re.compile(r"(DOCKER_(HOST|CONFIG)|CONTAINERS_\w+|REGISTRY_AUTH_FILE)$")
+"""The variables of our own environment that an engine gets too."""
 SECRET_NAME = re.compile(r"secret|pass|token|key|cookie", re.IGNORECASE)
 ANONYMOUS = re.compile(r"[0-9a-f]{64}$")
+"""The name of an anonymous volume."""
+SHORT_ID_LENGTH = 12
+_NOT_FOUND = re.compile(r"(?i)no such (container|image|volume|object)|not known|failed to find image")
+_ERLANG_COOKIE = re.compile(r"-setcookie\W+([^\s'\"]+)")
+_LONG_SECRET = 9
+"""A shorter secret is masked only as a whole word: "***istrator" would give it away."""
+_ERROR_LENGTH = 400
+_LIST_ATTEMPTS = 5
 
 
 class Engine(object):
-    """name: docker or podman."""
+    """Runs the client of an engine. name: docker or podman."""
 
     def __init__(self, name):
         # type: (str) -> None
         self.name = name
-        self.environ = {key: value for key, value in os.environ.items() if SETTINGS.match(key)}
-        self.environ["PATH"] = ":".join(filter(None, [os.environ.get("PATH"), PATH]))
+        self.environ = {key: value for key, value in os.environ.items() if ENGINE_VARIABLE.match(key)}
+        own_path = os.environ.get("PATH")
+        self.environ["PATH"] = own_path + ":" + PATH if own_path else PATH
         self.environ["HOME"] = os.path.expanduser("~")
         self._secrets = set()  # type: Set[str]
 
     def attempt(self, arguments, environ=None, data=None):
         # type: (List[str], Optional[Dict[str, str]], Optional[str]) -> Result
-        result = run_command([self.name] + arguments, dict(self.environ, **(environ or {})), data and to_text(data))
-        return Result(*native(list(result)))
+        """Run the client, and return its result whatever the exit code. data is its standard input."""
+        if data:
+            data = to_text(data)
+        result = run_command([self.name] + arguments, dict(self.environ, **(environ or {})), data)
+        return Result(result.rc, native(result.out), native(result.err))
 
     def call(self, arguments, environ=None):
         # type: (List[str], Optional[Dict[str, str]]) -> str
+        """Run the client, and return its output. Raises FleetError if it fails."""
         result = self.attempt(arguments, environ)
         if result.rc:
             raise FleetError("{0} {1} failed: {2}".format(self.name, arguments[0], self.error_of(result)))
@@ -55,57 +69,74 @@ class Engine(object):
     def command(self, arguments):
         # type: (List[str]) -> List[str]
         """Return a command line that brings its own environment, and mixes no warnings into its output."""
-        return with_environment(self.environ, [self.name, "--log-level=error"] + arguments)
+        assignments = [name + "=" + value for name, value in sorted(self.environ.items())]
+        return ["env"] + assignments + [self.name, "--log-level=error"] + arguments
 
     def error_of(self, result):
         # type: (Result) -> str
+        """Return the last line of a command's error output with secrets masked, or else its exit code."""
         lines = [line for line in to_native(result.err).splitlines() if line.strip() and "--help'" not in line]
-        return self.mask("".join(lines[-1:]))[:400] or "exit code {0}".format(result.rc)
+        if not lines:
+            return "exit code {0}".format(result.rc)
+        return self.mask(lines[-1])[:_ERROR_LENGTH]
 
     def mask(self, text):
         # type: (str) -> str
-        """Mask the secrets in the environments of the containers that were inspected."""
+        """Mask the passwords in URLs, and the secrets in the variables of the containers that inspect() has seen."""
         for secret in sorted(self._secrets, key=len, reverse=True):
-            text = re.sub(
-                r"(?<![\w/]){0}(?![\w/])".format(re.escape(secret)) if len(secret) < 9 else re.escape(secret),
-                procfs.MASK,
-                text,
-            )
+            pattern = re.escape(secret)
+            if len(secret) < _LONG_SECRET:
+                pattern = r"(?<![\w/]){0}(?![\w/])".format(pattern)
+            text = re.sub(pattern, procfs.MASK, text)
         return procfs.mask_logins(text)
 
     def inspect(self, kind, name):
         # type: (str, str) -> Dict[str, Any]
-        """Describe a container, an image or a volume; {} if it does not exist. An engine that fails is an error."""
+        """Describe a container, image, volume or network. Raises FleetError if the engine fails.
+
+        A container, image or volume that does not exist gives {}.
+        """
         result = self.attempt([kind, "inspect", "--", name])
-        if result.rc and not re.search(
-            r"(?i)no such (container|image|volume|object)|not known|failed to find image", result.err
-        ):
+        if result.rc:
+            if _NOT_FOUND.search(result.err):
+                return {}
             raise FleetError("{0} cannot inspect the {1} {2}: {3}".format(self.name, kind, name, self.error_of(result)))
-        found = {} if result.rc else native(json.loads(result.out))[0]
-        if kind == "container" and found:
-            self._secrets.update(value for key, value in variables(found).items() if value and SECRET_NAME.search(key))
-            self._secrets.update(re.findall(r"-setcookie\W+([^\s'\"]+)", " ".join(variables(found).values())))
-        return found
+        described = native(json.loads(result.out))[0]
+        if kind == "container" and described:
+            self._remember_secrets(variables(described))
+        return described
+
+    def _remember_secrets(self, environ):
+        # type: (Dict[str, str]) -> None
+        for name, value in environ.items():
+            if value and SECRET_NAME.search(name):
+                self._secrets.add(value)
+        self._secrets.update(_ERLANG_COOKIE.findall(" ".join(environ.values())))
 
     def containers(self):
         # type: () -> List[Dict[str, Any]]
-        """Describe all containers. One that is removed meanwhile can fail the command."""
-        for _attempt in range(5):
-            ids = self.attempt(["ps", "--all", "--quiet", "--no-trunc"])
-            result = self.attempt(["container", "inspect"] + ids.out.split()) if ids.out.strip() else ids
+        """Describe all containers, also the stopped ones."""
+        # A container that is removed between the two commands can fail the second.
+        for _attempt in range(_LIST_ATTEMPTS):
+            result = self.attempt(["ps", "--all", "--quiet", "--no-trunc"])
+            ids = result.out.split()
+            if ids:
+                result = self.attempt(["container", "inspect"] + ids)
             if not result.rc:
                 return list(native(json.loads(result.out.strip() or "[]")))
         raise FleetError("{0} cannot list its containers: {1}".format(self.name, self.error_of(result)))
 
     def socket(self):
         # type: () -> str
+        """Return the address of the engine's API, in the form of DOCKER_HOST."""
         default = "unix:///var/run/docker.sock" if self.name == "docker" else "unix:///run/podman/podman.sock"
         return self.environ.get("DOCKER_HOST", default)
 
 
-def with_environment(environ, argv):
-    # type: (Dict[str, str], List[str]) -> List[str]
-    return ["env"] + ["=".join(pair) for pair in sorted(environ.items())] + argv
+def quoted(*words):
+    # type: (*str) -> str
+    """Return words as a shell in a container must get them: each in single quotes, with spaces between."""
+    return " ".join("'" + word.replace("'", "'\\''") + "'" for word in words)
 
 
 def name_of(container):
@@ -121,7 +152,13 @@ def image_of(container):
 
 def variables(described):
     # type: (Dict[str, Any]) -> Dict[str, str]
-    return dict(one.partition("=")[::2] for one in described["Config"].get("Env") or () if "=" in one)
+    """Return the environment variables of a container or an image."""
+    environ = {}
+    for entry in described["Config"].get("Env") or ():
+        name, equals, value = entry.partition("=")
+        if equals:
+            environ[name] = value
+    return environ
 
 
 def labels(described):
@@ -129,6 +166,28 @@ def labels(described):
     return described["Config"].get("Labels") or {}
 
 
+def networks_of(container):
+    # type: (Dict[str, Any]) -> Dict[str, Any]
+    """Return a container's endpoint on each of its networks, by the network's name."""
+    return container["NetworkSettings"].get("Networks") or {}
+
+
+def create_command(container):
+    # type: (Dict[str, Any]) -> List[str]
+    """Return the words of the command that Podman has recorded for a container. Docker records none."""
+    return container["Config"].get("CreateCommand") or []
+
+
+def has_run_command(container):
+    # type: (Dict[str, Any]) -> bool
+    """Return whether Podman has recorded a run or create command. It has none after its API or kube play."""
+    words = create_command(container)
+    return "run" in words or "create" in words
+
+
 def pid_of(container):
     # type: (Dict[str, Any]) -> int
-    return container["State"]["Pid"] if container and container["State"]["Running"] else 0
+    """Return a container's first process, or 0 if the container does not run or does not exist."""
+    if container and container["State"]["Running"]:
+        return container["State"]["Pid"]
+    return 0

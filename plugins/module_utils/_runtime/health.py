@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads a container's health check, and the engine's verdict on it, from the descriptions that Docker and Podman print.
+"""Reads a container's health check, and the engine's verdict on it, from the descriptions of Docker and Podman.
 
 The command of a check and its output can hold secrets. Neither belongs on a command line of the host, nor in a result.
 """
@@ -18,25 +18,28 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-HEALTHY, UNHEALTHY, STARTING = "healthy", "unhealthy", "starting"
+HEALTHY = "healthy"
+UNHEALTHY = "unhealthy"
+STARTING = "starting"
 NANOSECONDS = 1e9
-DEFAULT_SECONDS, DEFAULT_RETRIES = 30.0, 3
-"""Both engines' interval and timeout, and their retries, if a check does not state them."""
+DEFAULT_SECONDS = 30.0
+"""Both engines' interval and timeout if a check does not state them."""
+DEFAULT_RETRIES = 3
 DEFAULT_SHELL = ["/bin/sh", "-c"]
 
 Check = collections.namedtuple("Check", ["argv", "timeout", "interval", "start_period", "retries"])
-"""Times are in seconds. The engine runs argv with the container's user, variables and working directory, and 0 is a pass."""
+"""Times are in seconds. The engine runs argv with the container's user, variables and working directory. 0 passes."""
 
 
 def check_of(described):
     # type: (Dict[str, Any]) -> Optional[Check]
-    """Return the health check of a container or an image, or None if it has none. A container's description includes its image's."""
+    """Return the health check of a container or an image, or None. A container's description includes its image's."""
     return _check(_fields(described), described["Config"].get("Shell"))
 
 
 def successor_check(container, image, new_image):
     # type: (Dict[str, Any], Dict[str, Any], Dict[str, Any]) -> Optional[Check]
-    """Return the check that a container would have with another image: its own fields, and the new image's for the rest."""
+    """Return the check that a container would have with another image: its own fields, and else the new image's."""
     inherited = _fields(image)
     fields = _fields(new_image)
     for name, value in _fields(container).items():
@@ -70,6 +73,7 @@ def _fields(described):
 
 def _check(fields, shell):
     # type: (Dict[str, Any], Optional[List[str]]) -> Optional[Check]
+    """Return the check that some fields give with the engines' defaults, or None if they have no command."""
     argv = _argv(fields.get("Test") or ["NONE"], shell or DEFAULT_SHELL)
     if not argv:
         return None
@@ -84,7 +88,9 @@ def _check(fields, shell):
 
 def _argv(test, shell):
     # type: (List[str], List[str]) -> List[str]
-    form, words = test[0].upper(), test[1:]
+    """Return the command of a check's field Test; [] if it turns the check off."""
+    form = test[0].upper()
+    words = test[1:]
     if form in ("", "NONE"):
         return []
     if form == "CMD":

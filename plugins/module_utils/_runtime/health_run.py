@@ -4,8 +4,9 @@
 
 """Runs a container's health check now, as its engine would at the next interval.
 
-The engine's own record stays as it is. podman healthcheck run would count each failure, and can then kill the container.
-The command goes through the standard input of a shell, and its output is discarded in the container, because both can hold secrets.
+The engine's own record stays as it is. podman healthcheck run would count each failure, and can then kill the
+container. The command goes through the standard input of a shell, and its output is discarded in the container, because
+both can hold secrets.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -21,9 +22,10 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from .._host.command import TIMED_OUT
 from .._host.job import finish
+from .engine import quoted
 
 try:
-    from typing import Any, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -34,22 +36,23 @@ SCRIPT = (
     "{{ exec 3<&0 2>/dev/null; (exec {0}) </dev/null >/dev/null & check=$!; (read line <&3; kill -9 $check) & watcher=$!;"
     ' wait $check; code=$?; kill -9 $watcher; wait; echo "exit code $code"; exit; }}\n'
 )
-"""Kills the check when the input closes. It waits for both children, because a server as process 1 reaps no orphans."""
+"""Kills the check when the input closes. It waits for both children: a server as process 1 reaps no orphans."""
 
 
 def run_check(engine, name, check):
     # type: (Any, str, Any) -> Optional[int]
-    """Return the exit code of a health.Check in a container, TIMED_OUT, or None if the engine cannot run a command there."""
+    """Return the exit code of a health.Check in a container, TIMED_OUT, or None if the engine cannot run it there."""
     command = engine.command(["exec", "--interactive", name, "/bin/sh"])
     with tempfile.TemporaryFile() as output, open(os.devnull, "wb") as nothing:
         client = subprocess.Popen(  # pylint: disable=ansible-bad-function
             command, bufsize=0, stdin=subprocess.PIPE, stdout=output, stderr=nothing, env={}, close_fds=True
         )  # type: Any
         try:
-            client.stdin.write(to_bytes(SCRIPT.format(_quoted(check.argv))))
+            client.stdin.write(to_bytes(SCRIPT.format(quoted(*check.argv))))
         except EnvironmentError:  # the client has already failed
             pass
-        has_ended = finish(client, min(check.timeout, LONGEST_TIMEOUT) + ENGINE_SECONDS) is not None
+        seconds = min(check.timeout, LONGEST_TIMEOUT) + ENGINE_SECONDS
+        has_ended_in_time = finish(client, seconds) is not None
         client.stdin.close()
         if finish(client, ENGINE_SECONDS) is None:
             client.kill()
@@ -59,11 +62,6 @@ def run_check(engine, name, check):
     if not reported:
         return None
     code = int(reported.group(1))
-    if code and not has_ended:
+    if code and not has_ended_in_time:
         return TIMED_OUT
     return code
-
-
-def _quoted(argv):
-    # type: (List[str]) -> str
-    return " ".join("'" + word.replace("'", "'\\''") + "'" for word in argv)

@@ -43,12 +43,15 @@ THREAD_STACK = 1 << 20
 """Stacks count in full against RLIMIT_DATA, and Go uses little of the usual 8 MiB."""
 OPEN_FILES = 65536
 """The limit in InfluxDB's unit."""
+KILL_AFTER_SECONDS = 10
+"""How long an orphaned test server may ignore the signal to end."""
 
 
 class Limits(object):
     """The time after which an orphaned test server ends, and its bytes of memory. 0 is no limit.
 
-    rlimits: resources with a soft and a hard limit, for a server on the host. They only lower what it would have otherwise.
+    rlimits: resources with a soft and a hard limit, for a server on the host. Neither can exceed the hard limit that it
+    would have otherwise.
     """
 
     def __init__(self, seconds, memory, rlimits=()):
@@ -59,7 +62,7 @@ class Limits(object):
 
 
 class Host(object):
-    """Paths in arguments and results are the host's."""
+    """The interface of every runtime, as a host without containers has it. All paths are the host's."""
 
     def __init__(self):
         # type: () -> None
@@ -68,26 +71,28 @@ class Host(object):
 
     def processes(self, program):
         # type: (str) -> List[Dict[str, Any]]
+        """Return the processes of a program in this runtime, as procfs.find() describes them."""
         return procfs.find(program)
 
     def descriptors(self, pid):
         # type: (Any) -> Dict[str, str]
         """Return the target of each descriptor of a process; none if it has exited."""
-        return {
-            name: self._seen_by(pid, path)
-            for name, path in (procfs.try_inspect(pid, "fd", procfs.descriptors) or {}).items()
-        }
+        targets = procfs.try_inspect(pid, "fd", procfs.descriptors) or {}
+        return {descriptor: self._host_path_of(pid, path) for descriptor, path in targets.items()}
 
     def open_files(self, pid, proc="/proc"):
         # type: (int, str) -> List[str]
-        return [self._seen_by(pid, path) for path in procfs.open_files(pid, proc)]
+        """Return the files that a process has open or mapped. Raises EnvironmentError if it has exited."""
+        return [self._host_path_of(pid, path) for path in procfs.open_files(pid, proc)]
 
-    def _seen_by(self, pid, path):
+    def _host_path_of(self, pid, path):
         # type: (int, str) -> str
+        """Return the host's path for a path as a process sees it."""
         return path
 
     def service(self, name):
         # type: (str) -> Dict[str, Any]
+        """Describe the server's service, in the form of service_info.service()."""
         return service_info.service(name, service_info.init_system(run_command), [], run_command)
 
     def next_variables(self, service, files):
@@ -97,7 +102,7 @@ class Host(object):
 
     def config_file(self, detected):
         # type: (str) -> str
-        """Return the configuration file of the InfluxDB 1.x that runs now. detected: the one from before the change."""
+        """Return the configuration file of the InfluxDB 1.x that runs now. detected: that from before the change."""
         return detected
 
     def output(self, since):
@@ -123,12 +128,12 @@ class Host(object):
 
     def tool(self, directory):
         # type: (str) -> Callable[..., Any]
-        """Return a function like run_command() for the installed version's programs, which may write to a directory."""
+        """Return a function like run_command() for the installed programs, which may write to a directory."""
         return run_command
 
     def launcher(self, program, user, service):
         # type: (str, str, Optional[str]) -> Any
-        """program: an installed one, or a result of program_of()."""
+        """Return the Launcher for an installed program, or for a result of program_of()."""
         return Launcher(program, user, service)
 
     def program_of(self, package, unpack):
@@ -163,9 +168,8 @@ class Launcher(object):
         except KeyError:
             raise FleetError("There is no user {0} on this node".format(user), "the user of the service")
         self.account = Account(entry.pw_uid, entry.pw_gid, unit_groups(service))
-        self.command = "./" + os.path.basename(
-            program
-        )  # a relative path works even if the user cannot traverse the binary's parents
+        # A relative path works even if the user cannot traverse the binary's parents.
+        self.command = "./" + os.path.basename(program)
         self._program = program
 
     def switch(self):
@@ -184,21 +188,23 @@ class Launcher(object):
         # type: (str) -> Iterator[str]
         """Yield the path at which a program that starts now can use a directory. Only root may enter its parents."""
         descriptor = os.open(directory, os.O_RDONLY)
-        fcntl.fcntl(descriptor, fcntl.F_SETFD, 0)
+        fcntl.fcntl(descriptor, fcntl.F_SETFD, 0)  # the program inherits it
         yield "/proc/self/fd/{0}".format(descriptor)
         os.close(descriptor)
 
     def run(self, directory, argv, environ=None):
         # type: (str, List[str], Optional[Dict[str, str]]) -> Any
+        """Run a command to its end, and return the result. Only a container needs to know the directory."""
         return run_command(argv, environ, account=self)
 
     def start(self, directory, argv, environ, output, limits):
         # type: (str, List[str], Dict[str, str], Any, Limits) -> Any
-        """Return the process."""
-        lifetime = ["timeout", "-k", "10", str(limits.seconds)] if limits.seconds else []
+        """Start a command within some limits, and return its Popen. output: an open file."""
+        if limits.seconds:
+            argv = ["timeout", "-k", str(KILL_AFTER_SECONDS), str(limits.seconds)] + argv
         with open(os.devnull, "rb") as nothing:
             return subprocess.Popen(  # pylint: disable=ansible-bad-function
-                lifetime + argv,
+                argv,
                 stdin=nothing,
                 stdout=output,
                 stderr=output,
@@ -215,24 +221,38 @@ class Launcher(object):
         else:
             self.switch()
         for kind, soft, hard in limits.rlimits:
-            highest = resource.getrlimit(kind)[1]
-            if highest != resource.RLIM_INFINITY:
-                soft, hard = min(soft, highest), min(hard, highest)
-            resource.setrlimit(kind, (int(soft), resource.RLIM_INFINITY if hard == float("inf") else int(hard)))
+            _set_limit(kind, soft, hard)
 
     def _confine(self, memory):
         # type: (int) -> None
+        """Switch a child process to its user, with a limit of its memory, and as the OOM killer's first choice."""
         with open("/proc/self/oom_score_adj", "w") as score:
             score.write("1000")
-        hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-        try:
-            resource.setrlimit(resource.RLIMIT_NOFILE, (max(hard, OPEN_FILES),) * 2)
-        except ValueError:  # a container may not raise its hard limit
-            resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+        _raise_open_files_limit()
         self.switch()
-        for kind, limit in (
-            (resource.RLIMIT_CORE, 0),
-            (resource.RLIMIT_STACK, THREAD_STACK),
-            (resource.RLIMIT_DATA, memory),
-        ):
-            resource.setrlimit(kind, (limit, limit))
+        resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+        resource.setrlimit(resource.RLIMIT_STACK, (THREAD_STACK, THREAD_STACK))
+        resource.setrlimit(resource.RLIMIT_DATA, (memory, memory))
+
+
+def _set_limit(kind, soft, hard):
+    # type: (int, float, float) -> None
+    """Set a resource limit of this process, but not above its present hard limit. hard may be float("inf")."""
+    _present_soft, present_hard = resource.getrlimit(kind)
+    if present_hard != resource.RLIM_INFINITY:
+        soft = min(soft, present_hard)
+        hard = min(hard, present_hard)
+    if hard == float("inf"):
+        hard = resource.RLIM_INFINITY
+    resource.setrlimit(kind, (int(soft), int(hard)))
+
+
+def _raise_open_files_limit():
+    # type: () -> None
+    """Let this process open as many files as its hard limit allows, and at least OPEN_FILES if that is permitted."""
+    _soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    wanted = max(hard, OPEN_FILES)
+    try:
+        resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, wanted))
+    except ValueError:  # a container may not raise its hard limit
+        resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))

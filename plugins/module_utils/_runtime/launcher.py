@@ -4,8 +4,9 @@
 
 """Runs an image's programs in temporary containers, which have the server's network, and its mounts read-only.
 
-The entry point does not run: it may change owners, or set up a server. Commands and their environment go through the standard input of
-a shell, so that no command line and no description has a secret.
+Of the host's files, a program can write only to the directory that its caller names. The entry point does not run: it
+may change owners, or set up a server. Commands and their environment go through the standard input of a shell, so that
+no command line and no description has a secret. Only prefix() leaves the command to its caller.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -30,17 +31,21 @@ from .._host.command import TIMED_OUT, Result
 from .._host.job import finish, monotonic, wait_until
 from .._host.progress import Deadline
 from . import view
+from .engine import quoted
 from .host import THREAD_STACK, Limits
 from .layout import is_below
 
 try:
     from typing import Any, Dict, Iterator, List, Optional  # noqa: F401 (read by type comments)
+
+    from .engine import Engine  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ENDING = ".image"
-"""Of the file that stands for a staged image."""
+"""Ends the name of the record that stands for a staged image."""
 MARK = "DBFLEET_TEST"
+"""The label of our own containers, and the variable by which the process of a supervised command is found."""
 TEMPORARY = [
     "run",
     "--rm",
@@ -52,61 +57,71 @@ TEMPORARY = [
 ]
 SUPERVISED = "{{ exec 3<&0; ({0}) & child=$!; (read line <&3; kill -9 $child) & wait $child; exit; }}\n"
 """Ends the command when the input closes, and so also if its caller is killed."""
+KILLED = 128 + signal.SIGKILL
+"""The exit code that a shell or an engine reports for a process that was killed."""
+START_SECONDS = 600
+_SHELL_NAME = re.compile(r"[A-Za-z_]\w*\Z")
 
 
 def script(argv, environ):
     # type: (List[str], Dict[str, str]) -> str
-    """The image's PATH finds the program."""
-    names = sorted(name for name in environ if re.match(r"[A-Za-z_]\w*\Z", name) and name != "PATH")
-    lines = ["export {0}={1}\n".format(name, _quote(environ[name])) for name in names]
-    return "".join(lines) + "exec {0} </dev/null\n".format(
-        " ".join(map(_quote, [os.path.basename(argv[0])] + argv[1:]))
-    )
-
-
-def _quote(word):
-    # type: (str) -> str
-    return "'" + word.replace("'", "'\\''") + "'"
+    """Return a shell script that runs a command with some variables. A name that no shell takes is left out."""
+    text = ""
+    for name in sorted(environ):
+        if _SHELL_NAME.match(name) and name != "PATH":
+            text += "export {0}={1}\n".format(name, quoted(environ[name]))
+    program = os.path.basename(argv[0])  # the image's own PATH finds it
+    return text + "exec {0} </dev/null\n".format(quoted(program, *argv[1:]))
 
 
 class ImageLauncher(object):
-    """See host.Launcher. image: id and account, by default those of the server."""
+    """A host.Launcher for an image.
+
+    container: the runtime. image: a record with an account and perhaps an id; both default to those of the server.
+    """
 
     def __init__(self, container, image=None, successor=None):
         # type: (Any, Optional[Dict[str, Any]], Any) -> None
         self._container = container
-        self._described, current = container.described()
-        self._image = (image or {}).get("id") or current["Id"]
         self.successor = successor
-        if not (image or container.server()):  # after a prune, another version must read the settings
-            known = [self._image] + [one["id"] for one in container.staged()]
-            self._image = next((one for one in known if container.engine.inspect("image", one)), self._image)
-        uid, gid = (image or container.invocation())["account"]
-        self.account = Account(uid, gid, self._described["HostConfig"].get("GroupAdd") or [])
         self.command = container.selection["program"]
+        described, current_image = container.described()
+        if image:
+            self._image_id = image.get("id") or current_image["Id"]
+            uid, gid = image["account"]
+        else:
+            self._image_id = _usable_image(container, current_image["Id"])
+            uid, gid = container.invocation()["account"]
+        self.account = Account(uid, gid, described["HostConfig"].get("GroupAdd") or [])
 
     def sees(self, path):
         # type: (str) -> bool
-        """A file that is not mounted then is this image's, and a mounted one must be readable for its user."""
-        layout, real = self._container.layout, os.path.realpath(path)
-        return is_below(real, layout.root) or bool(layout.mount_of(real))
+        """Return whether the program must read a configuration file in its place: one in the view or in a mount."""
+        # A file that is not mounted then is this image's, and a mounted one must be readable for its user.
+        layout = self._container.layout
+        real_path = os.path.realpath(path)
+        return is_below(real_path, layout.root) or bool(layout.mount_of(real_path))
 
     @contextlib.contextmanager
     def handed_over(self, directory):
         # type: (str) -> Iterator[str]
-        """A hard link shares its owner with the live file, so it stays as it is, or is copied."""
-        uid, gid = self.account[:2]
+        """Give a directory to the program's user, and yield the path at which the program finds it."""
+        uid = self.account.uid
+        gid = self.account.gid
         for path in links.tree(os.path.realpath(directory)):
             info = os.lstat(path)
             if stat.S_ISDIR(info.st_mode) or info.st_nlink == 1:
                 os.lchown(path, uid, gid)
-            elif uid not in (0, info.st_uid) and not info.st_mode & stat.S_IROTH:
+                continue
+            # A hard link shares its owner with the live file, so it stays as it is, or is replaced by a copy.
+            is_readable = uid in (0, info.st_uid) or info.st_mode & stat.S_IROTH
+            if not is_readable:
                 files.replace_file(path, path, uid, gid, stat.S_IMODE(info.st_mode), info.st_mtime)
         yield os.path.realpath(directory)
 
-    def _network(self):
+    def _network_mode(self):
         # type: () -> str
-        """Return the mode in which a temporary container shares the server's network."""
+        """Return the mode in which a temporary container shares the server's network; none if the server is down."""
         server = self._container.server()
         if not server:
             return "none"
@@ -118,21 +133,37 @@ class ImageLauncher(object):
         # Podman would refuse to remove a container that another one names.
         return "ns:/proc/{0}/ns/net".format(server.pid)
 
-    def _arguments(self, directory):
+    def _volumes(self, directory):
         # type: (str) -> List[str]
-        container = self._container
-        mounts = [
-            (one["source"], one["target"], "ro") for one in container.layout.mounts if os.path.exists(one["source"])
-        ]
-        root = container.layout.root
-        mounts += [(root + path, path, "ro") for path in view.copies(root) if is_below(path, "/run/secrets")]
-        mounts += [(directory, path, "rw") for path in sorted({directory, os.path.realpath(directory)}) if directory]
-        options = ["--network=" + self._network(), "--user={0}:{1}".format(*self.account), "--oom-score-adj=1000"]
-        options += ["--security-opt=label=disable"]  # relabelling would take the mounts from the server
-        options += ["--group-add={0}".format(group) for group in self.account.groups]
-        return TEMPORARY + options + ["--volume=" + ":".join(one) for one in mounts] + [self._image]
+        """Return the server's mounts and secrets as read-only volumes, and a directory, if any, as a writable one."""
+        layout = self._container.layout
+        volumes = []
+        for mount in layout.mounts:
+            if os.path.exists(mount["source"]):
+                volumes.append(mount["source"] + ":" + mount["target"] + ":ro")
+        for path in view.copies(layout.root):
+            if is_below(path, view.SECRETS):
+                volumes.append(layout.root + path + ":" + path + ":ro")
+        if directory:
+            for target in sorted({directory, os.path.realpath(directory)}):
+                volumes.append(directory + ":" + target + ":rw")
+        return volumes
 
-    def _in_container(self, argv):
+    def _options(self, directory):
+        # type: (str) -> List[str]
+        """Return the engine's arguments for a temporary container, up to the image."""
+        volumes = self._volumes(directory)
+        options = TEMPORARY + [
+            "--network=" + self._network_mode(),
+            "--user={0}:{1}".format(self.account.uid, self.account.gid),
+            "--oom-score-adj=1000",
+            "--security-opt=label=disable",  # relabelling would take the mounts from the server
+        ]
+        options += ["--group-add={0}".format(group) for group in self.account.groups]
+        options += ["--volume=" + volume for volume in volumes]
+        return options
+
+    def _with_server_paths(self, argv):
         # type: (List[str]) -> List[str]
         """Return a command with the container's paths in place of the host's."""
         return [self._container.layout.server_path(word) for word in argv]
@@ -140,30 +171,36 @@ class ImageLauncher(object):
     def prefix(self):
         # type: () -> List[str]
         """Return the words before a command that needs no input and no network."""
-        arguments = [word for word in self._arguments("") if not word.startswith(("--interactive", "--network"))]
-        return list(
-            self._container.engine.command(arguments[:-1] + ["--network=none", self._image, "-c", 'exec "$@"', "sh"])
-        )
+        arguments = [word for word in self._options("") if not word.startswith(("--interactive", "--network"))]
+        arguments += ["--network=none", self._image_id, "-c", 'exec "$@"', "sh"]
+        return list(self._container.engine.command(arguments))
 
     def run(self, directory, argv, environ=None):
         # type: (str, List[str], Optional[Dict[str, str]]) -> Any
-        return self._container.engine.attempt(
-            self._arguments(directory), data=script(self._in_container(argv), environ or {})
-        )
+        """Run a command to its end, and return the result. directory: the writable one, or ""."""
+        arguments = self._options(directory) + [self._image_id]
+        text = script(self._with_server_paths(argv), environ or {})
+        return self._container.engine.attempt(arguments, data=text)
 
     def start(self, directory, argv, environ, output, limits):
         # type: (str, List[str], Dict[str, str], Any, Limits) -> Process
-        argv = self._in_container(argv)
-        return start_supervised(
-            self._container.engine, self._arguments(directory), argv, environ, output, limits.memory
-        )
+        """Start a command that ends with this process at the latest. Of the limits, only the memory applies."""
+        argv = self._with_server_paths(argv)
+        arguments = self._options(directory) + [self._image_id]
+        return start_supervised(self._container.engine, arguments, argv, environ, output, limits.memory)
 
     def run_tool(self, directory, argv, stall_timeout=None):
         # type: (str, List[str], Optional[float]) -> Result
-        """argv begins with timeout -k SECONDS SECONDS, which not every image has."""
-        deadline = Deadline(stall_timeout or int(argv[3]), monotonic, int(argv[3]) or None)
+        """Run a command that begins with timeout -k SECONDS SECONDS. The result has all of its output in err.
+
+        The second number limits the total time. If it is 0, stall_timeout limits the time without I/O.
+        """
+        # Not every image has timeout(1), so the limit is applied here.
+        total_seconds = int(argv[3])
+        command = argv[4:]
+        deadline = Deadline(stall_timeout or total_seconds, monotonic, total_seconds or None)
         with tempfile.TemporaryFile() as output:
-            process = self.start(directory, argv[4:], {}, output, Limits(0, 0))
+            process = self.start(directory, command, {}, output, Limits(seconds=0, memory=0))
             while finish(process, 1) is None and deadline.left():
                 deadline.observe(io_mebibytes(process.pid))
             code = process.poll()
@@ -173,44 +210,73 @@ class ImageLauncher(object):
             return Result(TIMED_OUT if code is None else code, "", to_text(output.read()))
 
 
+def _usable_image(container, current_id):
+    # type: (Any, str) -> str
+    """Return the id of the server's image, or of a staged one if the server is down and its image is gone."""
+    if container.server():
+        return current_id
+    # After a prune, another version must read the settings.
+    staged_ids = [record["id"] for record in container.staged()]
+    for image_id in [current_id] + staged_ids:
+        if container.engine.inspect("image", image_id):
+            return image_id
+    return current_id
+
+
 def start_supervised(engine, arguments, argv, environ, output, memory=0):
-    # type: (Any, List[str], List[str], Dict[str, str], Any, int) -> Process
-    """arguments: those of the engine for a temporary container."""
-    mark, text = uuid.uuid4().hex, "ulimit -n $(ulimit -Hn); ulimit -c 0\n"
+    # type: (Engine, List[str], List[str], Dict[str, str], Any, int) -> Process
+    """Start a command in a temporary container, so that it ends with this process at the latest.
+
+    arguments: those of the engine for the container. memory: the limit in bytes, or 0 for none.
+    """
+    mark = uuid.uuid4().hex
+    text = "ulimit -n $(ulimit -Hn); ulimit -c 0\n"
     if memory:
-        text += "ulimit -s {0}; ulimit -d {1}\n".format(THREAD_STACK >> 10, memory >> 10)
+        text += "ulimit -s {0}; ulimit -d {1}\n".format(THREAD_STACK // 1024, memory // 1024)
     client = subprocess.Popen(  # pylint: disable=ansible-bad-function
         engine.command(arguments), bufsize=0, stdin=subprocess.PIPE, stdout=output, stderr=output, env={}
     )
-    return Process(client, SUPERVISED.format(text + script(argv, dict(environ, **{MARK: mark}))), mark)
+    marked_environ = dict(environ)
+    marked_environ[MARK] = mark
+    text += script(argv, marked_environ)
+    return Process(client, SUPERVISED.format(text), mark)
 
 
 class Process(object):
-    """Like Popen, for the command in a temporary container."""
+    """Like Popen, for the command in a temporary container.
+
+    client: the Popen of the engine's client, which gets text as its input. mark: a text in the command's environment.
+    pid is the command's on the host, or the client's if the command was not seen.
+    """
 
     def __init__(self, client, text, mark):
         # type: (Any, str, str) -> None
         self._client = client
         self.wait = client.wait
         client.stdin.write(to_bytes(text))
-        self.pid = wait_until(lambda: self._find(mark), 600) or client.pid
+        self.pid = wait_until(lambda: self._find_pid(mark), START_SECONDS) or client.pid
         self._process = procfs.process(self.pid)
 
-    def _find(self, mark):
+    def _find_pid(self, mark):
         # type: (str) -> int
-        marked = (pid for pid in procfs.pids() if mark in procfs.read_text("/proc/{0}/environ".format(pid)))
-        return next(marked, 0) if self.poll() is None else self._client.pid
+        """Return the marked process; 0 if it has not started yet; or the client's pid if that has exited."""
+        if self.poll() is not None:
+            return self._client.pid
+        for pid in procfs.pids():
+            if mark in procfs.read_text("/proc/{0}/environ".format(pid)):
+                return pid
+        return 0
 
     def poll(self):
         # type: () -> Optional[int]
         code = self._client.poll()
-        return -signal.SIGKILL if code == 128 + signal.SIGKILL else code
+        return -signal.SIGKILL if code == KILLED else code
 
     returncode = property(poll)
 
     def kill(self):
         # type: () -> None
-        """A forked worker may have the input open too."""
+        # Closing the input is not enough, because a forked worker may have it open too.
         if self._process and procfs.alive(self._process):
             os.kill(self.pid, signal.SIGKILL)
         self._client.stdin.close()

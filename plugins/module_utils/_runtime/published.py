@@ -12,6 +12,7 @@ import collections
 import re
 
 from .._host import procfs
+from .engine import create_command
 
 try:
     from typing import Any, Dict, List, Sequence  # noqa: F401 (read by type comments)
@@ -20,9 +21,13 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SHARED = "container:"
 """Begins the network mode of a container that uses the network of another, as in a pod."""
+DEFAULT_EPHEMERAL_PORTS = (32768, 60999)
 
 Binding = collections.namedtuple("Binding", ["port", "address", "host_port", "is_chosen"])
-"""port is the container's, as in "8086/tcp". is_chosen: the engine chose host_port, and a new container can get another."""
+"""A published port.
+
+port is the container's, as in "8086/tcp". is_chosen: the engine chose host_port, and a new container can get another.
+"""
 
 
 def borrows_network(container):
@@ -33,7 +38,7 @@ def borrows_network(container):
 
 def network_owner(engine, container):
     # type: (Any, Dict[str, Any]) -> Dict[str, Any]
-    """Return the container that has this one's addresses, names and published ports. That is itself if the other is gone."""
+    """Return the container that has this one's addresses, names and published ports; itself if the other is gone."""
     if not borrows_network(container):
         return container
     owner_id = container["HostConfig"]["NetworkMode"][len(SHARED) :]
@@ -65,11 +70,12 @@ def _docker_chose(owner, port, host_port):
 
 def _podman_chose(engine, owner, host_port, files):
     # type: (Any, Dict[str, Any], int, Sequence[str]) -> bool
-    """Podman shows its own choice as if it had been requested. That is an ephemeral port which no command or file names."""
-    first, last = map(int, procfs.read_text("/proc/sys/net/ipv4/ip_local_port_range").split() or (32768, 60999))
-    if not first <= host_port <= last:
+    """Return whether a host port is an ephemeral one that no command or file names, alone or in a range."""
+    # Podman shows its own choice as if it had been requested, so its description does not tell.
+    first, last = procfs.read_text("/proc/sys/net/ipv4/ip_local_port_range").split() or DEFAULT_EPHEMERAL_PORTS
+    if not int(first) <= host_port <= int(last):
         return False
-    texts = list(owner["Config"].get("CreateCommand") or ())
+    texts = list(create_command(owner))
     texts += [procfs.read_text(path) for path in files]
     if owner.get("Pod"):
         texts.append(engine.attempt(["pod", "inspect", "--format={{.CreateCommand}}", owner["Pod"]]).out)

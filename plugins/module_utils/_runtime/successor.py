@@ -4,9 +4,9 @@
 
 """Records how each image starts the server, so that a test server of that image gets the same.
 
-An entry point can export variables, add arguments and write the configuration file. The trial and the other test servers skip it,
-because it would also change owners. So staging runs it once on copies, and records the process that it starts, next to the process
-that runs now. The records hold secrets, and stay in the staging directory.
+An entry point can export variables, add arguments and write the configuration file. The trial and the other test
+servers skip it, because it would also change owners. So staging runs it once on copies, and records the process that it
+starts, next to the process that runs now. The records hold secrets, and stay in the staging directory.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -21,6 +21,8 @@ from .engine import variables
 
 try:
     from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
+
+    from .layout import Layout  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -40,48 +42,52 @@ def save(directory, image_id, start, config_content):
     # type: (str, str, Start, bytes) -> None
     """Record how an image starts the server."""
     path = _record_path(directory, image_id)
-    make_dir(os.path.dirname(_config_copy(path, start)))
-    replace(_config_copy(path, start), config_content)
+    config_copy = _config_copy(path, start)
+    make_dir(os.path.dirname(config_copy))
+    replace(config_copy, config_content)
     write_json(path, dict(start._asdict()))
 
 
 def _load(path):
     # type: (str) -> Optional[Start]
     record = read_json(path)
-    return Start(*[record[name] for name in Start._fields]) if record else None
+    if not record:
+        return None
+    return Start(record["environ"], record["args"], record["directory"], record["config"])
 
 
 def _config_copy(record_path, start):
     # type: (str, Start) -> str
-    """Return the path for the copy of the configuration. It keeps the extension, from which InfluxDB 2 takes the format."""
+    """Return the path for the copy of the configuration."""
+    # InfluxDB 2 takes the format from the extension.
     return os.path.join(record_path + ".d", os.path.basename(start.config) or "config.yml")
 
 
 def of(container, staged_path):
     # type: (Any, str) -> Successor
-    """Return what the server will get from a staged image."""
+    """Return what the server will get from a staged image. container: the runtime."""
     directory = os.path.dirname(staged_path)
-    running_image = container.described()[1]
+    running_image = container.described().image
     invocation = container.invocation()
-    environ, args = invocation["environ"], invocation["args"]
+    environ = invocation["environ"]
+    args = invocation["args"]
     target_path = _record_path(directory, read_json(staged_path)["id"])
     target = _load(target_path)
     running = _load(_record_path(directory, running_image["Id"]))
 
     if not (target and running):  # staged by release 0.3.0, or its failed start was accepted
         defaults = variables(running_image)
-        own = {name: value for name, value in environ.items() if defaults.get(name) != value}
-        return Successor(own, args, container.working_directory(), "")
+        own_variables = {name: value for name, value in environ.items() if defaults.get(name) != value}
+        return Successor(own_variables, args, container.working_directory(), config_file="")
 
-    environ = merged(running.environ, target.environ, environ)
+    environ = _merged(running.environ, target.environ, environ)
     if args != running.args:  # the container has got another command since
-        return Successor(environ, args, target.directory, "")
-    return Successor(
-        environ, target.args, target.directory, _config_file(container.layout, running, target, target_path)
-    )
+        return Successor(environ, args, target.directory, config_file="")
+    config_file = _config_file(container.layout, running, target, target_path)
+    return Successor(environ, target.args, target.directory, config_file)
 
 
-def merged(running, target, now):
+def _merged(running, target, now):
     # type: (Dict[str, str], Dict[str, str], Dict[str, str]) -> Dict[str, str]
     """Return the variables of the target's record, with the changes since the running image's record.
 
@@ -97,8 +103,10 @@ def merged(running, target, now):
 
 
 def _config_file(layout, running, target, target_path):
-    # type: (Any, Start, Start, str) -> str
-    mounted = layout.host_path(target.config) if layout.mount_of(target.config, "target") else ""
-    if not (target.config and os.path.isfile(mounted)):
-        return _config_copy(target_path, target)
-    return "" if target.config == running.config else mounted
+    # type: (Layout, Start, Start, str) -> str
+    """Return the target's configuration: the mounted file, or else the recorded copy. "" is the running server's."""
+    if target.config and layout.mount_of(target.config, "target"):
+        mounted = layout.host_path(target.config)
+        if os.path.isfile(mounted):
+            return "" if target.config == running.config else mounted
+    return _config_copy(target_path, target)

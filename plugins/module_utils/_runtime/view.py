@@ -4,14 +4,19 @@
 
 """The view: a directory on the host that shows a container's configuration at the paths that the server uses.
 
-Mounts are links to their sources, so edits reach the server and outlast it. Other files are copies, which follow the running container.
-Unlike /proc/PID/root, the view keeps its path while the container is stopped or replaced.
+Mounts are links to their sources, so edits reach the server and outlast it. Other files are copies, which follow the
+running container. Unlike /proc/PID/root, the view keeps its path while the container is stopped or replaced.
+
+A refresh never writes into a mount, and resolves the container's links inside the container. It copies only files of up
+to MAX_BYTES: those in the product's configuration directories, and those that such a file, the server's arguments or
+its environment name in the form of NAMED_FILE.
 """
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import contextlib
 import fcntl
 import io
@@ -24,18 +29,29 @@ from .._host.store import make_dir
 from .layout import is_below
 
 try:
-    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Dict, Iterator, List, Set  # noqa: F401 (read by type comments)
+
+    from .layout import Layout  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 DIRECTORY = "/run/dbfleet"
+SECRETS = "/run/secrets"
+"""Where a container gets its secrets."""
 MAX_BYTES = 1 << 20
 NAMED_FILE = re.compile(r"(?<![\w.])(/run/secrets/[\w.-]+|/[\w./@+-]+\.(?:conf|toml|ya?ml|json|pem|crt|cert?|key))\b")
+NAMING_STEPS = 2
+"""How far names are followed: an argument names a configuration file, which names a certificate."""
+DIRECTORY_LEVELS = 2
+
+_Copy = collections.namedtuple("_Copy", ["content", "owner"])
+"""A file of the container. owner: its uid, gid and mode."""
 
 
 @contextlib.contextmanager
 def locked(directory):
     # type: (str) -> Iterator[None]
+    """Hold an exclusive lock on a directory, after waiting for any other holder."""
     descriptor = os.open(directory, os.O_RDONLY)
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX)
@@ -44,89 +60,151 @@ def locked(directory):
         os.close(descriptor)
 
 
+def root_of(pid):
+    # type: (int) -> str
+    """Return the host's path to the root directory of a process."""
+    return "/proc/{0}/root".format(pid)
+
+
 def refresh(layout, pid, directories):
-    # type: (Any, int, List[str]) -> None
-    """Show the mounts, the directories, and the configuration and TLS files that these or the server's invocation name."""
-    root, process = "/proc/{0}/root".format(pid), procfs.process(pid)
-    paths = [path for top in directories for path in _files(root, top)]
-    for _level in range(2):
-        sources = [inside(root, path) for path in paths] + [
-            "/proc/{0}/{1}".format(pid, name) for name in ("cmdline", "environ")
-        ]
-        named = {path for source in sources for path in NAMED_FILE.findall(procfs.read_text(source))}
-        paths = sorted({one for path in named for one in _files(root, os.path.normpath(path))}.union(paths))
+    # type: (Layout, int, List[str]) -> None
+    """Make the view show a server's mounts, the files in its configuration directories, and the files that it names."""
+    root = root_of(pid)
+    process = procfs.process(pid)
+    paths = []  # type: List[str]
+    for directory in directories:
+        paths += _files(root, directory)
+    for _step in range(NAMING_STEPS):
+        paths = sorted(_named_files(pid, paths).union(paths))
     copied = {path: _read(inside(root, path)) for path in paths if not layout.mount_of(path, "target")}
-    if process and procfs.alive(process):  # otherwise the listing may be incomplete
-        make_dir(layout.root)
-        with locked(layout.root):
-            _write(layout.root, copied, dict(_links(layout, "/")))
+    if not (process and procfs.alive(process)):  # the listing may be incomplete
+        return
+    make_dir(layout.root)
+    with locked(layout.root):
+        _write(layout.root, copied, _links(layout, "/"))
 
 
 def copies(root):
     # type: (str) -> List[str]
-    """Return the server's paths of the files that are not mounted."""
+    """Return the server's paths of the files in a view that are not mounted."""
     return sorted(path for path in _entries(root) if not os.path.islink(root + path))
-
-
-def _entries(root):
-    # type: (str) -> List[str]
-    paths = [os.path.join(top, name) for top, directories, names in os.walk(root) for name in directories + names]
-    return [path[len(root) :] for path in paths if os.path.islink(path) or not os.path.isdir(path)]
 
 
 def inside(root, path, depth=0):
     # type: (str, str, int) -> str
-    """Resolve links as the container does. The kernel would resolve an absolute one on the host."""
-    found = "/"
+    """Return the host's path of a container's path, with links resolved as the container does.
+
+    The kernel would resolve an absolute link on the host. A loop of links leads to the container's /dev/null.
+    """
+    resolved = "/"
     for name in path.split("/"):
-        found = os.path.normpath(os.path.join(found, name))
-        if os.path.islink(root + found):
+        resolved = os.path.normpath(os.path.join(resolved, name))
+        if os.path.islink(root + resolved):
             if depth > links.MAX_LINKS:
                 return root + os.devnull
-            found = inside(root, os.path.join(os.path.dirname(found), os.readlink(root + found)), depth + 1)[
-                len(root) :
-            ]
-    return root + found
+            target = os.path.join(os.path.dirname(resolved), os.readlink(root + resolved))
+            resolved = inside(root, target, depth + 1)[len(root) :]
+    return root + resolved
 
 
-def _files(root, path, levels=2):
+def is_small_file(path):
+    # type: (str) -> bool
+    return os.path.isfile(path) and os.path.getsize(path) <= MAX_BYTES
+
+
+def _entries(root):
+    # type: (str) -> List[str]
+    """Return the server's paths of the files and links in a view."""
+    entries = []
+    for parent, directories, names in os.walk(root):
+        for name in directories + names:
+            path = os.path.join(parent, name)
+            if os.path.islink(path) or not os.path.isdir(path):
+                entries.append(path[len(root) :])
+    return entries
+
+
+def _files(root, path, levels=DIRECTORY_LEVELS):
     # type: (str, str, int) -> List[str]
+    """Return the container's paths of the small files at a path, or up to some levels below it."""
     source = inside(root, path)
     if os.path.isdir(source) and levels:
-        return [one for name in os.listdir(source) for one in _files(root, os.path.join(path, name), levels - 1)]
-    return [path] if os.path.isfile(source) and os.path.getsize(source) <= MAX_BYTES else []
+        paths = []  # type: List[str]
+        for name in os.listdir(source):
+            paths += _files(root, os.path.join(path, name), levels - 1)
+        return paths
+    if is_small_file(source):
+        return [path]
+    return []
+
+
+def _named_files(pid, paths):
+    # type: (int, List[str]) -> Set[str]
+    """Return the existing files that some files of a container name, or the arguments or variables of its server."""
+    root = root_of(pid)
+    sources = [inside(root, path) for path in paths]
+    sources += ["/proc/{0}/{1}".format(pid, name) for name in ("cmdline", "environ")]
+    named = set()  # type: Set[str]
+    for source in sources:
+        named.update(NAMED_FILE.findall(procfs.read_text(source)))
+    existing = set()  # type: Set[str]
+    for path in named:
+        existing.update(_files(root, os.path.normpath(path)))
+    return existing
 
 
 def _read(path):
-    # type: (str) -> Tuple[bytes, Tuple[int, int, int]]
+    # type: (str) -> _Copy
     with open(path, "rb") as source:
         info = os.fstat(source.fileno())
-        return source.read(MAX_BYTES), (info.st_uid, info.st_gid, info.st_mode & 0o666)
+        return _Copy(source.read(MAX_BYTES), (info.st_uid, info.st_gid, info.st_mode & 0o666))
 
 
 def _links(layout, path):
-    # type: (Any, str) -> List[Tuple[str, str]]
-    """A mount that has others inside becomes a directory of links."""
-    inner = [one["target"] for one in layout.mounts if one["target"] != path and is_below(one["target"], path)]
+    # type: (Layout, str) -> Dict[str, str]
+    """Return the links that the view needs at a container's path and below it: the host's path for each."""
     source = layout.host_path(path) if layout.mount_of(path, "target") else ""
-    if not inner:
-        return [(path, source)] if source else []
-    names = {os.path.relpath(one, path).partition("/")[0] for one in inner}.union(list_dir(source) if source else ())
-    return [pair for name in names for pair in _links(layout, os.path.join(path, name))]
+    targets = [mount["target"] for mount in layout.mounts]
+    inner_targets = [target for target in targets if target != path and is_below(target, path)]
+    if source and not inner_targets:
+        return {path: source}
+
+    # A directory that has mounts inside becomes a directory of links, even if it is a mount itself.
+    names = {os.path.relpath(target, path).partition("/")[0] for target in inner_targets}
+    if source:
+        names.update(list_dir(source))
+    linked = {}  # type: Dict[str, str]
+    for name in names:
+        linked.update(_links(layout, os.path.join(path, name)))
+    return linked
 
 
 def _write(root, copied, linked):
-    # type: (str, Dict[str, Any], Dict[str, str]) -> None
-    """Links go first, so that nothing is written through a stale one. A copy has the time 0: it is never an operator's edit."""
+    # type: (str, Dict[str, _Copy], Dict[str, str]) -> None
+    """Make a view have exactly these copies and links. Those that are right already stay."""
+    # Links are corrected before any copy is written, so that nothing is written through a stale one.
     for path in _entries(root):
-        if os.readlink(root + path) != linked.get(path) if os.path.islink(root + path) else path not in copied:
+        if os.path.islink(root + path):
+            is_stale = os.readlink(root + path) != linked.get(path)
+        else:
+            is_stale = path not in copied
+        if is_stale:
             os.unlink(root + path)
-    for path in [one for one in linked if not os.path.islink(root + one)]:
-        files.remove_entry(root + path)
-        make_dir(os.path.dirname(root + path))
+
+    missing_links = [path for path in linked if not os.path.islink(root + path)]
+    for path in missing_links:
+        _make_room(root + path)
         os.symlink(linked[path], root + path)
-    for path, (content, owner) in copied.items():
-        if not os.path.isfile(root + path) or _read(root + path) != (content, owner):
-            files.remove_entry(root + path)
-            make_dir(os.path.dirname(root + path))
-            files.write_file(io.BytesIO(content), root + path, owner, 0)
+
+    for path, copy in copied.items():
+        if not os.path.isfile(root + path) or _read(root + path) != copy:
+            _make_room(root + path)
+            # With the time 0, a copy never counts as an operator's edit.
+            files.write_file(io.BytesIO(copy.content), root + path, copy.owner, mtime=0)
+
+
+def _make_room(path):
+    # type: (str) -> None
+    """Remove whatever is at a path, and create its directory."""
+    files.remove_entry(path)
+    make_dir(os.path.dirname(path))

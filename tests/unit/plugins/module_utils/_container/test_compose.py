@@ -91,7 +91,7 @@ class Site(object):
             return self._config(argv, environ, account)
         if environ["DOCKER_HOST"] == "unix:///recorder":
             for method, path in self.requests if "up" in argv else [("GET", "/_ping")]:
-                self.recording.answer(method, path, b"{}")
+                self.recording.respond(method, path, b"{}")
         return self.up_result
 
     def _config(self, argv, environ, overlay):
@@ -324,11 +324,11 @@ def test_compose_1_does_not_see_the_running_container(monkeypatch):
         docker_api, "send", lambda *_arguments: docker_api.Response(200, [], json.dumps(listed).encode())
     )
     recording = recorder.Recording(None, description(), hides_running=True)
-    assert docker_api.parsed(recording.answer("GET", "/containers/json?all=1", b"").body) == [{"Names": ["/app"]}]
-    recording.answer("POST", "/containers/create?name=db", b"{}")
-    created = recording.answer("GET", "/containers/{0}/json".format(recorder.NEW_ID), b"")
+    assert docker_api.parsed(recording.respond("GET", "/containers/json?all=1", b"").body) == [{"Names": ["/app"]}]
+    recording.respond("POST", "/containers/create?name=db", b"{}")
+    created = recording.respond("GET", "/containers/{0}/json".format(recorder.NEW_ID), b"")
     assert docker_api.parsed(created.body)["Name"] == "/db"
-    assert recording.answer("GET", "nonsense", b"").status == 400
+    assert recording.respond("GET", "nonsense", b"").status == 400
 
 
 def test_a_test_start_gets_the_settings_and_configs_of_the_compose_file(site, monkeypatch):

@@ -240,7 +240,7 @@ def test_watchtower_counts_unless_it_skips_the_container(labels, args, count):
 )
 def test_other_systems_are_refused_by_name(monkeypatch, group, user, words):
     monkeypatch.setattr(discovery, "_engines", lambda *_arguments: [])
-    monkeypatch.setattr(discovery, "named", lambda _program: [5])
+    monkeypatch.setattr(discovery, "pids_named", lambda _program: [5])
     monkeypatch.setattr(discovery, "_is_contained_server", lambda *_arguments: True)
     monkeypatch.setattr(discovery, "namespace", lambda pid, _kind="": "own" if pid == "self" else user)
     monkeypatch.setattr(discovery.procfs, "units", lambda _pid: [group])

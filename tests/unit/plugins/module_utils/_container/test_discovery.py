@@ -58,7 +58,7 @@ def find(monkeypatch, tmpdir):
         return "root" if kind == "user" else "mnt:{0}".format(pid)
 
     monkeypatch.setattr(discovery, "namespace", namespace)
-    monkeypatch.setattr(discovery, "named", lambda _program: [5, 6])
+    monkeypatch.setattr(discovery, "pids_named", lambda _program: [5, 6])
     monkeypatch.setattr(discovery, "_is_contained_server", lambda *_arguments: True)
     monkeypatch.setattr(procfs, "units", lambda _pid: [])
 
@@ -122,7 +122,7 @@ def test_a_container_that_its_stop_removed_is_known_from_the_state(find, tmpdir)
 )
 def test_an_idle_engine_is_not_queried(monkeypatch, name, dockerd, conmon, bound, expected):
     monkeypatch.setattr(procfs, "find", lambda _program: dockerd)
-    monkeypatch.setattr(discovery, "named", lambda _program: conmon)
+    monkeypatch.setattr(discovery, "pids_named", lambda _program: conmon)
     monkeypatch.setattr(os.path, "isdir", lambda _path: True)
     assert [engine.name for engine in discovery._engines(name, bound)] == expected
 
@@ -144,7 +144,7 @@ class Node(object):
         monkeypatch.setattr(os, "geteuid", lambda: 0)
         monkeypatch.setattr(view, "DIRECTORY", str(tmpdir / "run"))
         monkeypatch.setattr(discovery, "_engines", lambda *_arguments: [self.engine])
-        monkeypatch.setattr(discovery, "named", lambda _program: [])
+        monkeypatch.setattr(discovery, "pids_named", lambda _program: [])
         monkeypatch.setattr(self.engine, "containers", lambda: [self.described])
         monkeypatch.setattr(unit, "find", lambda _described: "")
         monkeypatch.setattr(runtime, "Engine", lambda _name: self.engine)

@@ -235,7 +235,7 @@ class Starts(object):
         self.exited = {}
         self.started_ids = []
         monkeypatch.setattr(isolated, "started", self._started)
-        monkeypatch.setattr(locations, "ask", self._ask)
+        monkeypatch.setattr(locations, "query", self._query)
         monkeypatch.setattr(locations, "listeners", lambda pid: self.ports[pid])
         monkeypatch.setattr(entry_test, "START_SECONDS", 0)
         monkeypatch.setattr(entry_test, "HEALTH_SECONDS", -1)
@@ -252,7 +252,7 @@ class Starts(object):
             run_check=lambda *_arguments: self.checks.get(pid, printing("")),
         )
 
-    def _ask(self, _package, pid, _run):
+    def _query(self, _package, pid, _run):
         data = self.data.get(pid, "/data")
         if isinstance(data, Exception):
             raise data
@@ -341,12 +341,12 @@ def test_couchdb_is_known_by_its_open_files_and_arguments(monkeypatch, arguments
     monkeypatch.setattr(procfs, "command_line", lambda _pid: arguments.split())
     monkeypatch.setattr(procfs, "open_files", lambda _pid: open_files)
     monkeypatch.setattr(locations, "listeners", lambda _pid: {40000: True, 5984: True})
-    assert locations.ask("couchdb", os.getpid(), None)[3:] == ({"databases": "/data"}, configuration, name, [5984])
+    assert locations.query("couchdb", os.getpid(), None)[3:] == ({"databases": "/data"}, configuration, name, [5984])
     open_files.pop()
     with pytest.raises(FleetError, match="has not opened"):
-        locations.ask("couchdb", os.getpid(), None)
+        locations.query("couchdb", os.getpid(), None)
     with pytest.raises(FleetError, match="cannot be inspected"):
-        locations.ask("couchdb", NO_PID, None)
+        locations.query("couchdb", NO_PID, None)
 
 
 def test_a_flag_of_influxdb_2_overrides_the_printed_setting(monkeypatch, tmpdir):
@@ -354,7 +354,7 @@ def test_a_flag_of_influxdb_2_overrides_the_printed_setting(monkeypatch, tmpdir)
     monkeypatch.setattr(procfs, "variables", lambda _path: {"INFLUXD_CONFIG_PATH": str(tmpdir)})
     monkeypatch.setattr(procfs, "command_line", lambda _pid: ["influxd", "--engine-path=/flag"])
     printed = printing("bolt-path: /m/a.bolt\nengine-path: /e\nhttp-bind-address: :8086\n")
-    server = locations.ask("influxdb2", os.getpid(), lambda *arguments: calls.append(arguments) or printed)
+    server = locations.query("influxdb2", os.getpid(), lambda *arguments: calls.append(arguments) or printed)
     assert server.data == {"metadata": "/m/a.bolt", "shards": "/flag", "SQLite database": "/m/influxd.sqlite"}
     assert calls == [(["influxd", "print-config"], {"INFLUXD_CONFIG_PATH": config})]
     assert server.configuration == [config]

@@ -25,6 +25,7 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.command import Result
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._host.store import write_json
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime import health, successor
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime.container import Descriptions
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._runtime.layout import Layout
 
 DIGEST = "sha256:" + "d" * 64
@@ -95,7 +96,7 @@ class Container(object):
         self.selection = {"program": "influxd"}
 
     def described(self):
-        return self._described, OLD
+        return Descriptions(self._described, OLD)
 
     def inspect(self):
         return self._described
@@ -261,12 +262,12 @@ def test_a_server_must_find_the_same_files_on_the_host(running, new, expected):
 
 def test_influxdb_is_asked_for_its_paths():
     printed = '[meta]\n  dir = "/m"\n\n[data]\n  wal-dir = "/w"\n  dir = "/d"\n\n[http]\n  bind-address = ":9086"\n'
-    answer = locations.ask(
+    answer = locations.query(
         "influxdb", os.getpid(), lambda *_arguments: Result(0, 'bind-address = ":8088"\n' + printed, "")
     )
     assert (answer.data, answer.ports) == ({"metadata": "/m", "shards": "/d", "WAL": "/w"}, [9086])
     with pytest.raises(FleetError, match="does not print"):
-        locations.ask("influxdb2", os.getpid(), lambda *_arguments: Result(0, "", ""))
+        locations.query("influxdb2", os.getpid(), lambda *_arguments: Result(0, "", ""))
 
 
 def test_a_loopback_port_is_not_open():

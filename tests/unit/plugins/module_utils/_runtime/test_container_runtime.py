@@ -37,7 +37,7 @@ TEMPORARY = "run --rm --interactive --no-healthcheck --log-driver=none --label=D
 def processes(monkeypatch):
     """The mount namespace of each influxd, by its pid. A higher pid is older. The container's namespace is own."""
     namespaces = {}
-    monkeypatch.setattr(container, "named", lambda _program: sorted(namespaces))
+    monkeypatch.setattr(container, "pids_named", lambda _program: sorted(namespaces))
     monkeypatch.setattr(container, "namespace", lambda pid: "own" if pid == NO_PID else namespaces.get(pid))
     monkeypatch.setattr(procfs, "process", lambda pid: procfs.Process(pid, -pid, 1.0, False))
     monkeypatch.setattr(procfs, "alive", lambda process: process.pid in namespaces)
