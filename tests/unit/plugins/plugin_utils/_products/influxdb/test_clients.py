@@ -51,6 +51,11 @@ DAILY = {"count": 3, "last": 172800}
         (Move("1.8.10", "1.7.11", "u"), routes.WRITE_V2, {}, "blocker", "/write"),
         (Move("1.8.10", "1.6.6", "u"), "/write", {"login": routes.IN_HEADER}, "blocker", "basic"),
         (Move("2.7.12", "2.9.1", "u"), routes.WRITE_V2, {}, None, ""),
+        (UP, "/api/v2/delete", {}, None, ""),
+        (UP, routes.INPUTS["udp"], {"login": ":8089", "resource": "_db"}, "blocker", 'relay ON "_db"."p"'),
+        (UP, routes.PROM_WRITE, {}, "blocker", 'relay ON "DATABASE"."POLICY"'),
+        (Move("2.9.1", "1.8.10", "u", requires_login=False), "/query", {}, None, ""),
+        (BACK, "/ping", {}, None, ""),
     ],
 )
 def test_a_use_breaks_only_where_the_target_treats_it_differently(move, endpoint, more, severity, settings):

@@ -162,3 +162,13 @@ def test_settings_that_an_earlier_release_reverted_are_reported(tmp_path, edit, 
     config.write_text(DIRECTORIES + current)
     found = reverted_findings({"version": "1.3.9", "reverted": reverted_settings(str(tmp_path))})
     assert [(one["severity"], one["message"].rpartition(": ")[2]) for one in found] == expected
+
+
+@pytest.mark.parametrize(
+    ("is_unedited", "ids"), [(False, ["config-rollback", "config-carried"]), (True, [])], ids=["edited", "unedited"]
+)
+def test_what_the_upgrade_itself_added_is_not_an_edit_of_the_operator(is_unedited, ids):
+    current = DIRECTORIES + "[http]\nflux-enabled = true\nauth-enabled = true\n"
+    result = carry_back(current, DIRECTORIES, defaults("1.8.10"), "1.8.10", "1.3.9", {}, is_unedited)
+    assert [finding["id"] for finding in result.findings] == ids
+    assert ("[http] auth-enabled" in result.announced) is is_unedited
