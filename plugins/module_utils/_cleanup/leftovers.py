@@ -129,7 +129,7 @@ def converted_items(state_dir):
     """Return the data and metadata of InfluxDB 1.x that 2.x has replaced."""
     items = []  # type: List[Item]
     for backup in backups(state_dir):
-        if RETIRED_MARK in backup:
+        if RETIRED_MARK in os.path.basename(backup):
             continue
         record = read_json(os.path.join(backup, conversion.RECORD))
         if record.get("phase") == conversion.CONVERTED:

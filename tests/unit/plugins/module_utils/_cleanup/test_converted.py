@@ -107,3 +107,9 @@ def test_a_snapshot_stays_if_its_data_directory_is_empty(tmpdir):
         node.clean()
     node.write("disk/db/rp/2/1.tsm")
     assert node.clean()["changed"]
+
+
+def test_a_tilde_above_the_state_directory_marks_no_earlier_attempt(tmpdir):
+    node = converted(tmpdir.mkdir("a~b"))
+    node.clean()
+    assert not node.files() & FILES
