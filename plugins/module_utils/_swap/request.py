@@ -111,7 +111,7 @@ def file_from(option):
     try:
         uid = _uid(option.get("owner"))
         gid = _gid(option.get("group"))
-        if mode:
+        if mode is not None:
             mode = int(mode, 8)
     except ValueError:
         raise FleetError("the mode of {0} is {1!r}".format(option["dest"], mode), "octal digits such as '0640'")

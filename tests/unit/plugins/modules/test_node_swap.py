@@ -62,7 +62,12 @@ def test_the_request():
 
 @pytest.mark.parametrize(
     "change,words",
-    [({"owner": "no such user"}, "no user"), ({"group": "no such group"}, "no group"), ({"mode": "u=rw"}, "octal")],
+    [
+        ({"owner": "no such user"}, "no user"),
+        ({"group": "no such group"}, "no group"),
+        ({"mode": "u=rw"}, "octal"),
+        ({"mode": ""}, "octal"),
+    ],
 )
 def test_files_that_cannot_be_made_are_refused(change, words):
     with pytest.raises(FleetError) as caught:
