@@ -12,6 +12,7 @@ import hashlib
 import io
 import os
 import platform
+import re
 
 from .. import _release
 from .conffiles import staged
@@ -26,6 +27,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 COMMAND_NOT_FOUND = 127
 DPKG_FORMAT = "${Status}\\n${Version}\\n${Architecture}\\n${Conffiles}\\n"
 RPM_VERSION = "%|EPOCH?{%{EPOCH}:}|%{VERSION}-%{RELEASE}"
+DPKG_CONFFILE = re.compile(r"\s*(?P<path>/.*?) (?P<md5>\S+)(?P<flags>( obsolete| remove-on-upgrade)*)\s*$")
 RPM_FORMAT = RPM_VERSION + "\\n%{ARCH}\\n"
 RPM_DIGEST_DIFFERS = "5"
 """A flag in the output of rpm -V."""
@@ -97,12 +99,11 @@ def dpkg_conffiles(text, root=""):
     """Return the configuration files and whether each is modified (None if unknown). text: dpkg's field Conffiles."""
     conffiles = []
     for line in text.splitlines():
-        words = line.split()
-        if not line.strip().startswith("/") or words[-1] == "obsolete":
+        match = DPKG_CONFFILE.match(line)
+        if not match or "obsolete" in match.group("flags"):
             continue
-        path = words[0]
-        md5 = words[1]
-        conffiles.append({"path": path, "modified": _is_modified(root + path, md5)})
+        path = match.group("path")
+        conffiles.append({"path": path, "modified": _is_modified(root + path, match.group("md5"))})
     return conffiles
 
 
