@@ -82,7 +82,7 @@ def variables_in(text):
 def variables_of_images(text):
     # type: (str) -> Set[str]
     """Return the names of the variables that the image lines of a text use."""
-    image_lines = re.findall(r"\bimage:.*", _statements(text))
+    image_lines = re.findall(r"""\bimage["']? *:.*""", _statements(text))
     return variables_in("\n".join(image_lines))
 
 
