@@ -137,23 +137,26 @@ class Comparison(object):
                 self.values[shard_id, address] += summaries[address].value_counts[shard_id]
 
         suspects = [pair for pair in self._undecided(pairs) if _digests_differ(pair, summaries)]
+        # A value of an unknown shard may belong on any node of the group, also on one that has no difference.
+        has_unknown_shard = any(summary.digests[UNKNOWN_SHARD] for summary in summaries.values())
+        witnesses = pairs if has_unknown_shard else []
         windows = [scan]
         while windows and self._undecided(suspects):
             window = windows.pop()
             try:
-                self._compare_window(window, self._undecided(suspects))
+                self._compare_window(window, self._undecided(suspects), witnesses)
             except _WindowFullError:
                 windows += window.split()
 
-    def _compare_window(self, window, pairs):
-        # type: (_Scan, List[Pair]) -> None
-        """Record the earliest value that each pair lacks in every read of a window."""
-        missing = self._read_missing(window, pairs)
+    def _compare_window(self, window, pairs, witnesses):
+        # type: (_Scan, List[Pair], List[Pair]) -> None
+        """Record the earliest value that each pair lacks in every read of a window. The witnesses are only read."""
+        missing = self._read_missing(window, pairs, witnesses)
         for pause in RECHECKS:
             if not any(missing.values()):
                 break
             self._sleep(pause)
-            missing_again = self._read_missing(window, pairs)
+            missing_again = self._read_missing(window, pairs, witnesses)
             missing = {pair: values & missing[pair] for pair, values in missing_again.items()}
 
         template = u"Shard {0.shard} of {1}: {0.other} lacks values that {0.holder} has, such as {2} {3} at {4}"
@@ -163,10 +166,10 @@ class Comparison(object):
                 sentence = template.format(pair, window.selection.database, key, column, format_time(moment))
                 self.lacks[pair] = to_native(sentence)
 
-    def _read_missing(self, window, pairs):
-        # type: (_Scan, List[Pair]) -> Dict[Pair, Set[Value]]
+    def _read_missing(self, window, pairs, witnesses):
+        # type: (_Scan, List[Pair], List[Pair]) -> Dict[Pair, Set[Value]]
         """Read a window from the nodes, and return the values that each undecided pair lacks."""
-        values_by_node = self._read_nodes(pairs, window.read_values)
+        values_by_node = self._read_nodes(pairs + witnesses, window.read_values)
         return {pair: _missing_values(pair, values_by_node) for pair in self._undecided(pairs)}
 
     def _undecided(self, pairs):

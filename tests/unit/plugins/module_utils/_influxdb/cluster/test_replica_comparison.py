@@ -82,6 +82,10 @@ def test_a_value_of_an_unknown_shard_is_not_missed_if_two_nodes_have_it():
     assert lacking(Nodes(NOT_UTF8, a=[1], b=[], c=[1]), [shard(1, "ab"), shard(2, "ac"), shard(3, "bc")]) == []
 
 
+def test_a_node_without_a_difference_still_vouches_for_a_value_of_an_unknown_shard():
+    assert lacking(Nodes(NOT_UTF8, a=[1], b=[], c=[1]), [shard(1, "ab"), shard(2, "ac")]) == []
+
+
 def test_every_window_is_compared(monkeypatch):
     monkeypatch.setattr(replicas, "WINDOW", 2)
     nodes = Nodes(EVEN, a=range(1, 50), b=range(49))
