@@ -174,7 +174,10 @@ def test_a_port_without_tls_gets_no_files_if_the_api_has_tls(migration):
     assert "with TLS" in replicas.Replicas(migration.params(ssl=True, timeout=2), nodes, "db", print).obstacle
 
 
-def test_a_damaged_source_file_is_not_sent(migration):
+@pytest.mark.parametrize("in_rounds", [False, True])
+def test_a_damaged_source_file_is_not_sent(migration, request, in_rounds):
+    if in_rounds:
+        request.getfixturevalue("small_rounds")
     file = min(migration.source.data_dir.glob("db/*/*/*.tsm"))
     with file.open("r+b") as stream:
         stream.seek(5)

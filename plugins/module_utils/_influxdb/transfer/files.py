@@ -158,9 +158,12 @@ class Files(object):
         # type: (Span, Outline, int, Dict[str, Any]) -> Iterator[List[List[Any]]]
         """Yield the pieces of each round by shard, and fill values_by_file.
 
-        Each file is checked before its keys are added, and Damaged is raised if it is damaged. A shard that needs
-        several rounds begins with one block of each field, and that round precedes the checks.
+        All files are checked before the first round, and Damaged is raised if one is damaged.
         """
+        for tsm in source.files:
+            if tsm.name not in values_by_file:
+                values_by_file[tsm.name] = tsm.check(None, lambda _size: self._job.advance(0))
+
         cutter = Cutter(shard_count)
         if span.bytes >= ROUND_BYTES or sum(tsm.index_bytes() for tsm in source.files) >= ROUND_INDEX_BYTES:
             # A shard with tsi1 learns its fields only from its first restore, so the first of several has every field.
@@ -168,8 +171,6 @@ class Files(object):
                 cutter.add_fields(tsm)
             yield cutter.take()
         for tsm in source.files:
-            if tsm.name not in values_by_file:
-                values_by_file[tsm.name] = tsm.check(None, lambda _size: self._job.advance(0))
             for keys, records in tsm.batches():
                 size, index_size = cutter.sizes()
                 if size >= ROUND_BYTES or index_size >= ROUND_INDEX_BYTES:
