@@ -41,8 +41,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-__all__ = ["SELINUX", "Context", "Starting"]  # the join of an InfluxDB server imports Starting from here
-
 SELINUX = ["/sys/fs/selinux/enforce", "/selinux/enforce"]
 """One of these exists if SELinux is enabled; the second on CentOS 6."""
 
