@@ -186,3 +186,37 @@ def test_verification_saves_an_earlier_verdict_only_on_an_unchanged_node(state, 
     with pytest.raises(FleetError, match=objection) if objection else nullcontext():
         verification.finish_verification(db)
     assert [one["path"] for one in modules.arguments("node_note")] == paths
+
+
+@pytest.mark.parametrize(
+    ("own", "direction", "stages", "expected"),
+    [
+        ({}, "rollback", True, "clients preview"),
+        ({}, "rollback", False, "clients"),
+        ({"kind": "meta"}, "rollback", True, "preview"),
+        (RESUMED, "rollback", True, ""),
+        ({}, "recover", True, ""),
+    ],
+)
+def test_only_a_fresh_requested_rollback_is_previewed(monkeypatch, own, direction, stages, expected):
+    for name in ("health_findings", "index_findings", "membership_findings"):
+        replace(monkeypatch, preflight, name, [])
+    replace(monkeypatch, preflight.preview, "old_package", "/old.deb")
+    mocks = {
+        "clients": replace(monkeypatch, preflight, "check_clients"),
+        "preview": replace(monkeypatch, preflight, "predict_service"),
+    }
+    facts = {"fleet_node": {"stages_rollback": stages}}
+    db, _modules = node({"influxdb_shard_info": {}}, record(**own), direction=direction, **facts)
+    db.fleet.recovery = {"last": {"source": "1.1.5"}}
+    preflight.preflight(db)
+    assert [name for name, mock in mocks.items() if mock.called] == expected.split()
+
+
+@pytest.mark.parametrize(("modified", "gaps"), [([None, None], 1), ([None, "2020-01-01T00:00:00Z"], 0), ([], 0)])
+def test_replicas_without_modification_times_leave_a_gap(modified, gaps):
+    info = {**HEALTHY, "shards": [{"owners": [{"modified": time} for time in modified]}]}
+    results = {"stat": {"stat": {}}, "influxdb_cluster_info": info, "node_service": {}}
+    db, _modules = node(results, influxdb_enterprise_cluster_info=HEALTHY)
+    verification.compare_replicas_and_service(db)
+    assert len(db.fleet.findings) == gaps
