@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The row types of the table of upgrade paths."""
+"""The row types of the table of upgrade paths, which is in paths.py."""
 
 from __future__ import annotations
 
@@ -23,13 +23,31 @@ class Span:
         return self.first <= release and release[: len(self.last)] <= self.last
 
     def __str__(self) -> str:
-        last = dotted(self.last) + (".x" if len(self.last) == 1 else "")
-        return last if self.first == self.last else f"{dotted(self.first)} to {last}"
+        last = dotted(self.last)
+        if len(self.last) == 1:
+            last += ".x"
+        if self.first == self.last:
+            return last
+        return f"{dotted(self.first)} to {last}"
+
+
+def between(first: str, last: str) -> Span:
+    """Return an inclusive range, such as between("0.12", "1.x") or between("1.2.0", "1.2.5")."""
+    return Span(_components(first), _components(last))
+
+
+def only(version: str) -> Span:
+    """Return the range of one version, such as "1.2.5", or of one series, such as "1.3.x"."""
+    return between(version, version)
+
+
+def _components(version: str) -> Release:
+    return tuple(int(component) for component in version.removesuffix(".x").split("."))
 
 
 @dataclass(frozen=True)
 class Step:
-    """One step of a path."""
+    """One step of a path, as the plan names it."""
 
     name: str
     reversible: bool = True
@@ -37,24 +55,41 @@ class Step:
 
 @dataclass(frozen=True)
 class Note:
-    """A notice for upgrades that cross a version (None: for all)."""
+    """A notice in the plan.
+
+    crosses: limits it to upgrades from before this version to this version or later. None: every upgrade gets it.
+    packages_only: it does not concern a container.
+    """
 
     text: str
     crosses: Release | None = None
     packages_only: bool = False
 
+    def concerns(self, start: Version, target: Version, is_image: bool) -> bool:
+        """Return whether the plan of this upgrade shows the note."""
+        if self.packages_only and is_image:
+            return False
+        if self.crosses is None:
+            return True
+        return start.release < self.crosses <= target.release
+
 
 @dataclass(frozen=True)
 class Path:
-    """One row of the table.
+    """A supported upgrade or migration.
 
-    packages: the valid package names; empty if the product has its own installer.
+    id: its name in plans and reports. It also starts the id of a change, which is stored on the node.
+    product: the installed product.
+    role: the role that runs it.
+    packages: the valid package names; empty if the product has its own installer, or if nothing is installed.
+    from_range, to_ranges: the installed versions and the targets that it covers.
     best: the recommended target.
     to_product: set if the data migrates to another, existing cluster. Such a path must be selected by name.
+    playbook: the playbook that runs the path, if it is not named after the role. It selects the role by the target's
+        major version.
     one_way: why rollback is impossible; empty if it is possible.
     whole_cluster: all nodes of a cluster change at once, because the versions are incompatible.
     whole_rollback: the same, but only in a rollback.
-    playbook: the playbook that runs the path, if it is not named after the role. It selects the role by the target's major version.
     skip: versions in the range that are refused as targets, each with its reason.
     """
 
@@ -74,31 +109,41 @@ class Path:
     skip: Mapping[str, str] = field(default_factory=dict)
     notes: tuple[Note, ...] = ()
 
+    @property
+    def is_migration(self) -> bool:
+        """Whether the data moves to another cluster, instead of being upgraded in place."""
+        return bool(self.to_product)
+
+    def leads_to(self, release: Release) -> bool:
+        """Return whether a version is among the path's targets, ignoring skip."""
+        return any(release in span for span in self.to_ranges)
+
     def covers(self, start: Version, target: Version) -> bool:
         """Return whether the path covers these versions, ignoring skip. A migration's target may be older."""
-        if self.product == "influxdb" and target.enterprise and not self.to_product:
-            return False
-        return (
-            (bool(self.to_product) or start.order < target.order)
-            and start.release in self.from_range
-            and any(target.release in span for span in self.to_ranges)
-        )
+        if not self.is_migration:
+            # Only a migration takes InfluxDB OSS to a cluster's version, such as 1.8.10-c1.8.10.
+            if self.product == "influxdb" and target.enterprise:
+                return False
+            if target.order <= start.order:
+                return False
+        return start.release in self.from_range and self.leads_to(target.release)
 
     def notes_for(self, from_version: str, to_version: str, is_image: bool = False) -> list[str]:
         """List the notes that concern this upgrade."""
-        start, target = parse(from_version), parse(to_version)
+        start = parse(from_version)
+        target = parse(to_version)
         if start is None or target is None:
             return []
-        notes = [note for note in self.notes if not (is_image and note.packages_only)]
-        return [note.text for note in notes if note.crosses is None or start.release < note.crosses <= target.release]
+        return [note.text for note in self.notes if note.concerns(start, target, is_image)]
 
     def __str__(self) -> str:
-        return f"{self.id}: {self.from_range} to {' or '.join(map(str, self.to_ranges))}"
+        targets = " or ".join(str(span) for span in self.to_ranges)
+        return f"{self.id}: {self.from_range} to {targets}"
 
 
 @dataclass(frozen=True)
 class Gap:
-    """Version ranges without a path, and the reason."""
+    """Version ranges without a path, with the reason and what to do instead."""
 
     product: str
     from_range: Span

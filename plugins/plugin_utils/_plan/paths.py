@@ -2,10 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The table of supported upgrades.
+"""The table of supported upgrades. It holds data only; resolve.py does the look-up.
 
-PATHS defines which version can become which, and GAPS explains the rest. In both, the first matching row wins. Patch versions share
-their series' storage format and need no rows. A minor version newer than KNOWN gets the blocker version-untested.
+KNOWN lists each product's minor series. PATHS defines which version can become which. GAPS explains the pairs that no
+path covers, and DOWNGRADE_ADVICE those whose target is older. In PATHS and in GAPS the first matching row wins, so
+their order matters. A pair that no path covers is refused, whether or not a gap explains it.
+
+Patch versions share their series' storage format and need no rows; a path refuses a bad one as a target with `skip`.
+A series that KNOWN lacks is refused, with one exception: a newer minor version of the product's last major version, or
+of InfluxDB OSS 1, takes the path whose range covers it, and gets the blocker version-untested.
+
+The table sees version numbers only. Each product's preflight checks the node's data and configuration.
 """
 
 from __future__ import annotations
@@ -13,8 +20,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from .._versions import Release
-from .path import Gap, Note, Path, Span, Step
+from .path import Gap, Note, Path, Step, between, only
 
+# The products, with their names in messages.
 PRODUCTS: Mapping[str, str] = {
     "influxdb": "InfluxDB OSS",
     "influxdb_enterprise": "InfluxDB Enterprise",
@@ -25,12 +33,14 @@ PRODUCTS: Mapping[str, str] = {
 }
 
 
-def _series(major: int, first: int, last: int) -> tuple[Release, ...]:
-    return tuple((major, minor) for minor in range(first, last + 1))
+def _series(major: int, first_minor: int, last_minor: int) -> tuple[Release, ...]:
+    """Return consecutive minor series: _series(1, 0, 2) is 1.0, 1.1 and 1.2."""
+    return tuple((major, minor) for minor in range(first_minor, last_minor + 1))
 
 
-# InfluxDB OSS 1.9 and 1.10 were never published: 1.11.7 is the first public version after 1.8.10 (InfluxDB v1 release notes).
+# Each product's minor series, oldest first.
 KNOWN: Mapping[str, tuple[Release, ...]] = {
+    # 1.9 and 1.10 were never published: 1.11.7 is the first public version after 1.8.10 (InfluxDB v1 release notes).
     "influxdb": (*_series(0, 7, 13), *_series(1, 0, 8), *_series(1, 11, 13), *_series(2, 0, 9)),
     "influxdb_enterprise": _series(1, 0, 12),
     "influxdb_cluster": _series(1, 0, 2),
@@ -39,6 +49,7 @@ KNOWN: Mapping[str, tuple[Release, ...]] = {
     "haproxy": (*_series(1, 4, 9), *_series(2, 0, 9), *_series(3, 0, 3)),
 }
 
+# Steps that several paths share.
 _STAGE = Step("stage and verify the package and the configuration")
 _BACKUP = Step("back up, check the backup, and save the baseline for the verification")
 _VERIFY = Step("verify health, version and data")
@@ -51,75 +62,85 @@ _CLUSTER_STEPS = (
     Step("after the last data node, compare the data on each of them"),
 )
 
-_ENTERPRISE = Note(
+_REPLICATION_STEPS = (
+    Step("replicate the databases, and copy their properties, security objects and local documents"),
+    Step("compare documents, metadata and view results after writes have stopped"),
+    Step("remove the replications, if requested"),
+)
+
+# Notes that several paths share.
+_ENTERPRISE_UNTESTED = Note(
     "This path was tested with InfluxDB Cluster, which is modelled on InfluxDB Enterprise; Enterprise itself is not public. "
     "Take a backup of your own first (influxd-ctl backup)."
 )
 _NO_COMPACTION = Note(
     "From 1.11, packaged start scripts can compact the series files, which can corrupt tsi1 indexes. On nodes with tsi1, the "
     "upgrade disables that step and leaves the indexes as they are.",
-    (1, 11),
+    crosses=(1, 11),
     packages_only=True,
 )
-_NEW_CLUSTERS = (Span((1, 1, 0), (1, 1, 0)), Span((3, 0), (3,)))
-_BY_REPLICATION = (
-    Step("replicate the databases, and copy their properties, security objects and local documents"),
-    Step("compare documents, metadata and view results after writes have stopped"),
-    Step("remove the replications, if requested"),
+_HASHES_TOKENS = Note(
+    "From 2.9, tokens are stored as hashes. They keep working, but the API and the web interface no longer show them.",
+    crosses=(2, 9),
 )
 
-_NOT_1_3 = dict.fromkeys(("1.3.0", "1.3.1"), "1.3.0 and 1.3.1 cannot restore a backup under another name")
+# Versions that several paths refuse as targets, each with its reason.
+_BAD_ENTERPRISE_1_3 = {
+    "1.3.0": "1.3.0 and 1.3.1 cannot restore a backup under another name",
+    "1.3.1": "1.3.0 and 1.3.1 cannot restore a backup under another name",
+}
 # InfluxDB v1 release notes.
-_BAD_OSS = {
+_BAD_OSS_1 = {
     "1.7.3": "1.7.3 loses data of shards larger than 16 GB",
     "1.7.5": "1.7.5 stops responding to writes and queries with the inmem index",
 }
-_BAD_2 = {
+_BAD_OSS_2 = {
     "2.5.0": "2.5.0 and 2.5.1 do not start on a server with replications (influxdata/influxdb#23867)",
     "2.5.1": "2.5.0 and 2.5.1 do not start on a server with replications (influxdata/influxdb#23867)",
     "2.9.0": "2.9.0 can stop compacting (influxdata/influxdb#27409)",
 }
-_HASHES_TOKENS = Note(
-    "From 2.9, tokens are stored as hashes. They keep working, but the API and the web interface no longer show them.",
-    (2, 9),
-)
+
+# What a migration by replication can lead to: Cloudant Local 1.1.0, or CouchDB 3.
+_REPLICATION_TARGETS = (only("1.1.0"), between("3.0", "3.x"))
 
 PATHS: tuple[Path, ...] = (
+    # InfluxDB OSS, in place.
     Path(
         id="influxdb",
         product="influxdb",
         role="influxdb",
         packages=("influxdb",),
-        from_range=Span((0, 12), (1,)),
-        to_ranges=(Span((1, 0), (1,)),),
+        from_range=between("0.12", "1.x"),
+        to_ranges=(between("1.0", "1.x"),),
         best="1.12.4",
         steps=(_STAGE, _BACKUP, Step("install the new version and its configuration, and start it"), _VERIFY),
-        skip=_BAD_OSS,
+        skip=_BAD_OSS_1,
         notes=(
             # influxdata/influxdb#7835; services/admin was removed in v1.3.0
             Note(
                 "From 1.3, port 8088 (backup) listens on 127.0.0.1 unless bind-address says otherwise, and the admin UI "
                 "on port 8083 is gone.",
-                (1, 3),
+                crosses=(1, 3),
             ),
             # docs.influxdata.com, InfluxDB v1, Administer InfluxDB, Downgrade
             Note(
                 "InfluxData does not support a downgrade from 1.3 or later to an earlier version; use this "
                 "path's rollback, from the backup it takes.",
-                (1, 3),
+                crosses=(1, 3),
             ),
             # influxdata/influxdb#9106
-            Note("tsi1 indexes written by 1.3 cannot be read by 1.4 or later and have to be rebuilt.", (1, 4)),
+            Note("tsi1 indexes written by 1.3 cannot be read by 1.4 or later and have to be rebuilt.", crosses=(1, 4)),
             # InfluxDB v1 release notes, "Before upgrading to InfluxDB 1.11"
             Note(
-                "InfluxData calls 1.8 to 1.11 a large jump and advises testing it on a copy of the node first.", (1, 11)
+                "InfluxData calls 1.8 to 1.11 a large jump and advises testing it on a copy of the node first.",
+                crosses=(1, 11),
             ),
             _NO_COMPACTION,
             # influxdata/influxdb#27312
             Note(
                 "From 1.13, more INFLUXDB_* variables take effect, such as those for TLS ciphers and additional inputs. "
                 "1.13 was tested with a build of the vendor's development branch, not with its release.",
-                (1, 13),
+                crosses=(1, 13),
             ),
         ),
     ),
@@ -128,11 +149,11 @@ PATHS: tuple[Path, ...] = (
         product="influxdb",
         role="influxdb",
         packages=("influxdb",),
-        from_range=Span((0, 10), (0, 11)),
+        from_range=between("0.10", "0.11.x"),
         # Observed up to 1.8.10: each version's "influxd restore -metadir" reads what 0.10 and 0.11 exported.
-        to_ranges=(Span((1, 0), (1, 8)),),
+        to_ranges=(between("1.0", "1.8.x"),),
         best="1.8.10",
-        skip=_BAD_OSS,
+        skip=_BAD_OSS_1,
         steps=(
             _STAGE,
             _BACKUP,
@@ -154,11 +175,11 @@ PATHS: tuple[Path, ...] = (
         playbook="influxdb",
         packages=("influxdb2",),
         # Earlier versions do not report their version at /ping.
-        from_range=Span((2, 0, 9), (2,)),
-        to_ranges=(Span((2, 1), (2,)),),
+        from_range=between("2.0.9", "2.x"),
+        to_ranges=(between("2.1", "2.x"),),
         best="2.9.1",
         steps=(_STAGE, _BACKUP, Step("install the new version, and start it"), _VERIFY),
-        skip=_BAD_2,
+        skip=_BAD_OSS_2,
         notes=(_HASHES_TOKENS,),
     ),
     Path(
@@ -168,8 +189,8 @@ PATHS: tuple[Path, ...] = (
         playbook="influxdb",
         packages=("influxdb2",),
         # A rollback leaves it to the old version to rebuild the tsi1 format of 1.7.
-        from_range=Span((1, 7), (1,)),
-        to_ranges=(Span((2, 7), (2,)),),
+        from_range=between("1.7", "1.x"),
+        to_ranges=(between("2.7", "2.x"),),
         best="2.9.1",
         steps=(
             _STAGE,
@@ -178,7 +199,7 @@ PATHS: tuple[Path, ...] = (
             Step("start the new version, which builds its indexes"),
             _VERIFY,
         ),
-        skip={"2.9.0": _BAD_2["2.9.0"]},
+        skip={"2.9.0": _BAD_OSS_2["2.9.0"]},
         notes=(
             Note(
                 "2.x has no backup port 8088, and its package has no influx command. A user who may write may also drop measurements."
@@ -191,9 +212,9 @@ PATHS: tuple[Path, ...] = (
         product="influxdb",
         role="influxdb_legacy",
         packages=("influxdb",),
-        from_range=Span((0, 7), (0, 7)),
+        from_range=only("0.7.x"),
         # POST /cluster/migrate_data was removed in 0.8.4 (influxdata/influxdb#1178).
-        to_ranges=(Span((0, 8, 0), (0, 8, 3)),),
+        to_ranges=(between("0.8.0", "0.8.3"),),
         best="0.8.3",
         # The raft log of 0.8 has commands, such as that for a shard space, which 0.7 does not know.
         whole_cluster=True,
@@ -220,9 +241,9 @@ PATHS: tuple[Path, ...] = (
         product="influxdb",
         role="influxdb_legacy",
         packages=("influxdb",),
-        from_range=Span((0, 8), (0, 8)),
+        from_range=only("0.8.x"),
         # Observed: 0.8.8 opens what 0.8.3 has migrated.
-        to_ranges=(Span((0, 8, 4), (0, 8)),),
+        to_ranges=(between("0.8.4", "0.8.x"),),
         best="0.8.8",
         whole_cluster=True,
         steps=(
@@ -233,14 +254,15 @@ PATHS: tuple[Path, ...] = (
         ),
         skip={"0.8.9": "InfluxData made 0.8.9 for the export to 0.9 only"},
     ),
+    # InfluxDB Cluster and InfluxDB Enterprise, in place.
     Path(
         id="influxdb_cluster",
         product="influxdb_cluster",
         role="influxdb_enterprise",
         packages=("influxdb-meta", "influxdb-data", "influxdb-cluster"),
         # Versions before 1.1 lack truncate-shards and copy-shard, and are untested.
-        from_range=Span((1, 1), (1,)),
-        to_ranges=(Span((1, 1), (1,)),),
+        from_range=between("1.1", "1.x"),
+        to_ranges=(between("1.1", "1.x"),),
         best="1.2.0",
         steps=_CLUSTER_STEPS,
         notes=(
@@ -254,8 +276,8 @@ PATHS: tuple[Path, ...] = (
         product="influxdb_enterprise",
         role="influxdb_enterprise",
         packages=("influxdb-meta", "influxdb-data"),
-        from_range=Span((1, 1), (1, 2)),
-        to_ranges=(Span((1, 2, 0), (1, 2, 5)),),
+        from_range=between("1.1", "1.2.x"),
+        to_ranges=(between("1.2.0", "1.2.5"),),
         best="1.2.5",
         # 1.1 does not read the metadata that 1.2 has written.
         whole_rollback=True,
@@ -268,11 +290,11 @@ PATHS: tuple[Path, ...] = (
             "1.2.4": "Enterprise 1.2.4 was never released (1.2.4 is the InfluxDB inside Enterprise 1.2.5)",
         },
         notes=(
-            _ENTERPRISE,
+            _ENTERPRISE_UNTESTED,
             Note(
                 "A rollback from 1.2 to 1.1 stops all nodes of the cluster at once, and loses what was created since: "
                 "databases, users, and newer shards.",
-                (1, 2),
+                crosses=(1, 2),
             ),
         ),
     ),
@@ -281,15 +303,15 @@ PATHS: tuple[Path, ...] = (
         product="influxdb_enterprise",
         role="influxdb_enterprise",
         packages=("influxdb-meta", "influxdb-data"),
-        from_range=Span((1, 2, 5), (1, 2, 5)),
-        to_ranges=(Span((1, 3), (1, 3)),),
+        from_range=only("1.2.5"),
+        to_ranges=(only("1.3.x"),),
         best="1.3.9",
         # 1.2 does not read the hinted handoff queues of 1.3 (InfluxDB Enterprise 1.3 release notes).
         whole_rollback=True,
         steps=_CLUSTER_STEPS,
-        skip=_NOT_1_3,
+        skip=_BAD_ENTERPRISE_1_3,
         notes=(
-            _ENTERPRISE,
+            _ENTERPRISE_UNTESTED,
             Note(
                 "Until the last data node has 1.3, the logs of data nodes show protocol errors of hinted handoff; they do no harm."
             ),
@@ -300,14 +322,14 @@ PATHS: tuple[Path, ...] = (
         product="influxdb_enterprise",
         role="influxdb_enterprise",
         packages=("influxdb-meta", "influxdb-data"),
-        from_range=Span((1, 3), (1,)),
-        to_ranges=(Span((1, 3), (1,)),),
+        from_range=between("1.3", "1.x"),
+        to_ranges=(between("1.3", "1.x"),),
         best="1.12.4",
         steps=_CLUSTER_STEPS,
         # InfluxDB Enterprise v1 release notes.
         skip={
-            **_NOT_1_3,
-            "1.7.3": _BAD_OSS["1.7.3"],
+            **_BAD_ENTERPRISE_1_3,
+            "1.7.3": _BAD_OSS_1["1.7.3"],
             "1.7.5": "1.7.5 leaves out parentheses of conditions, and returns wrong results",
             "1.8.5": "1.8.5 ignores fine-grained authorization",
             "1.9.7": "1.9.7 never drains a hinted handoff queue that holds a malformed write",
@@ -317,22 +339,23 @@ PATHS: tuple[Path, ...] = (
             "1.12.3": "1.12.2 and 1.12.3 were replaced: TLS keys that others can read, and a crash of the tsi1 index under load",
         },
         notes=(
-            _ENTERPRISE,
+            _ENTERPRISE_UNTESTED,
             Note(
                 "From 1.12, a node with HTTPS does not start if other users can read its private key (mode 0600).",
-                (1, 12),
+                crosses=(1, 12),
             ),
             _NO_COMPACTION,
         ),
     ),
+    # Migrations from InfluxDB OSS to a cluster.
     Path(
         id="influxdb_to_enterprise",
         product="influxdb",
         role="influxdb_to_enterprise",
         packages=(),
         # Earlier versions do not report their writers (GET /debug/requests).
-        from_range=Span((1, 3), (1,)),
-        to_ranges=(Span((1, 1), (1,)),),
+        from_range=between("1.3", "1.x"),
+        to_ranges=(between("1.1", "1.x"),),
         best="1.8.11-c1.2.0",
         to_product="influxdb_enterprise",
         steps=(
@@ -347,8 +370,8 @@ PATHS: tuple[Path, ...] = (
         product="influxdb",
         role="influxdb_to_enterprise",
         packages=("influxdb-data", "influxdb-cluster"),
-        from_range=Span((1, 3), (1,)),
-        to_ranges=(Span((1, 1), (1,)),),
+        from_range=between("1.3", "1.x"),
+        to_ranges=(between("1.1", "1.x"),),
         best="1.8.11-c1.2.0",
         to_product="influxdb_enterprise",
         steps=(
@@ -359,13 +382,14 @@ PATHS: tuple[Path, ...] = (
         ),
         notes=(Note("The server's data is unavailable or incomplete from the stop until the copy ends."),),
     ),
+    # Cloudant Local, HAProxy and CouchDB, in place.
     Path(
         id="cloudant_db",
         product="cloudant",
         role="cloudant_db",
         packages=(),
-        from_range=Span((1, 0, 0, 5), (1, 0, 0, 5)),
-        to_ranges=(Span((1, 1, 0), (1, 1, 0)),),
+        from_range=only("1.0.0.5"),
+        to_ranges=(only("1.1.0"),),
         best="1.1.0",
         one_way="Cloudant Local cannot be downgraded once a node is upgraded",
         steps=(
@@ -387,8 +411,8 @@ PATHS: tuple[Path, ...] = (
         product="cloudant",
         role="cloudant_lb",
         packages=(),
-        from_range=Span((1, 0, 0, 5), (1, 0, 0, 5)),
-        to_ranges=(Span((1, 1, 0), (1, 1, 0)),),
+        from_range=only("1.0.0.5"),
+        to_ranges=(only("1.1.0"),),
         best="1.1.0",
         one_way="Cloudant Local cannot be downgraded once a node is upgraded",
         steps=(
@@ -403,8 +427,8 @@ PATHS: tuple[Path, ...] = (
         product="haproxy",
         role="cloudant_lb",
         packages=("haproxy",),
-        from_range=Span((1, 4), (3,)),
-        to_ranges=(Span((1, 5), (3,)),),
+        from_range=between("1.4", "3.x"),
+        to_ranges=(between("1.5", "3.x"),),
         best="3.2.0",
         steps=(
             _STAGE,
@@ -420,8 +444,8 @@ PATHS: tuple[Path, ...] = (
         product="couchdb",
         role="cloudant_db",
         packages=("couchdb",),
-        from_range=Span((2, 0), (3,)),
-        to_ranges=(Span((2, 0), (3,)),),
+        from_range=between("2.0", "3.x"),
+        to_ranges=(between("2.0", "3.x"),),
         best="3.5.2",
         steps=(
             _STAGE,
@@ -432,167 +456,166 @@ PATHS: tuple[Path, ...] = (
             _VERIFY,
         ),
         notes=(
-            # docs.couchdb.org, Upgrading from prior CouchDB target_versions
+            # docs.couchdb.org, Upgrading from prior CouchDB releases
             Note(
                 "CouchDB 3 does not start without an administrator, and shows the list of databases to administrators only.",
-                (3, 0),
+                crosses=(3, 0),
             ),
         ),
     ),
+    # Migrations from Cloudant Local and CouchDB, by replication.
     Path(
         id="cloudant_to_new_cluster",
         product="cloudant",
         role="cloudant_to_new_cluster",
         packages=(),
-        from_range=Span((1, 0), (1, 1)),
-        to_ranges=_NEW_CLUSTERS,
+        from_range=between("1.0", "1.1.x"),
+        to_ranges=_REPLICATION_TARGETS,
         best="3.5.2",
         to_product="couchdb",
-        steps=_BY_REPLICATION,
+        steps=_REPLICATION_STEPS,
     ),
     Path(
         id="couchdb_to_new_cluster",
         product="couchdb",
         role="cloudant_to_new_cluster",
         packages=(),
-        from_range=Span((1, 0), (3,)),
-        to_ranges=_NEW_CLUSTERS,
+        from_range=between("1.0", "3.x"),
+        to_ranges=_REPLICATION_TARGETS,
         best="3.5.2",
         to_product="couchdb",
-        steps=_BY_REPLICATION,
+        steps=_REPLICATION_STEPS,
     ),
 )
 
-_EVERY_INFLUXDB = Span((0, 7), (2,))
-_RUN_AGAIN = "and run again"
-
+# Why a pair of versions has no path. A gap only words the refusal: it never overrides a path.
 GAPS: tuple[Gap, ...] = (
     Gap(
-        "influxdb",
-        Span((0, 7), (0, 7)),
-        Span((0, 8, 4), (0, 8)),
-        "0.8.4 and later can no longer read the data of 0.7: the migration was removed",
-        "Choose 0.8.3, which migrates the data; a later 0.8 can open what 0.8.3 has migrated",
+        product="influxdb",
+        from_range=only("0.7.x"),
+        to_range=between("0.8.4", "0.8.x"),
+        reason="0.8.4 and later can no longer read the data of 0.7: the migration was removed",
+        remedy="Choose 0.8.3, which migrates the data; a later 0.8 can open what 0.8.3 has migrated",
     ),
     Gap(
-        "influxdb",
-        Span((0, 7), (0, 7)),
-        Span((0, 7), (0, 7)),
-        "There is no upgrade path between two versions of 0.7",
-        "Choose 0.8.3, the version that migrates the data of any 0.7",
+        product="influxdb",
+        from_range=only("0.7.x"),
+        to_range=only("0.7.x"),
+        reason="There is no upgrade path between two versions of 0.7",
+        remedy="Choose 0.8.3, the version that migrates the data of any 0.7",
     ),
     Gap(
-        "influxdb",
-        Span((0, 8), (0, 8)),
-        Span((0, 8), (0, 8)),
-        "There is no upgrade path from one version of 0.8 to one before 0.8.4, or to an earlier one",
-        "Choose 0.8.8 as the target, which opens what 0.8.3 has migrated",
+        product="influxdb",
+        from_range=only("0.8.x"),
+        to_range=only("0.8.x"),
+        reason="There is no upgrade path from one version of 0.8 to one before 0.8.4, or to an earlier one",
+        remedy="Choose 0.8.8 as the target, which opens what 0.8.3 has migrated",
     ),
     Gap(
-        "influxdb",
-        Span((0, 7), (0, 8)),
-        Span((0, 9), (2,)),
-        "0.9 changed the storage, the API and the query language: no later version reads the data of 0.7 or 0.8 in place",
-        "Upgrade 0.7 to 0.8.3 first. Then install 1.x beside it and export the data to it: 0.8.9 exists for that export only",
+        product="influxdb",
+        from_range=between("0.7", "0.8.x"),
+        to_range=between("0.9", "2.x"),
+        reason="0.9 changed the storage, the API and the query language: no later version reads the data of 0.7 or 0.8 in place",
+        remedy="Upgrade 0.7 to 0.8.3 first. Then install 1.x beside it and export the data to it: 0.8.9 exists for that export only",
     ),
     Gap(
-        "influxdb",
-        Span((0, 9), (0, 9)),
-        _EVERY_INFLUXDB,
-        "There is no upgrade path from 0.9, whose metastore and shards (b1, bz1) no version from 0.12 on reads",
-        "Upgrade a single node to 0.10.3 following InfluxData's guide, convert its shards with the influx_tsm of 0.10, "
+        product="influxdb",
+        from_range=only("0.9.x"),
+        to_range=between("0.7", "2.x"),
+        reason="There is no upgrade path from 0.9, whose metastore and shards (b1, bz1) no version from 0.12 on reads",
+        remedy="Upgrade a single node to 0.10.3 following InfluxData's guide, convert its shards with the influx_tsm of 0.10, "
         "and run again. A cluster of 0.9 cannot be joined by 0.10: export its data and import it into a new 1.x",
     ),
     Gap(
-        "influxdb",
-        Span((0, 10), (0, 11)),
-        Span((0, 10), (0, 13)),
-        "The metastore format changes in 0.12, so 0.10 and 0.11 are upgraded directly to 1.x",
-        f"Choose a target from 1.0 to 1.8 {_RUN_AGAIN}",
+        product="influxdb",
+        from_range=between("0.10", "0.11.x"),
+        to_range=between("0.10", "0.13.x"),
+        reason="The metastore format changes in 0.12, so 0.10 and 0.11 are upgraded directly to 1.x",
+        remedy="Choose a target from 1.0 to 1.8 and run again",
     ),
     Gap(
-        "influxdb",
-        Span((0, 10), (0, 11)),
-        Span((1, 11), (1,)),
-        "Versions after 1.8 are not known to restore the metastore of 0.10 or 0.11",
-        f"Upgrade to 1.8.10 first, {_RUN_AGAIN} with the later target",
+        product="influxdb",
+        from_range=between("0.10", "0.11.x"),
+        to_range=between("1.11", "1.x"),
+        reason="Versions after 1.8 are not known to restore the metastore of 0.10 or 0.11",
+        remedy="Upgrade to 1.8.10 first, and run again with the later target",
     ),
     Gap(
-        "influxdb",
-        Span((0, 12), (0, 13)),
-        Span((0, 12), (0, 13)),
-        "There is no upgrade path that ends before 1.0",
-        f"Choose a target from 1.0 to 1.13 {_RUN_AGAIN}",
+        product="influxdb",
+        from_range=between("0.12", "0.13.x"),
+        to_range=between("0.12", "0.13.x"),
+        reason="There is no upgrade path that ends before 1.0",
+        remedy="Choose a target from 1.0 to 1.13 and run again",
     ),
     Gap(
-        "influxdb",
-        Span((0, 10), (1, 6)),
-        Span((2, 0), (2,)),
-        "The conversion to 2.x starts from 1.7 or later",
-        f"Upgrade to 1.8.10 first, {_RUN_AGAIN} with the later target",
+        product="influxdb",
+        from_range=between("0.10", "1.6.x"),
+        to_range=between("2.0", "2.x"),
+        reason="The conversion to 2.x starts from 1.7 or later",
+        remedy="Upgrade to 1.8.10 first, and run again with the later target",
     ),
     Gap(
-        "influxdb",
-        Span((1, 7), (1,)),
-        Span((2, 0), (2, 6)),
-        "The conversion from 1.x leads to 2.7 or later",
-        "Choose 2.7.12 or 2.9.1 as the target",
+        product="influxdb",
+        from_range=between("1.7", "1.x"),
+        to_range=between("2.0", "2.6.x"),
+        reason="The conversion from 1.x leads to 2.7 or later",
+        remedy="Choose 2.7.12 or 2.9.1 as the target",
     ),
     Gap(
-        "influxdb",
-        Span((2, 0), (2, 0, 8)),
-        Span((2, 0), (2,)),
-        "Versions before 2.0.9 do not report their version, so a restart cannot be verified",
-        f"Upgrade to 2.0.9 following InfluxData's guide, {_RUN_AGAIN}",
+        product="influxdb",
+        from_range=between("2.0", "2.0.8"),
+        to_range=between("2.0", "2.x"),
+        reason="Versions before 2.0.9 do not report their version, so a restart cannot be verified",
+        remedy="Upgrade to 2.0.9 following InfluxData's guide, and run again",
     ),
     Gap(
-        "influxdb_enterprise",
-        Span((1, 0), (1, 0)),
-        Span((1, 0), (1,)),
-        "There is no upgrade path from InfluxDB Enterprise 1.0",
-        f"Upgrade the cluster to 1.1.5 following InfluxData's guide, {_RUN_AGAIN}",
+        product="influxdb_enterprise",
+        from_range=only("1.0.x"),
+        to_range=between("1.0", "1.x"),
+        reason="There is no upgrade path from InfluxDB Enterprise 1.0",
+        remedy="Upgrade the cluster to 1.1.5 following InfluxData's guide, and run again",
     ),
     Gap(
-        "influxdb_enterprise",
-        Span((1, 1), (1, 1)),
-        Span((1, 1), (1, 1)),
-        "There is no upgrade path between two versions of 1.1",
-        "Choose 1.2.5 as the target",
+        product="influxdb_enterprise",
+        from_range=only("1.1.x"),
+        to_range=only("1.1.x"),
+        reason="There is no upgrade path between two versions of 1.1",
+        remedy="Choose 1.2.5 as the target",
     ),
     Gap(
-        "influxdb_enterprise",
-        Span((1, 1), (1, 2, 4)),
-        Span((1, 3), (1,)),
-        "InfluxData supports one route from 1.1 and 1.2: to 1.2.5, from there to 1.3.9, and from there to any later version",
-        f"Choose 1.2.5 as the target, {_RUN_AGAIN} with 1.3.9, and then with the later one",
+        product="influxdb_enterprise",
+        from_range=between("1.1", "1.2.4"),
+        to_range=between("1.3", "1.x"),
+        reason="InfluxData supports one route from 1.1 and 1.2: to 1.2.5, from there to 1.3.9, and from there to any later version",
+        remedy="Choose 1.2.5 as the target, and run again with 1.3.9, and then with the later one",
     ),
     Gap(
-        "influxdb_enterprise",
-        Span((1, 2, 5), (1, 2, 5)),
-        Span((1, 4), (1,)),
-        "InfluxData supports one route from 1.2.5: to 1.3.9, and from there to any later version",
-        f"Choose 1.3.9 as the target, {_RUN_AGAIN} with the later one",
+        product="influxdb_enterprise",
+        from_range=only("1.2.5"),
+        to_range=between("1.4", "1.x"),
+        reason="InfluxData supports one route from 1.2.5: to 1.3.9, and from there to any later version",
+        remedy="Choose 1.3.9 as the target, and run again with the later one",
     ),
     Gap(
-        "cloudant",
-        Span((1, 0), (1, 0)),
-        Span((1, 0), (1, 1)),
-        "Cloudant Local is supported from 1.0.0.5 to 1.1.0 only, as IBM documents",
-        "Choose 1.1.0 as the target; a cluster older than 1.0.0.5 goes to 1.0.0.5 first, as IBM's manual for it says",
+        product="cloudant",
+        from_range=only("1.0.x"),
+        to_range=between("1.0", "1.1.x"),
+        reason="Cloudant Local is supported from 1.0.0.5 to 1.1.0 only, as IBM documents",
+        remedy="Choose 1.1.0 as the target; a cluster older than 1.0.0.5 goes to 1.0.0.5 first, as IBM's manual for it says",
     ),
     Gap(
-        "cloudant",
-        Span((1, 1), (1, 1)),
-        Span((1, 1), (1, 1)),
-        "1.1.0 is the last supported version of Cloudant Local",
-        "Move to Apache CouchDB with the path cloudant_to_new_cluster: choose a CouchDB version as the target",
+        product="cloudant",
+        from_range=only("1.1.x"),
+        to_range=only("1.1.x"),
+        reason="1.1.0 is the last supported version of Cloudant Local",
+        remedy="Move to Apache CouchDB with the path cloudant_to_new_cluster: choose a CouchDB version as the target",
     ),
     Gap(
-        "couchdb",
-        Span((1, 0), (1, 7)),
-        Span((1, 0), (3,)),
-        "CouchDB 1.x has a different storage layout from the clustered versions, so it cannot be upgraded in place",
-        "Install a new CouchDB 3 beside it, and run the playbook couchdb_to_new_cluster.yml or cloudant_to_new_cluster.yml",
+        product="couchdb",
+        from_range=between("1.0", "1.7.x"),
+        to_range=between("1.0", "3.x"),
+        reason="CouchDB 1.x has a different storage layout from the clustered versions, so it cannot be upgraded in place",
+        remedy="Install a new CouchDB 3 beside it, and run the playbook couchdb_to_new_cluster.yml or cloudant_to_new_cluster.yml",
     ),
 )
 
