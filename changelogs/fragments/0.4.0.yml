@@ -45,6 +45,9 @@ bugfixes:
   - A false ``when`` on ``import_playbook`` skips the playbook instead of failing. A condition that differs between the hosts is refused.
   - With a JSON callback, the plan, progress and verdict go to standard error.
   - A very long word in a configuration file no longer stalls the run. Environment files have the same limit as configuration files, 4 MiB.
+  - cleanup - remove the data of InfluxDB 1.x after a conversion also if the state directory's path contains ``~``.
+  - influxdb_to_enterprise - no block of a damaged TSM file reaches the cluster.
+  - influxdb_enterprise - a series whose key is not UTF-8 is no longer reported as missing from a replica of another shard.
   - cloudant_db - skip only the ``sleep 5`` of CouchDB's ``postinst``, and no other wait of a package script.
   - Containers - refuse an unapplied change of a volume or network, and an image that keeps its data elsewhere.
   - Containers - no longer refuse projects of docker-compose 1, an ``.env`` that is also an ``env_file``, a broken inactive profile, lists of included
