@@ -1,0 +1,31 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The conditions that cover the values of a tag."""
+
+from __future__ import absolute_import, division, print_function
+
+__metaclass__ = type
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._influxdb.verify import tag_index
+
+
+@pytest.mark.parametrize(
+    ("values", "conditions"),
+    [
+        ([u"b", u"a"], [u"='a'", u"='b'"]),
+        (
+            [u"h{0}".format(digit) for digit in range(10)],
+            [u"=~/(?s)^.{1}[19]/"]
+            + [u"=~/(?s)^.{{1}}[{0}]/".format(digit) for digit in range(2, 8)]
+            + [u"=~/(?s)^.{1}[^19234567]|^.{1,1}$/"],
+        ),
+        ([u"-" * length for length in range(1, 10)], [u"=~/(?s)^.{0}./"]),
+    ],
+    ids=["few values", "by the second character", "no letter or digit"],
+)
+def test_the_values_of_a_tag_are_covered_by_a_few_conditions(values, conditions):
+    assert [condition for condition, _pattern in tag_index.groups(set(values))] == conditions
