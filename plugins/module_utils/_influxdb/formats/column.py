@@ -2,10 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The values of one field of one series in a shard, merged from TSM files, tombstones and the WAL as the server merges them.
+"""The values of one field of one series in a shard, merged from TSM files, tombstones and the WAL as the server does.
 
-A column is a list of parts, oldest first; a later part overrides an earlier one. A part is (TsmFile, index entries, deleted ranges), or
-(None, log, b"") for the WAL.
+A column is a list of parts, oldest first; a later part overrides an earlier one. A part is (source, data, tombstones):
+
+    of a TSM file   the TsmFile, the key's packed ENTRY records, and the packed RANGEs that were deleted from that file
+    of the WAL      None, the key's log (wal.py), and b""
+
+A delete applies only to its own part. Parts are plain tuples of undecoded bytes, because one is made for every key,
+and most are never read. A point is a timestamp and a value; all time ranges include both ends.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -34,20 +39,33 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+_BY_FIRST_TIME = operator.attrgetter("first")
+_BY_RANK = operator.attrgetter("rank")
+
 
 class Block(object):
-    """Points from the timestamp first to last. rank: a higher one overrides a lower one."""
+    """Some points of a column.
 
-    first = last = rank = 0
+    first, last: the range of their timestamps.
+    deleted: the time ranges whose points do not count.
+    rank: a block with a higher one overrides this one. blocks() sets it.
+    side: the number of the block's column, among those that windows() was given.
+    """
+
+    first = 0
+    last = 0
     deleted = ()  # type: Sequence[Any]
+    rank = 0
+    side = 0
 
     def content(self):
         # type: () -> Any
-        """Return the undecoded points."""
+        """Return the points in the form that is cheapest to compare."""
         raise NotImplementedError
 
     def decode(self):
         # type: () -> Tuple[List[int], List[Any]]
+        """Return the ascending timestamps and their values, including deleted ones."""
         raise NotImplementedError
 
     def is_unsigned(self):
@@ -56,35 +74,40 @@ class Block(object):
 
     def count(self):
         # type: () -> int
-        return len(self.decode()[0])
+        """Return the number of points, including deleted ones."""
+        times, _values = self.decode()
+        return len(times)
 
     def first_value(self):
         # type: () -> Any
-        return self.decode()[1][0]
+        _times, values = self.decode()
+        return values[0]
 
     def points(self, start, end):
         # type: (int, int) -> Dict[int, Any]
-        """Return the points from start to end that are not deleted."""
+        """Return the values by timestamp, from start to end, that are not deleted."""
         times, values = self.decode()
-        low, high = bisect.bisect_left(times, start), bisect.bisect_right(times, end)
-        found = dict(zip(times[low:high], values[low:high]))
+        low = bisect.bisect_left(times, start)
+        high = bisect.bisect_right(times, end)
+        values_by_time = dict(zip(times[low:high], values[low:high]))
         for first, last in self.deleted:
-            for time in times[
-                bisect.bisect_left(times, first, low, high) : bisect.bisect_right(times, last, low, high)
-            ]:
-                found.pop(time, None)
-        return found
+            deleted_low = bisect.bisect_left(times, first, low, high)
+            deleted_high = bisect.bisect_right(times, last, low, high)
+            for time in times[deleted_low:deleted_high]:
+                values_by_time.pop(time, None)
+        return values_by_time
 
 
 class FileBlock(Block):
-    """A block of a TSM file, read when it is first needed."""
+    """A block of a TSM file, read when it is first needed. Reading raises Damaged."""
 
     def __init__(self, source, entry, deleted):
         # type: (Any, Tuple[int, ...], List[Any]) -> None
+        """entry: an unpacked ENTRY. deleted: the ranges of the whole key, of which the block keeps its own."""
         self.first, self.last, self._offset, self._size = entry
-        self.deleted = deleted and [
-            (first, last) for first, last in deleted if first <= self.last and last >= self.first
-        ]
+        if deleted:
+            deleted = [(first, last) for first, last in deleted if first <= self.last and last >= self.first]
+        self.deleted = deleted
         self._source = source
         self._decoded = None  # type: Any
 
@@ -94,16 +117,18 @@ class FileBlock(Block):
 
     def decode(self):
         # type: () -> Tuple[List[int], List[Any]]
-        self._decoded = self._decoded or self._parse(encoding.decode)
-        if self._decoded[0][0] < self.first or self._decoded[0][-1] > self.last:
-            raise Damaged(
-                self._source.path, "its index has the wrong time range for the block at byte {0}".format(self._offset)
-            )
+        if self._decoded is None:
+            self._decoded = self._parse(encoding.decode)
+        times, _values = self._decoded
+        if times[0] < self.first or times[-1] > self.last:
+            problem = "its index has the wrong time range for the block at byte {0}".format(self._offset)
+            raise Damaged(self._source.path, problem)
         return self._decoded
 
     def is_unsigned(self):
         # type: () -> bool
-        return bool(self.content()[0] == encoding.UNSIGNED)
+        value_type = self.content()[0]
+        return bool(value_type == encoding.UNSIGNED)
 
     def count(self):
         # type: () -> int
@@ -122,20 +147,23 @@ class FileBlock(Block):
 
 
 class WalBlock(Block):
-    """The points that the WAL holds for a key; at least one."""
+    """The points that the WAL holds for a key; at least one. The WAL's deletes are already applied."""
 
-    def __init__(self, values, log):
+    def __init__(self, values_by_time, log):
         # type: (Dict[int, Any], bytes) -> None
+        times = sorted(values_by_time)
+        self.first = times[0]
+        self.last = times[-1]
+        self._decoded = (times, [values_by_time[time] for time in times])
         self._log = log
-        times = sorted(values)
-        self.first, self.last = times[0], times[-1]
-        self._decoded = (times, [values[time] for time in times])
+
+    def content(self):
+        # type: () -> Any
+        return self._decoded
 
     def decode(self):
         # type: () -> Tuple[List[int], List[Any]]
         return self._decoded
-
-    content = decode
 
     def is_unsigned(self):
         # type: () -> bool
@@ -145,55 +173,75 @@ class WalBlock(Block):
 def blocks(column):
     # type: (Sequence[Any]) -> List[Block]
     """Return the blocks of a column in the order of their rank."""
-    found = []  # type: List[Block]
+    ranked = []  # type: List[Block]
     for source, data, tombstones in column:
         if source is None:
-            values = wal.replay(data)
-            found += [WalBlock(values, data)] if values else []
+            values_by_time = wal.replay(data)
+            if values_by_time:
+                ranked.append(WalBlock(values_by_time, data))
         else:
-            deleted = [RANGE.unpack_from(tombstones, at) for at in range(0, len(tombstones), RANGE.size)]
-            found += [FileBlock(source, ENTRY.unpack_from(data, at), deleted) for at in range(0, len(data), ENTRY.size)]
-    for rank, block in enumerate(found):
+            deleted = [RANGE.unpack_from(tombstones, offset) for offset in range(0, len(tombstones), RANGE.size)]
+            for offset in range(0, len(data), ENTRY.size):
+                ranked.append(FileBlock(source, ENTRY.unpack_from(data, offset), deleted))
+    for rank, block in enumerate(ranked):
         block.rank = rank
-    return found
+    return ranked
 
 
 def reaches(part, first, last):
     # type: (Any, int, int) -> bool
     """Return whether a part may have points in a time range, without making its blocks."""
-    times = index.times(part[1]) if part[0] else (first,)
-    return bool(min(times) <= last and max(times) >= first)
+    source, entries, _tombstones = part
+    if source is None:  # the WAL has no index, so it may have points in any range that is not empty
+        return first <= last
+    times = index.times(entries)
+    return min(times) <= last and max(times) >= first
 
 
 def windows(*columns):
     # type: (*Sequence[Any]) -> Iterator[Tuple[int, int, List[List[Block]]]]
-    """Cut the time that columns cover into ascending windows. Yield start, end, and each column's blocks that reach into the window.
+    """Cut the time that columns cover into ascending windows.
 
-    A window ends where a block ends. Blocks are released once they are passed, so only a few are ever decoded at the same time.
+    Yield the start and the end of each, and for each column the blocks that reach into the window, by rank.
+    A window ends where a block ends. Blocks are released once they are passed, so only a few are ever decoded at the
+    same time.
     """
-    waiting = [(block.first, side, block) for side, column in enumerate(columns) for block in blocks(column)]
-    waiting.sort(key=operator.itemgetter(0), reverse=True)
-    active = []  # type: List[Tuple[int, int, Block]]
+    waiting = []  # type: List[Block]
+    for side, column in enumerate(columns):
+        for block in blocks(column):
+            block.side = side
+            waiting.append(block)
+    waiting.sort(key=_BY_FIRST_TIME, reverse=True)  # so that pop() takes the earliest
+
+    active = []  # type: List[Block]
     end = 0
     while waiting or active:
-        start = end + 1 if active else waiting[-1][0]
-        active = active or [waiting.pop()]
-        end = min(item[2].last for item in active)
-        while waiting and waiting[-1][0] <= end:
-            active.append(waiting.pop())
-            end = min(end, active[-1][2].last)
-        active.sort(key=lambda item: item[2].rank)
-        yield start, end, [[item[2] for item in active if item[1] == side] for side in range(len(columns))]
-        active = [item for item in active if item[2].last > end]
+        if active:
+            start = end + 1
+        else:
+            start = waiting[-1].first
+            active = [waiting.pop()]
+        end = min(block.last for block in active)
+        while waiting and waiting[-1].first <= end:
+            joining = waiting.pop()
+            active.append(joining)
+            end = min(end, joining.last)
+
+        active.sort(key=_BY_RANK)
+        blocks_by_side = [[] for _column in columns]  # type: List[List[Block]]
+        for block in active:
+            blocks_by_side[block.side].append(block)
+        yield start, end, blocks_by_side
+        active = [block for block in active if block.last > end]
 
 
 def points(overlapping, start, end):
     # type: (Sequence[Block], int, int) -> Dict[int, Any]
-    """Return the values by timestamp in a window."""
-    found = {}  # type: Dict[int, Any]
+    """Return the values by timestamp that some blocks, in the order of their rank, have in a window."""
+    values_by_time = {}  # type: Dict[int, Any]
     for block in overlapping:
-        found.update(block.points(start, end))
-    return found
+        values_by_time.update(block.points(start, end))
+    return values_by_time
 
 
 def count(overlapping, start, end):
@@ -208,45 +256,56 @@ def count(overlapping, start, end):
 def first_point(column):
     # type: (Sequence[Any]) -> Optional[Tuple[int, Any]]
     """Return the earliest timestamp and its value; None if everything is deleted."""
-    earliest = None  # type: Any
-    for part in column:
-        if part[2]:
-            break
-        entry = _first_entry(part[1]) if part[0] else _first_logged(part[1])
-        if entry and (earliest is None or entry[0] <= earliest[1][0]):
-            earliest = part[0], entry
-    else:
-        if earliest is None or earliest[0] is None:
-            return earliest and earliest[1]
-        return earliest[1][0], FileBlock(earliest[0], earliest[1], []).first_value()
-    for start, end, sides in windows(column):
-        found = points(sides[0], start, end)
-        if found:
-            return min(found.items())
+    # This runs for every series. Without tombstones, the index shows which single block has to be read.
+    earliest = None  # type: Any  # a file's ENTRY or the WAL's point; both begin with the timestamp
+    earliest_source = None
+    for source, data, tombstones in column:
+        if tombstones:
+            return _first_merged_point(column)
+        candidate = _first_logged_point(data) if source is None else _first_entry(data)
+        if candidate and (earliest is None or candidate[0] <= earliest[0]):
+            earliest = candidate
+            earliest_source = source
+    if earliest_source is None:
+        return earliest
+    block = FileBlock(earliest_source, earliest, [])
+    return block.first, block.first_value()
+
+
+def _first_merged_point(column):
+    # type: (Sequence[Any]) -> Optional[Tuple[int, Any]]
+    for start, end, (overlapping,) in windows(column):
+        values_by_time = points(overlapping, start, end)
+        if values_by_time:
+            return min(values_by_time.items())
     return None
 
 
 def _first_entry(entries):
     # type: (bytes) -> Tuple[int, ...]
-    """Of blocks that begin at the same time, the last overrides."""
+    """Return the ENTRY of the block that begins first. Of several such blocks that is the last, which overrides."""
     if len(entries) == ENTRY.size:
         return ENTRY.unpack(entries)
-    firsts = index.times(entries)[-2::-2]
-    return ENTRY.unpack_from(entries, len(entries) - ENTRY.size * (1 + firsts.index(min(firsts))))
+    first_times_backwards = index.times(entries)[-2::-2]
+    later_entries = first_times_backwards.index(min(first_times_backwards))
+    return ENTRY.unpack_from(entries, len(entries) - ENTRY.size * (1 + later_entries))
 
 
-def _first_logged(log):
+def _first_logged_point(log):
     # type: (bytes) -> Any
-    values = wal.replay(log)
-    return min(values.items()) if values else None
+    values_by_time = wal.replay(log)
+    return min(values_by_time.items()) if values_by_time else None
 
 
 def points_between(column, start, end):
     # type: (Sequence[Any], int, int) -> Dict[int, Any]
-    return points([block for block in blocks(column) if block.first <= end and block.last >= start], start, end)
+    """Return the values by timestamp that a column has from start to end."""
+    overlapping = [block for block in blocks(column) if block.first <= end and block.last >= start]
+    return points(overlapping, start, end)
 
 
 def point_at(column, time):
     # type: (Sequence[Any], int) -> Optional[Tuple[int, Any]]
-    found = points_between(column, time, time)
-    return found.popitem() if found else None
+    """Return the timestamp and the value that a column has then; None if it has none."""
+    values_by_time = points_between(column, time, time)
+    return values_by_time.popitem() if values_by_time else None

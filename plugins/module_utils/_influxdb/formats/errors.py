@@ -20,17 +20,20 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-MALFORMED = (ValueError, LookupError, OverflowError, struct.error, zlib.error)
+_UNEXPLAINED = (LookupError, OverflowError, struct.error, zlib.error)
+"""Errors whose text describes Python's problem, not the file's. The parsers give their own reasons as ValueError."""
+MALFORMED = (ValueError,) + _UNEXPLAINED
 """What decoding raises for bytes that are not in the expected format."""
 
 
 class Damaged(FleetError):
-    """A file that cannot be parsed."""
+    """A file that cannot be parsed. cause is the reason as text, or one of the MALFORMED errors."""
 
     def __init__(self, path, cause):
         # type: (str, Any) -> None
-        why = "a record is truncated or malformed" if isinstance(cause, MALFORMED[1:]) else cause
-        self.sentence = "{0} is damaged: {1}".format(path_text(path), why)
+        if isinstance(cause, _UNEXPLAINED):
+            cause = "a record is truncated or malformed"
+        self.sentence = "{0} is damaged: {1}".format(path_text(path), cause)
         super(Damaged, self).__init__(self.sentence, reason="damaged")
 
 

@@ -2,9 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Parses the index of a TSM file series by series. For each key it has a length, the key, a RECORD and an ENTRY for each block.
+"""Parses the index of a TSM file series by series.
 
-Most series have the fields and block counts of an earlier one. Such a series is recognized and split without a step for each key.
+For each key, the index has a KEY_LENGTH, the key, a RECORD, and an ENTRY for each block. The keys ascend, so those of
+one series follow each other. Two more terms for the pieces of a key:
+
+    prefix   its series and the SEPARATOR
+    tail     its field and the RECORD that follows
+
+A loop over the keys would be too slow. But most series have the fields and block counts of an earlier one, and so the
+same Layout. One call of struct then recognizes a whole series, and another splits it. Only a series with a new layout
+is read key by key.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -26,46 +34,79 @@ RECORD = struct.Struct(">BH")
 """The type and the number of blocks."""
 ENTRY = struct.Struct(">qqQI")
 """One block: first and last timestamp, offset, size."""
+
+# Sizes as plain numbers, for the loops over series and keys.
+KEY_LENGTH_BYTES = KEY_LENGTH.size
+RECORD_BYTES = RECORD.size
+SEPARATOR_BYTES = len(SEPARATOR)
+
 REMEMBERED_KEYS = 50000
+"""A parser forgets its layouts when they have more keys than this."""
+LAYOUT_OVERHEAD = 4
+"""Each layout counts as so many further keys."""
 
 
 def times(entries):
     # type: (bytes) -> Tuple[int, ...]
     """Return the first and the last timestamp of each ENTRY, alternately."""
-    return struct.Struct(">" + "qq12x" * (len(entries) // ENTRY.size)).unpack(entries)
+    entry_count = len(entries) // ENTRY.size
+    return struct.Struct(">" + "qq12x" * entry_count).unpack(entries)
 
 
 class Layout(object):
-    """Consecutive keys of one series. A tail is a field with its RECORD.
+    """The form of some consecutive keys of one series. Raises ValueError if it is not a valid one.
 
-    pairs unpacks each key and its record with the entries; first does so for the first key; entries unpacks the entries of each key,
-    and prefixes the series of each.
+    fields: the field of each key. names: the same, each followed by the byte for its type.
+    count: the number of keys. size: the bytes that they take in the index.
+
+    The other attributes are structs, which unpack these from the position of a series:
+
+        pairs      for each key: the key, and its RECORD with its entries
+        first      the first key, and its entries
+        entries    for each key: its entries
+        prefixes   for each key: its prefix
+        tails      for each key: its length, and its tail. For a series with this layout, that equals expected_tails.
     """
 
     def __init__(self, prefix_length, tails):
         # type: (int, List[bytes]) -> None
-        self.fields = [tail[: len(tail) - RECORD.size] for tail in tails]
-        kinds, counts = zip(*[RECORD.unpack_from(tail, len(field)) for tail, field in zip(tails, self.fields)])
-        if max(kinds) > UNSIGNED or not min(counts) or self.fields != sorted(self.fields):
+        self.fields = [tail[:-RECORD_BYTES] for tail in tails]
+        if self.fields != sorted(self.fields):
             raise ValueError("a record is malformed")
-        sizes = [(prefix_length + len(field), ENTRY.size * count) for field, count in zip(self.fields, counts)]
-        self.pairs = _format("2x{0}s{1}s".format(key, RECORD.size + entries) for key, entries in sizes)
-        self.first = _format(["2x{0}s{1}x{2}s".format(sizes[0][0], RECORD.size, sizes[0][1])])
-        self.entries = _format("{0}x{1}s".format(2 + key + RECORD.size, entries) for key, entries in sizes)
-        self.tails = _format(
-            "H{0}x{1}s{2}x".format(prefix_length, len(tail), size[1]) for tail, size in zip(tails, sizes)
-        )
-        self.prefixes = _format(
-            "2x{0}s{1}x".format(prefix_length, len(tail) + size[1]) for tail, size in zip(tails, sizes)
-        )
-        self.expected = tuple(item for tail, size in zip(tails, sizes) for item in (size[0], tail))
-        self.names = tuple(tail[:-2] for tail in tails)
-        self.size, self.count = self.pairs.size, len(tails)
+        self.names = tuple(tail[: len(field) + 1] for tail, field in zip(tails, self.fields))
+
+        # In the formats, "x" skips a byte and "s" returns it. "2x" skips the KEY_LENGTH.
+        pair_formats = []  # type: List[str]
+        entry_formats = []
+        prefix_formats = []
+        tail_formats = []
+        expected_tails = []  # type: List[Any]
+        for tail, field in zip(tails, self.fields):
+            value_type, block_count = RECORD.unpack_from(tail, len(field))
+            if value_type > UNSIGNED or block_count == 0:
+                raise ValueError("a record is malformed")
+            key_length = prefix_length + len(field)
+            entry_bytes = ENTRY.size * block_count
+            if not pair_formats:
+                self.first = _struct_of(["2x{0}s{1}x{2}s".format(key_length, RECORD_BYTES, entry_bytes)])
+            pair_formats.append("2x{0}s{1}s".format(key_length, RECORD_BYTES + entry_bytes))
+            entry_formats.append("{0}x{1}s".format(KEY_LENGTH_BYTES + key_length + RECORD_BYTES, entry_bytes))
+            prefix_formats.append("2x{0}s{1}x".format(prefix_length, len(tail) + entry_bytes))
+            tail_formats.append("H{0}x{1}s{2}x".format(prefix_length, len(tail), entry_bytes))
+            expected_tails += [key_length, tail]
+
+        self.pairs = _struct_of(pair_formats)
+        self.entries = _struct_of(entry_formats)
+        self.prefixes = _struct_of(prefix_formats)
+        self.tails = _struct_of(tail_formats)
+        self.expected_tails = tuple(expected_tails)
+        self.count = len(tails)
+        self.size = self.pairs.size
 
 
-def _format(parts):
-    # type: (Any) -> struct.Struct
-    return struct.Struct(">" + "".join(parts))
+def _struct_of(formats):
+    # type: (List[str]) -> struct.Struct
+    return struct.Struct(">" + "".join(formats))
 
 
 class Parser(object):
@@ -73,65 +114,97 @@ class Parser(object):
 
     def __init__(self):
         # type: () -> None
-        self._latest = {}  # type: Dict[Tuple[int, bytes], Layout]
-        self._layouts = {}  # type: Dict[Tuple[int, Tuple[bytes, ...]], Layout]
-        self._remembered = 0
-        self._previous = (b"", b"")
+        # Both are keyed by the length of the prefix, and by the first tail or by all tails.
+        self._latest_by_first_tail = {}  # type: Dict[Tuple[int, bytes], Layout]
+        self._layout_by_tails = {}  # type: Dict[Tuple[int, Tuple[bytes, ...]], Layout]
+        self._remembered_keys = 0
+        self._last_key = (b"", b"")  # its prefix and field
 
     def parse(self, data):
         # type: (bytes) -> Tuple[List[Tuple[int, bytes, Layout]], int]
-        """Return position, prefix and layout of each series, and the bytes that they take. A prefix ends with the SEPARATOR.
+        """Return position, prefix and layout of each series in a piece, and the bytes that they take.
 
-        The first series may be the rest of an earlier one. Raises ValueError.
+        The next piece must begin after those bytes. A series can be split, so that it is returned several times in a
+        row, also as the last of one piece and the first of the next. Raises ValueError.
         """
-        found, at, size, previous = (
-            [],
-            0,
-            len(data),
-            self._previous,
-        )  # type: List[Tuple[int, bytes, Layout]], int, int, Any
-        while at + 2 <= size:
-            middle = at + 2 + KEY_LENGTH.unpack_from(data, at)[0]
-            if middle + RECORD.size > size:
+        series = []  # type: List[Tuple[int, bytes, Layout]]
+        size = len(data)
+        position = 0
+        last_prefix, last_field = self._last_key
+        while position + KEY_LENGTH_BYTES <= size:
+            key_start = position + KEY_LENGTH_BYTES
+            key_end = key_start + KEY_LENGTH.unpack_from(data, position)[0]
+            tail_end = key_end + RECORD_BYTES
+            if tail_end > size:
                 break
-            cut = data.index(SEPARATOR, at + 2, middle) + 4
-            prefix, beginning = data[at + 2 : cut], (cut - at, data[cut : middle + 3])
-            layout = self._latest.get(beginning)
-            is_known = layout and at + layout.size <= size and layout.tails.unpack_from(data, at) == layout.expected
-            if not (layout and is_known and layout.prefixes.unpack_from(data, at).count(prefix) == layout.count):
-                layout = self._learn(data, at, prefix, not found)
-                if not layout:
-                    break
-                self._latest[beginning] = layout
-            if prefix <= previous[0] and (prefix, layout.fields[0]) < previous:
-                raise ValueError("keys are out of order")
-            found.append((at, prefix, layout))
-            at, previous = at + layout.size, (prefix, layout.fields[-1])
-        self._previous = previous
-        return found, at
+            tail_start = data.index(SEPARATOR, key_start, key_end) + SEPARATOR_BYTES
+            prefix = data[key_start:tail_start]
 
-    def _learn(self, data, at, prefix, is_first):
-        # type: (bytes, int, bytes, bool) -> Optional[Layout]
-        """Read a series key by key. One that may continue in the next piece is left for that, unless it fills this one."""
-        tails = []  # type: List[bytes]
-        while at + 2 + len(prefix) > len(data) or data.startswith(prefix, at + 2):
-            middle = at + 2 + KEY_LENGTH.unpack_from(data, at)[0] if at + 2 <= len(data) else len(data)
-            end = (
-                middle
-                + RECORD.size
-                + (ENTRY.size * RECORD.unpack_from(data, middle)[1] if middle + RECORD.size <= len(data) else 0)
-            )
-            if end > len(data):
-                tails = tails if is_first else []
-                break
-            if not data.startswith(prefix, at + 2, middle):
-                break
-            tails.append(data[at + 2 + len(prefix) : middle + RECORD.size])
-            at = end
-        signature = len(prefix), tuple(tails)
-        if tails and signature not in self._layouts:
-            if self._remembered > REMEMBERED_KEYS:
-                self._latest, self._layouts, self._remembered = {}, {}, 0
-            self._layouts[signature] = Layout(len(prefix), tails)
-            self._remembered += len(tails) + 4
-        return self._layouts.get(signature)
+            # Guess the layout from the first key. The guess holds if every key has the expected tail and this prefix.
+            beginning = (tail_start - key_start, data[tail_start:tail_end])
+            layout = self._latest_by_first_tail.get(beginning)
+            if (
+                layout is None
+                or position + layout.size > size
+                or layout.tails.unpack_from(data, position) != layout.expected_tails
+                or layout.prefixes.unpack_from(data, position).count(prefix) != layout.count
+            ):
+                layout = self._learn_layout(data, position, prefix)
+                if layout is None:
+                    break
+                self._latest_by_first_tail[beginning] = layout
+
+            if prefix <= last_prefix and (prefix, layout.fields[0]) < (last_prefix, last_field):
+                raise ValueError("keys are out of order")
+            series.append((position, prefix, layout))
+            position += layout.size
+            last_prefix = prefix
+            last_field = layout.fields[-1]
+        self._last_key = (last_prefix, last_field)
+        return series, position
+
+    def _learn_layout(self, data, position, prefix):
+        # type: (bytes, int, bytes) -> Optional[Layout]
+        """Read a series key by key, and return its layout. Return None to leave the series for the next piece."""
+        tails, is_cut_off = _read_tails(data, position, prefix)
+        # A series that begins its piece and still does not end in it is split instead.
+        if not tails or (is_cut_off and position > 0):
+            return None
+
+        signature = (len(prefix), tuple(tails))
+        if signature not in self._layout_by_tails:
+            if self._remembered_keys > REMEMBERED_KEYS:
+                self._latest_by_first_tail = {}
+                self._layout_by_tails = {}
+                self._remembered_keys = 0
+            self._layout_by_tails[signature] = Layout(len(prefix), tails)
+            self._remembered_keys += len(tails) + LAYOUT_OVERHEAD
+        return self._layout_by_tails[signature]
+
+
+def _read_tails(data, position, prefix):
+    # type: (bytes, int, bytes) -> Tuple[List[bytes], bool]
+    """Return the tails of the complete keys of a series, and whether the data ends where the series may continue."""
+    tails = []  # type: List[bytes]
+    size = len(data)
+    while True:
+        key_start = position + KEY_LENGTH_BYTES
+        tail_start = key_start + len(prefix)
+        if tail_start <= size and not data.startswith(prefix, key_start):
+            return tails, False
+        if key_start > size:
+            return tails, True
+
+        key_end = key_start + KEY_LENGTH.unpack_from(data, position)[0]
+        tail_end = key_end + RECORD_BYTES
+        if tail_end > size:
+            return tails, True
+        _value_type, block_count = RECORD.unpack_from(data, key_end)
+        entries_end = tail_end + ENTRY.size * block_count
+        if entries_end > size:
+            return tails, True
+        if not data.startswith(prefix, key_start, key_end):  # the key is shorter than the prefix
+            return tails, False
+
+        tails.append(data[tail_start:tail_end])
+        position = entries_end

@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds damage that a running server does not notice, because it read the file when it started."""
+"""Finds damage that a running server does not notice, because it read the file when it started.
+
+    TSM files         the structure of the index, and optionally the checksum of every block
+    tsi1 indexes      that the listed files exist, and the first and last bytes of each .tsi file
+    series files      the first bytes of each file
+    fields            those that a shard stores in two types
+    open data files   those that are gone from disk
+
+Damage inside a tsi1 index or a series file is not seen here. Open files are seen only where /proc shows them.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -12,25 +21,26 @@ import contextlib
 import io
 import json
 import os
-import re
 import stat
 
 from ..._host import procfs
 from ..._host.paths import list_dir, path_text
 from ..._runtime.current import runtime
 from ..api.metadata import INTERNAL
-from . import column, keys, tsm_file, wal
+from . import column, keys, series_file, tsm_file, wal
 from .errors import Damaged, parsing
-from .shard import names, unless_removed
+from .shard import INDEX_DIRECTORY, names, unless_removed
 
 try:
     from typing import Any, Callable, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SERIES_SEGMENT = re.compile(r"^[0-9a-f]{4}$")
-TYPES = ("float", "integer", "boolean", "string", "unsigned")
+TYPE_NAMES = ("float", "integer", "boolean", "string", "unsigned")
+"""In the numbering of TSM files."""
+TSI_SUFFIX = ".tsi"
 _OPEN = set()  # type: Set[str]
+"""The files that unopened() has ever seen open."""
 
 
 def is_internal(shard):
@@ -44,7 +54,8 @@ def examine(source, whole, state=None, step=tsm_file.unobserved):
     """Check a TSM file and return its manifest entry. Unless whole, the blocks are not read. Raises Damaged."""
     if not source.status.st_mode & stat.S_IRUSR:
         raise Damaged(source.path, "its owner may not read it")
-    state = {} if state is None else state
+    if state is None:
+        state = {}
     values = source.check(state, step) if whole else None
     return {
         "size": source.status.st_size,
@@ -70,55 +81,45 @@ def check_size(path, expected):
 def check_index(shard_dir):
     # type: (str) -> None
     """Check that each tsi1 partition has the index files that its manifest lists. Raises Damaged."""
-    index = os.path.join(shard_dir, "index")
-    for partition in [os.path.join(index, name) for name in list_dir(index) if name.isdigit()]:
-        manifest, listed = os.path.join(partition, "MANIFEST"), []
-        with unless_removed(), io.open(manifest, encoding="utf-8") as stream, parsing(manifest):
-            content = json.load(stream)
-            if not isinstance(content, dict):
-                raise ValueError("it is not a manifest")
-            listed = [str(name) for name in content.get("files") or []]
-        for name in listed:
-            if not os.path.exists(os.path.join(partition, name)):
+    for partition in _partitions(os.path.join(shard_dir, INDEX_DIRECTORY)):
+        for name in _listed_files(os.path.join(partition, "MANIFEST")):
+            path = os.path.join(partition, name)
+            if not os.path.exists(path):
                 raise Damaged(partition, "its file {0} is missing".format(name))
-            if name.endswith(".tsi"):
-                _check_marks(os.path.join(partition, name), b"TSI1", b"\0\1")
+            if name.endswith(TSI_SUFFIX):
+                _check_marks(path, header=b"TSI1", trailer=b"\0\1")
 
 
-def type_conflicts(shard, suspects):
-    # type: (Any, Set[Tuple[bytes, bytes]]) -> List[str]
-    """Describe those of some fields that a shard stores in two types. A server that has to rebuild the field index does not open it."""
-    mixed = {name: {} for name in suspects}  # type: Dict[Tuple[bytes, bytes], Dict[int, bytes]]
-    for key, parts in shard.columns() if mixed else ():
-        for part in parts if _field_of(key) in mixed else ():
-            if column.first_point([part]):  # a dropped field may be written again with another type
-                kind = wal.last_type(part[1]) - 1 if part[0] is None else column.blocks([part])[0].content()[0]
-                mixed[_field_of(key)].setdefault(kind, key)
-    return [
-        " but ".join("{0} is {1}".format(keys.describe(key), TYPES[kind]) for kind, key in sorted(examples.items()))
-        for _name, examples in sorted(mixed.items())
-        if len(examples) > 1
-    ]
+def _partitions(directory):
+    # type: (str) -> List[str]
+    return [os.path.join(directory, name) for name in list_dir(directory) if name.isdigit()]
 
 
-def _field_of(key):
-    # type: (bytes) -> Tuple[bytes, bytes]
-    series, _separator, field = key.partition(keys.SEPARATOR)
-    return keys.measurement_of(series), field
+def _listed_files(manifest_path):
+    # type: (str) -> List[str]
+    """Return the names in the manifest of a tsi1 partition; none if there is no manifest. Raises Damaged."""
+    with unless_removed(), io.open(manifest_path, encoding="utf-8") as stream, parsing(manifest_path):
+        manifest = json.load(stream)
+        if not isinstance(manifest, dict):
+            raise ValueError("it is not a manifest")
+        return [str(name) for name in manifest.get("files") or []]
+    return []
 
 
 def check_series_file(database_dir):
     # type: (str) -> None
     """Check the headers of a database's series file. Raises Damaged."""
-    series = os.path.join(database_dir, "_series")
-    for partition in [os.path.join(series, name) for name in list_dir(series) if name.isdigit()]:
+    for partition in _partitions(os.path.join(database_dir, series_file.SERIES)):
         for name in list_dir(partition):
-            if name == "index" or SERIES_SEGMENT.match(name):
-                _check_marks(os.path.join(partition, name), b"SIDX" if name == "index" else b"SSEG", b"")
+            if name == "index":
+                _check_marks(os.path.join(partition, name), header=b"SIDX", trailer=b"")
+            elif series_file.SEGMENT.match(name):
+                _check_marks(os.path.join(partition, name), header=b"SSEG", trailer=b"")
 
 
 def _check_marks(path, header, trailer):
     # type: (str, bytes, bytes) -> None
+    """Raise Damaged unless a file begins and ends with these bytes, or is gone."""
     with unless_removed(), io.open(path, "rb") as stream:
         if stream.read(len(header)) != header:
             raise Damaged(path, "its header is wrong")
@@ -127,51 +128,104 @@ def _check_marks(path, header, trailer):
             raise Damaged(path, "it is truncated")
 
 
+def type_conflicts(shard, suspects):
+    # type: (Any, Set[Tuple[bytes, bytes]]) -> List[str]
+    """Return a sentence for each suspect, a measurement and a field, that a shard stores in two types.
+
+    A server that has to rebuild the field index does not open such a shard.
+    """
+    if not suspects:
+        return []
+    first_keys = {suspect: {} for suspect in suspects}  # type: Dict[Tuple[bytes, bytes], Dict[int, bytes]]
+    for key, parts in shard.columns():
+        series, _separator, field = key.partition(keys.SEPARATOR)
+        key_by_type = first_keys.get((keys.measurement_of(series), field))
+        if key_by_type is None:
+            continue
+        for part in parts:
+            # A part without values does not count, because a dropped field may be written again with another type.
+            if column.first_point([part]):
+                key_by_type.setdefault(_type_of(part), key)
+
+    conflicts = []
+    for _suspect, key_by_type in sorted(first_keys.items()):
+        if len(key_by_type) > 1:
+            conflicts.append(_describe_conflict(key_by_type))
+    return conflicts
+
+
+def _type_of(part):
+    # type: (Any) -> int
+    """Return the type of the values in a part of a column, in the numbering of TSM files."""
+    source, data, _tombstones = part
+    if source is None:
+        return wal.last_type(data) - 1
+    first_block = column.blocks([part])[0]
+    return first_block.content()[0]
+
+
+def _describe_conflict(key_by_type):
+    # type: (Dict[int, bytes]) -> str
+    examples = []
+    for value_type, key in sorted(key_by_type.items()):
+        examples.append("{0} is {1}".format(keys.describe(key), TYPE_NAMES[value_type]))
+    return " but ".join(examples)
+
+
 def unopened(shard_dir):
     # type: (str) -> List[str]
-    """Return the TSM files of a shard that no process of their owner has open. That search is slow, so it is repeated only after a miss."""
+    """Return the TSM files of a shard that neither a server nor any process of the shard's owner has open."""
     paths = {os.path.realpath(os.path.join(shard_dir, name)) for name in names(shard_dir, tsm_file.SUFFIX)}
-    for pid in () if paths <= _OPEN else _readers(shard_dir):
-        _OPEN.update(runtime().descriptors(pid).values())
+    # The search is slow, so it is repeated only for a file that no earlier search has seen.
+    if not paths.issubset(_OPEN):
+        for pid in _possible_readers(shard_dir):
+            _OPEN.update(runtime().descriptors(pid).values())
     return sorted(paths - _OPEN)
 
 
-def _readers(shard_dir):
+def _possible_readers(shard_dir):
     # type: (str) -> Set[int]
-    servers = {one["pid"] for one in runtime().processes("influxd")}  # root serves the files of any owner
-    return servers.union(procfs.of_user(os.stat(shard_dir).st_uid)) - {os.getpid()}
+    pids = {process["pid"] for process in runtime().processes("influxd")}  # root serves the files of any owner
+    pids.update(procfs.of_user(os.stat(shard_dir).st_uid))
+    pids.discard(os.getpid())
+    return pids
 
 
 def removed_while_open(dirs):
     # type: (Dict[str, str]) -> List[str]
-    return [
-        "{0} was deleted while the server has it open, and a restart loses it".format(path_text(path))
-        for path in _removed(dirs)
-    ]
+    """Return a sentence for each data file that was deleted under a running server."""
+    sentence = "{0} was deleted while the server has it open, and a restart loses it"
+    return [sentence.format(path_text(path)) for path in _removed_files(dirs)]
 
 
 def shards_with_removed_files(dirs):
     # type: (Dict[str, str]) -> List[str]
-    return sorted(
-        {path_text(os.path.join(*path.split(os.sep)[-4:-1])) for path in _removed(dirs) if not path.endswith(".tsi")}
-    )
+    """Return DATABASE/POLICY/ID of each shard whose TSM files or WAL segments were deleted under a running server."""
+    shards = set()
+    for path in _removed_files(dirs):
+        if not path.endswith(TSI_SUFFIX):
+            database_policy_and_id = path.split(os.sep)[-4:-1]
+            shards.add(path_text(os.path.join(*database_policy_and_id)))
+    return sorted(shards)
 
 
-def _removed(dirs):
+def _removed_files(dirs):
     # type: (Dict[str, str]) -> List[str]
-    """Return the data files that a server still has open although they are gone from disk. It closes a file before it removes it."""
+    """Return the data files that a server still has open although they are gone from disk.
+
+    The server itself closes a file before it removes it.
+    """
     roots = tuple(os.path.realpath(dirs[part]) + os.sep for part in ("data", "wal"))
+    suffixes = (tsm_file.SUFFIX, TSI_SUFFIX, wal.SUFFIX)
     data_files = []  # type: List[str]
     for paths in _open_files_by_server():
-        data_files += [
-            path for path in paths if path.startswith(roots) and path.endswith((tsm_file.SUFFIX, ".tsi", wal.SUFFIX))
-        ]
+        data_files += [path for path in paths if path.startswith(roots) and path.endswith(suffixes)]
     return [path for path in sorted(data_files) if not os.path.exists(path)]
 
 
 def sees_open_files():
     # type: () -> bool
-    """Return whether the open files of any server are visible. If not, a file that was deleted under it goes unnoticed."""
+    """Return whether the open files of any server are visible. If not, a file deleted under it goes unnoticed."""
     return bool(_open_files_by_server())
 
 

@@ -18,34 +18,46 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SEPARATOR = b"#!~#"
-COMMA = re.compile(br"(?<!\\),")
-EQUALS = re.compile(br"(?<!\\)=")
+UNESCAPED_COMMA = re.compile(br"(?<!\\),")
+UNESCAPED_EQUALS = re.compile(br"(?<!\\)=")
 PLAIN_VALUE = re.compile(br"=[0-9A-Za-z_.:/-]+")
 
 
 def parse_series(series):
     # type: (bytes) -> Tuple[bytes, List[Tuple[bytes, bytes]]]
-    """Return the measurement and the tags of a series key."""
-    if b"\\" not in series:
+    """Return the measurement of a series key, and the name and value of each tag, all without escapes."""
+    tags = []
+    if b"\\" not in series:  # the usual case, which needs no regular expression
         parts = series.split(b",")
-        return parts[0], [part.partition(b"=")[::2] for part in parts[1:]]
-    parts = [part.replace(b"\\,", b",").replace(b"\\ ", b" ") for part in COMMA.split(series)]
-    pairs = [EQUALS.split(part, maxsplit=1) for part in parts[1:]]
-    return parts[0], [(pair[0].replace(b"\\=", b"="), pair[-1].replace(b"\\=", b"=")) for pair in pairs]
+        for tag in parts[1:]:
+            name, _equals, value = tag.partition(b"=")
+            tags.append((name, value))
+        return parts[0], tags
+
+    parts = [part.replace(b"\\,", b",").replace(b"\\ ", b" ") for part in UNESCAPED_COMMA.split(series)]
+    for tag in parts[1:]:
+        sides = UNESCAPED_EQUALS.split(tag, maxsplit=1)
+        name = sides[0].replace(b"\\=", b"=")
+        value = sides[-1].replace(b"\\=", b"=")
+        tags.append((name, value))
+    return parts[0], tags
 
 
 def measurement_of(series):
     # type: (bytes) -> bytes
     """Return the measurement of a series key, with its escapes."""
-    name = series.partition(b",")[0]
-    return name if not name.endswith(b"\\") else COMMA.split(series, maxsplit=1)[0]
+    before_comma = series.partition(b",")[0]
+    if before_comma.endswith(b"\\"):  # that comma is part of the name
+        return UNESCAPED_COMMA.split(series, maxsplit=1)[0]
+    return before_comma
 
 
 def shape_of(series):
     # type: (bytes) -> Tuple[bytes, bytes]
     """Return what a series has in common with those that differ from it only in plain tag values, such as host names.
 
-    A value keeps everything from its first other character on, because servers differ in how they treat such characters.
+    A value keeps everything from its first other character on, because servers differ in how they treat such
+    characters.
     """
     return measurement_of(series), PLAIN_VALUE.sub(b"=*", series)
 
@@ -58,5 +70,6 @@ def printable(name):
 
 def describe(key):
     # type: (bytes) -> str
+    """Return the series and the field of a key as text for a message."""
     series, _separator, field = key.partition(SEPARATOR)
     return 'series "{0}", field "{1}"'.format(printable(series), printable(field))

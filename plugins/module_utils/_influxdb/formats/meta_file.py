@@ -2,10 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Parses the metastore of InfluxDB 0.10 to 1.x: a backup (meta.NN) or meta.db.
+"""Parses the metastore of InfluxDB 0.10 to 1.x: a backup (meta.NN), or a bare metastore such as meta.db.
 
-Unknown fields and any field order are accepted; every other irregularity is an error. influxd restore is laxer and accepts a
-truncated backup (observed with 1.4.3).
+A metastore is a protobuf message, whose schema is at the end of this file. Unknown fields and any field order are
+accepted; every other irregularity is an error, also a name or an id that occurs twice. influxd restore is laxer and
+accepts a truncated backup (observed with 1.4.3). There is no checksum, so a changed name or number can go unnoticed.
+
+A parsed metastore has no password hashes. Only password_hashes() returns them.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -13,6 +16,7 @@ from __future__ import absolute_import, division, print_function
 __metaclass__ = type
 
 import collections
+import contextlib
 import hashlib
 import io
 import json
@@ -24,49 +28,70 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 from ..._errors import FleetError
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 MAGIC = 0x59590101  # services/snapshotter/service.go, BackupMagicHeader
 LENGTH = struct.Struct(">Q")
-VARINT, BYTES = 0, 2
-FIXED = {1: 8, 5: 4}
-"""Sizes of the fixed-width protobuf wire types."""
+"""The format of the magic number and of the two lengths in a backup."""
 PRIVILEGES = ("NO PRIVILEGES", "READ", "WRITE", "ALL PRIVILEGES")
 """By their numbers, as SHOW GRANTS writes them (influxql/ast.go, Privilege.String)."""
+PASSWORD_DIGEST_LENGTH = 16
 
-Field = collections.namedtuple("Field", ["number", "name", "kind", "read", "count"])
-ONE, MAYBE, MANY = "required", "optional", "repeated"
-_RECENT = collections.deque(maxlen=2)  # type: collections.deque[Tuple[bytes, Dict[str, Any]]]
+# The wire types of protobuf.
+VARINT, BYTES = 0, 2
+FIXED = {1: 8, 5: 4}
+"""The sizes of the wire types with a fixed width."""
+MAX_VARINT_BYTES = 10
+
+# The numbers of the fields that are also picked from undecoded messages.
+DATABASES_FIELD, USERS_FIELD = 5, 6  # of the metastore
+POLICIES_FIELD, QUERIES_FIELD = 3, 4  # of a database
+SUBSCRIPTIONS_FIELD, FUTURE_LIMIT_FIELD, PAST_LIMIT_FIELD = 6, 7, 8  # of a retention policy
+
+FieldType = collections.namedtuple("FieldType", ["wire_type", "read"])
+"""read: turns what fields() yields for such a field into its value."""
+Field = collections.namedtuple("Field", ["name", "wire_type", "read", "label"])
+REQUIRED, OPTIONAL, REPEATED = "required", "optional", "repeated"  # the labels
+
+_RECENTLY_DECODED = collections.deque(maxlen=2)  # type: collections.deque[Tuple[bytes, Dict[str, Any]]]
+"""A conversion and a verification read the same two metastores many times, partly during the downtime."""
 
 
 def parse(content, name="The file"):
     # type: (bytes, str) -> Dict[str, Any]
     """Parse a metastore backup. name labels it in errors."""
-    return _parse_or_fail(name, lambda: _parse(content))
+    with _parsing(name):
+        message, node_json = _split_backup(content)
+        node = _parse_node(node_json)
+        return _metastore(METASTORE.read(message), node)
 
 
 def parse_metastore(message, name="The metastore"):
     # type: (bytes, str) -> Dict[str, Any]
     """Parse a bare metastore, such as meta.db. The result's node is None."""
-    return _parse_or_fail(name, lambda: _shape(_recently_decoded(message), None))
+    with _parsing(name):
+        return _metastore(_decode_cached(message), None)
 
 
-def _recently_decoded(message):
+def _decode_cached(message):
     # type: (bytes) -> Dict[str, Any]
-    """A conversion and a verification read the same two metastores many times, partly during the downtime."""
-    found = next((data for known, data in list(_RECENT) if known == message), None)
-    if found is None:
-        found = _decoded(message)
-        _RECENT.append((message, found))
-    return found
+    for recent_message, decoded in list(_RECENTLY_DECODED):
+        if recent_message == message:
+            return decoded
+    decoded = METASTORE.read(message)
+    _RECENTLY_DECODED.append((message, decoded))
+    return decoded
 
 
 def load(path):
     # type: (str) -> Dict[str, Any]
     """Parse a file: as a bare metastore if its name starts with meta.db, otherwise as a backup."""
-    return (parse_metastore if _is_bare(path) else parse)(content_of(path), to_native(to_bytes(path)))
+    name = to_native(to_bytes(path))
+    if _is_bare(path):
+        return parse_metastore(content_of(path), name)
+    return parse(content_of(path), name)
 
 
 def _is_bare(path):
@@ -76,13 +101,21 @@ def _is_bare(path):
 
 def password_digests(path):
     # type: (str) -> Dict[str, str]
-    """Return a digest of each user's salted hash in a file that load() has accepted. It shows a change, and does not help to guess."""
-    hashes = password_hashes(content_of(path) if _is_bare(path) else metastore_in(content_of(path)))
-    return {name: hashlib.sha256(to_bytes(value)).hexdigest()[:16] for name, value in hashes.items()}
+    """Return a digest of each user's salted hash in a file that load() has accepted.
+
+    A digest shows a change, and does not help to guess the password.
+    """
+    content = content_of(path)
+    message = content if _is_bare(path) else metastore_in(content)
+    digests = {}
+    for user, password_hash in password_hashes(message).items():
+        digests[user] = hashlib.sha256(to_bytes(password_hash)).hexdigest()[:PASSWORD_DIGEST_LENGTH]
+    return digests
 
 
 def content_of(path):
     # type: (str) -> bytes
+    """Return the bytes of a file. Raises FleetError."""
     try:
         with io.open(path, "rb") as stream:
             return stream.read()
@@ -97,7 +130,8 @@ def content_of(path):
 def metastore_in(content):
     # type: (bytes) -> bytes
     """Extract the bare metastore from a backup that parse() has accepted."""
-    return _split(content)[0]
+    message, _node_json = _split_backup(content)
+    return message
 
 
 def same_passwords(first, second):
@@ -109,50 +143,49 @@ def same_passwords(first, second):
 def password_hashes(message):
     # type: (bytes) -> Dict[str, str]
     """Return the hash of each user in a bare metastore. Hashes must never reach a result or a message."""
-    users = [USER[1](value) for number, _kind, value in fields(message) if number == 6]
+    users = [USER.read(user) for user in _values_of(message, USERS_FIELD)]
     return {user["name"]: user["hash"] for user in users}
 
 
 def only_database(message, name):
     # type: (bytes, str) -> bytes
-    """Reduce a bare metastore to one database's policies and shards. The field numbers are those of the schema below."""
-    users, continuous_queries, subscriptions_and_write_limits = (6,), (4,), (6, 7, 8)
+    """Reduce a bare metastore to one database's policies and shards."""
+    reduced = _without_fields(message, (DATABASES_FIELD, USERS_FIELD))
+    for database in _values_of(message, DATABASES_FIELD):
+        if DATABASE.read(database)["name"] == name:
+            reduced += encode(DATABASES_FIELD, _only_shards(database))
+    return reduced
 
-    def without(numbers, content):
-        # type: (Tuple[int, ...], bytes) -> bytes
-        return b"".join(encode(number, value) for number, _kind, value in fields(content) if number not in numbers)
 
-    reduced = without((5,) + users, message)
-    for database in [
-        value for number, _kind, value in fields(message) if number == 5 and DATABASE[1](value)["name"] == name
-    ]:
-        policies = [
-            encode(3, without(subscriptions_and_write_limits, value))
-            for number, _kind, value in fields(database)
-            if number == 3
-        ]
-        reduced += encode(5, without((3,) + continuous_queries, database) + b"".join(policies))
+def _only_shards(database):
+    # type: (bytes) -> bytes
+    """Return the message of a database without continuous queries, subscriptions and write limits."""
+    reduced = _without_fields(database, (POLICIES_FIELD, QUERIES_FIELD))
+    for policy in _values_of(database, POLICIES_FIELD):
+        reduced_policy = _without_fields(policy, (SUBSCRIPTIONS_FIELD, FUTURE_LIMIT_FIELD, PAST_LIMIT_FIELD))
+        reduced += encode(POLICIES_FIELD, reduced_policy)
     return reduced
 
 
 def shards_of(metastore, deleted=False):
     # type: (Dict[str, Any], bool) -> Set[Tuple[str, str, int]]
-    """Return (database, policy, id) of each shard, optionally including deleted shard groups, which may still be on disk."""
-    return {
-        (database["name"], policy["name"], shard)
-        for database in metastore["databases"]
-        for policy in database["retention_policies"]
-        for group in policy["shard_groups"]
-        for shard in group["shards"]
-        if deleted or group["deleted_ns"] is None
-    }
+    """Return (database, policy, id) of each shard; optionally also of deleted groups, which may still be on disk."""
+    shards = set()  # type: Set[Tuple[str, str, int]]
+    for database in metastore["databases"]:
+        for policy in database["retention_policies"]:
+            for group in policy["shard_groups"]:
+                if deleted or group["deleted_ns"] is None:
+                    shards.update((database["name"], policy["name"], shard_id) for shard_id in group["shards"])
+    return shards
 
 
 def counts(metastore):
     # type: (Dict[str, Any]) -> Dict[str, int]
     """Count the objects of each type."""
     databases = metastore["databases"]
-    policies = [policy for database in databases for policy in database["retention_policies"]]
+    policies = []
+    for database in databases:
+        policies += database["retention_policies"]
     return {
         "databases": len(databases),
         "retention_policies": len(policies),
@@ -163,10 +196,12 @@ def counts(metastore):
     }
 
 
-def _parse_or_fail(name, read):
-    # type: (str, Callable[[], Dict[str, Any]]) -> Dict[str, Any]
+@contextlib.contextmanager
+def _parsing(name):
+    # type: (str) -> Iterator[None]
+    """Report a ValueError as an invalid metastore."""
     try:
-        return read()
+        yield
     except ValueError as error:
         raise FleetError(
             "{0} is not a valid metastore: {1}".format(name, error),
@@ -175,189 +210,199 @@ def _parse_or_fail(name, read):
         )
 
 
-def _parse(content):
-    # type: (bytes) -> Dict[str, Any]
-    """From 0.12 there is no node.json, and the backup has null instead (observed with 1.3.9)."""
-    message, node = _split(content)
-    try:
-        found = json.loads(node.decode("utf-8"))
-    except ValueError:
-        found = False
-    if found is not None and not isinstance(found, dict):
-        raise ValueError("its last part, node.json, is not a JSON object")
-    return _shape(_decoded(message), found)
-
-
-def _split(content):
+def _split_backup(content):
     # type: (bytes) -> Tuple[bytes, bytes]
-    """Metastore and node.json: magic, length, metastore, length, node.json (services/snapshotter/service.go, 0.10 to 1.8)."""
-    if len(content) < 24 or LENGTH.unpack_from(content)[0] != MAGIC:
+    """Return the bare metastore and the node.json in a backup.
+
+    It consists of magic, length, metastore, length and node.json (services/snapshotter/service.go, 0.10 to 1.8).
+    """
+    if len(content) < 3 * LENGTH.size or LENGTH.unpack_from(content)[0] != MAGIC:
         raise ValueError("it has no metastore backup header")
-    length = LENGTH.unpack_from(content, 8)[0]
-    if 24 + length > len(content):
+    metastore_start = 2 * LENGTH.size
+    metastore_end = metastore_start + LENGTH.unpack_from(content, LENGTH.size)[0]
+    node_start = metastore_end + LENGTH.size
+    if node_start > len(content):
         raise ValueError("it is truncated")
-    if 24 + length + LENGTH.unpack_from(content, 16 + length)[0] != len(content):
+    node_end = node_start + LENGTH.unpack_from(content, metastore_end)[0]
+    if node_end != len(content):
         raise ValueError("its lengths do not add up to its size")
-    return content[16 : 16 + length], content[24 + length :]
+    return content[metastore_start:metastore_end], content[node_start:]
+
+
+def _parse_node(node_json):
+    # type: (bytes) -> Optional[Dict[str, Any]]
+    """Parse the last part of a backup. From 0.12 there is no node.json, and it is null (observed with 1.3.9)."""
+    problem = "its last part, node.json, is not a JSON object"
+    try:
+        node = json.loads(node_json.decode("utf-8"))
+    except ValueError:
+        raise ValueError(problem)
+    if node is not None and not isinstance(node, dict):
+        raise ValueError(problem)
+    return node
 
 
 # Conversion of decoded messages to results
 
 
-def _shape(data, node):
+def _metastore(decoded, node):
     # type: (Dict[str, Any], Optional[Dict[str, Any]]) -> Dict[str, Any]
-    shaped = {
-        "databases": [_database(database) for database in _unique(data["databases"], "databases")],
-        "users": [_user(user) for user in _unique(data["users"], "users")],
+    metastore = {
+        "databases": [_database(database) for database in _by_unique_name(decoded["databases"], "databases")],
+        "users": [_user(user) for user in _by_unique_name(decoded["users"], "users")],
         "node": node,
     }  # type: Dict[str, Any]
-    shaped.update(
-        (name, data[name])
-        for name in ("cluster_id", "index", "max_shard_id", "max_shard_group_id", "data_nodes", "meta_nodes")
-    )
-    groups = [group for database in data["databases"] for policy in database["policies"] for group in policy["groups"]]
-    _check_ids("shard groups", [group["id"] for group in groups], data["max_shard_group_id"])
-    _check_ids("shards", [shard["id"] for group in groups for shard in group["shards"]], data["max_shard_id"])
-    return shaped
+    for name in ("cluster_id", "index", "max_shard_id", "max_shard_group_id", "data_nodes", "meta_nodes"):
+        metastore[name] = decoded[name]
+
+    group_ids = []
+    shard_ids = []
+    for database in decoded["databases"]:
+        for policy in database["policies"]:
+            for group in policy["groups"]:
+                group_ids.append(group["id"])
+                shard_ids += [shard["id"] for shard in group["shards"]]
+    _check_ids("shard groups", group_ids, decoded["max_shard_group_id"])
+    _check_ids("shards", shard_ids, decoded["max_shard_id"])
+    return metastore
 
 
-def _database(database):
+def _database(decoded):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     return {
-        "name": database["name"],
-        "default_policy": database["default_policy"],
-        "retention_policies": [_policy(policy) for policy in _unique(database["policies"], "policies")],
-        "continuous_queries": _unique(database["continuous_queries"], "continuous queries"),
+        "name": decoded["name"],
+        "default_policy": decoded["default_policy"],
+        "retention_policies": [_policy(policy) for policy in _by_unique_name(decoded["policies"], "policies")],
+        "continuous_queries": _by_unique_name(decoded["continuous_queries"], "continuous queries"),
     }
 
 
-def _policy(policy):
+def _policy(decoded):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    shaped = {
-        "name": policy["name"],
-        "duration_ns": policy["duration_ns"],
-        "shard_group_duration_ns": policy["shard_group_duration_ns"],
-        "replica_n": policy["replica_n"],
-        "shard_groups": sorted((_group(group) for group in policy["groups"]), key=lambda group: group["id"]),
-        "subscriptions": [
-            dict(subscription, destinations=sorted(subscription["destinations"]))
-            for subscription in _unique(policy["subscriptions"], "subscriptions")
-        ],
+    groups = [_group(group) for group in decoded["groups"]]
+    subscriptions = [
+        dict(subscription, destinations=sorted(subscription["destinations"]))
+        for subscription in _by_unique_name(decoded["subscriptions"], "subscriptions")
+    ]
+    policy = {
+        "name": decoded["name"],
+        "duration_ns": decoded["duration_ns"],
+        "shard_group_duration_ns": decoded["shard_group_duration_ns"],
+        "replica_n": decoded["replica_n"],
+        "shard_groups": sorted(groups, key=lambda group: group["id"]),
+        "subscriptions": subscriptions,
     }
-    shaped.update((name, policy[name]) for name in ("future_write_limit_ns", "past_write_limit_ns") if policy[name])
-    return shaped
+    for limit in ("future_write_limit_ns", "past_write_limit_ns"):
+        if decoded[limit]:
+            policy[limit] = decoded[limit]
+    return policy
 
 
-def _group(group):
+def _group(decoded):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    """An unset time is stored as 0 (services/meta/data.go, MarshalTime)."""
+    # An unset time is stored as 0 (services/meta/data.go, MarshalTime).
     return dict(
-        group,
-        deleted_ns=group["deleted_ns"] or None,
-        truncated_ns=group["truncated_ns"] or None,
-        shards=sorted(shard["id"] for shard in group["shards"]),
+        decoded,
+        deleted_ns=decoded["deleted_ns"] or None,
+        truncated_ns=decoded["truncated_ns"] or None,
+        shards=sorted(shard["id"] for shard in decoded["shards"]),
     )
 
 
-def _user(user):
+def _user(decoded):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    grants = _unique(user["grants"], "grants")
+    grants = _by_unique_name(decoded["grants"], "grants")
     return {
-        "name": user["name"],
-        "admin": user["admin"],
-        "has_password": bool(user["hash"]),
+        "name": decoded["name"],
+        "admin": decoded["admin"],
+        "has_password": bool(decoded["hash"]),
         "grants": {grant["name"]: grant["privilege"] for grant in grants},
     }
 
 
-def _unique(items, what):
+def _by_unique_name(objects, plural_noun):
     # type: (List[Dict[str, Any]], str) -> List[Dict[str, Any]]
-    """Order the items by name, and reject duplicates."""
-    names = sorted(item["name"] for item in items)
-    for name, following in zip(names, names[1:]):
-        if name == following:
-            raise ValueError("it has two {0} {1!r}".format(what, name))
-    return sorted(items, key=lambda item: item["name"])
+    """Return the objects in the order of their names. Raises ValueError if two have the same."""
+    ordered = sorted(objects, key=lambda named: named["name"])
+    for named, following in zip(ordered, ordered[1:]):
+        if named["name"] == following["name"]:
+            raise ValueError("it has two {0} {1!r}".format(plural_noun, named["name"]))
+    return ordered
 
 
-def _check_ids(what, numbers, highest):
+def _check_ids(plural_noun, ids, highest):
     # type: (str, List[int], int) -> None
-    """Ids must be unique and at most the stored maximum, which yields the next id (services/meta/data.go, CreateShardGroup)."""
-    if len(set(numbers)) != len(numbers):
-        raise ValueError("it has two {0} with the same id".format(what))
-    if numbers and max(numbers) > highest:
-        raise ValueError("it has {0} up to {1}, but its highest id is {2}".format(what, max(numbers), highest))
+    """Raise ValueError unless ids are unique and at most the stored maximum."""
+    if len(set(ids)) != len(ids):
+        raise ValueError("it has two {0} with the same id".format(plural_noun))
+    # The stored maximum yields the next id (services/meta/data.go, CreateShardGroup).
+    if ids and max(ids) > highest:
+        raise ValueError("it has {0} up to {1}, but its highest id is {2}".format(plural_noun, max(ids), highest))
 
 
 # Protobuf
 
 
-def _message(name, *rows):
-    # type: (str, *Tuple[Any, ...]) -> Tuple[int, Callable[[bytes], Dict[str, Any]]]
-    """Return the field type for a nested message."""
-    schema = [Field(number, key, kind[0], kind[1], count) for number, key, kind, count in rows]
-    known = {field.number: field for field in schema}
-    return BYTES, lambda message: _decode(message, name, schema, known)
-
-
-def _decode(message, name, schema, known):
-    # type: (bytes, str, List[Field], Dict[int, Field]) -> Dict[str, Any]
-    found = {field.name: [] for field in schema}  # type: Dict[str, List[Any]]
-    for number, kind, value in fields(message):
-        field = known.get(number)
-        if field and field.kind != kind:
-            raise ValueError("it is damaged ({0} in a {1} has wire type {2})".format(field.name, name, kind))
-        if field:
-            found[field.name].append(field.read(value))
-    return {field.name: _counted(found[field.name], field, name) for field in schema}
-
-
-def _counted(values, field, name):
-    # type: (List[Any], Field, str) -> Any
-    if field.count == MANY:
-        return values
-    if len(values) > 1 or (field.count == ONE and not values):
-        raise ValueError("it is damaged (a {0} has {1} {2})".format(name, len(values), field.name))
-    return values[0] if values else None
-
-
 def fields(message):
     # type: (bytes) -> Iterator[Tuple[int, int, Any]]
-    """Decode the number, wire type and value of each field of a protobuf message."""
-    at, value, octets, end = 0, None, bytearray(message), len(message)  # type: int, Any, bytearray, int
-    while at < end:
-        key, at = (octets[at], at + 1) if octets[at] < 128 else varint(message, at)
-        kind = key & 7
-        is_short = at < end and octets[at] < 128
-        if kind == VARINT:
-            value, at = (octets[at], at + 1) if is_short else varint(message, at)
-        elif kind == BYTES and is_short:
-            value, at = message[at + 1 : at + 1 + octets[at]], at + 1 + octets[at]
+    """Yield the number, wire type and value of each field of a protobuf message. A value is an integer or bytes."""
+    octets = bytearray(message)
+    end = len(message)
+    position = 0
+    # Most varints are a single byte below 128. This loop runs for every field, so it reads those without a call.
+    while position < end:
+        key = octets[position]
+        if key < 128:
+            position += 1
         else:
-            length, at = (FIXED[kind], at) if kind in FIXED else _length(message, at, kind)
-            value, at = message[at : at + length], at + length
-        if at > end:
+            key, position = varint(message, position)
+        number = key >> 3
+        wire_type = key & 7
+
+        if wire_type == VARINT or wire_type == BYTES:  # pylint: disable=consider-using-in
+            if position < end and octets[position] < 128:
+                value = octets[position]  # type: Any
+                position += 1
+            else:
+                value, position = varint(message, position)
+            if wire_type == BYTES:  # the varint was their length
+                start = position
+                position += value
+                value = message[start:position]
+        elif wire_type in FIXED:
+            start = position
+            position += FIXED[wire_type]
+            value = message[start:position]
+        else:
+            raise ValueError("it is damaged (unknown wire type {0})".format(wire_type))
+
+        if position > end:
             raise ValueError("it is truncated")
-        if key < 8:
+        if number == 0:
             raise ValueError("it is damaged (field number 0)")
-        yield key >> 3, kind, value
+        yield number, wire_type, value
 
 
-def _length(message, at, kind):
-    # type: (bytes, int, int) -> Tuple[int, int]
-    if kind != BYTES:
-        raise ValueError("it is damaged (unknown wire type {0})".format(kind))
-    return varint(message, at)
+def _values_of(message, wanted_number):
+    # type: (bytes, int) -> Iterator[Any]
+    return (value for number, _wire_type, value in fields(message) if number == wanted_number)
 
 
-def varint(message, at):
+def _without_fields(message, numbers):
+    # type: (bytes, Tuple[int, ...]) -> bytes
+    return b"".join(encode(number, value) for number, _wire_type, value in fields(message) if number not in numbers)
+
+
+def varint(message, position):
     # type: (bytes, int) -> Tuple[int, int]
-    """Return the number at an offset, and the offset after it."""
-    value, shift = 0, 0
-    for byte in bytearray(message[at : at + 10]):
-        value, at = value | (byte & 127) << shift, at + 1
-        if byte < 128 and value < 1 << 64:
-            return value, at
+    """Return the number at a position, and the position after it. Raises ValueError."""
+    value = 0
+    shift = 0
+    for byte in bytearray(message[position : position + MAX_VARINT_BYTES]):
+        value |= (byte & 127) << shift
+        position += 1
+        if byte < 128 and value < (1 << 64):
+            return value, position
         shift += 7
     raise ValueError("it is truncated")
 
@@ -366,23 +411,70 @@ def encode(number, value):
     # type: (int, Any) -> bytes
     """Encode a protobuf field that holds bytes or an integer."""
     if isinstance(value, bytes):
-        return _encode_varint(number << 3 | BYTES) + _encode_varint(len(value)) + value
-    return _encode_varint(number << 3 | VARINT) + _encode_varint(value)
+        return _encode_varint((number << 3) | BYTES) + _encode_varint(len(value)) + value
+    return _encode_varint((number << 3) | VARINT) + _encode_varint(value)
 
 
 def _encode_varint(number):
     # type: (int) -> bytes
-    return (
-        bytes(bytearray([number]))
-        if number < 128
-        else bytes(bytearray([number & 127 | 128])) + _encode_varint(number >> 7)
-    )
+    octets = bytearray()
+    while number >= 128:
+        octets.append((number & 127) | 128)
+        number >>= 7
+    octets.append(number)
+    return bytes(octets)
+
+
+def _message_type(message_name, *rows):
+    # type: (str, *Tuple[int, str, FieldType, str]) -> FieldType
+    """Return the type of a message, which is read as a dict. A row has the number, name, type and label of a field."""
+    schema = []
+    field_by_number = {}
+    for number, name, field_type, label in rows:
+        field = Field(name, field_type.wire_type, field_type.read, label)
+        schema.append(field)
+        field_by_number[number] = field
+
+    def read(message):
+        # type: (bytes) -> Dict[str, Any]
+        return _decode(message, message_name, schema, field_by_number)
+
+    return FieldType(BYTES, read)
+
+
+def _decode(message, message_name, schema, field_by_number):
+    # type: (bytes, str, List[Field], Dict[int, Field]) -> Dict[str, Any]
+    """Return the value of each field of the schema, by its name."""
+    occurrences = {field.name: [] for field in schema}  # type: Dict[str, List[Any]]
+    for number, wire_type, value in fields(message):
+        field = field_by_number.get(number)
+        if field is None:
+            continue
+        if wire_type != field.wire_type:
+            problem = "it is damaged ({0} in a {1} has wire type {2})"
+            raise ValueError(problem.format(field.name, message_name, wire_type))
+        occurrences[field.name].append(field.read(value))
+    return {field.name: _field_value(occurrences[field.name], field, message_name) for field in schema}
+
+
+def _field_value(occurrences, field, message_name):
+    # type: (List[Any], Field, str) -> Any
+    """Return a list for a repeated field, and otherwise its only value, or None for an absent optional one."""
+    if field.label == REPEATED:
+        return occurrences
+    if len(occurrences) == 1:
+        return occurrences[0]
+    if not occurrences and field.label == OPTIONAL:
+        return None
+    raise ValueError("it is damaged (a {0} has {1} {2})".format(message_name, len(occurrences), field.name))
 
 
 def _signed(value):
     # type: (int) -> int
     """Decode an int64. Times before 1970 are negative."""
-    return value - (1 << 64) if value >= 1 << 63 else value
+    if value >= (1 << 63):
+        return value - (1 << 64)
+    return value
 
 
 def _text(value):
@@ -400,55 +492,82 @@ def _privilege(value):
     return PRIVILEGES[value]
 
 
-# services/meta/internal/meta.proto, 0.10 to 1.8. Times and durations are in nanoseconds.
-NUMBER, SIGNED, FLAG = (VARINT, int), (VARINT, _signed), (VARINT, bool)
-TEXT, PRIVILEGE = (BYTES, _text), (VARINT, _privilege)
+# The schema: services/meta/internal/meta.proto, 0.10 to 1.8. Times and durations are in nanoseconds.
 
-NODE = _message("NodeInfo", (1, "id", NUMBER, ONE), (2, "host", TEXT, ONE), (3, "tcp_host", TEXT, MAYBE))
-SHARD = _message("ShardInfo", (1, "id", NUMBER, ONE))
-GROUP = _message(
+NUMBER = FieldType(VARINT, int)
+SIGNED = FieldType(VARINT, _signed)
+FLAG = FieldType(VARINT, bool)
+PRIVILEGE = FieldType(VARINT, _privilege)
+TEXT = FieldType(BYTES, _text)
+
+NODE = _message_type(
+    "NodeInfo",
+    (1, "id", NUMBER, REQUIRED),
+    (2, "host", TEXT, REQUIRED),
+    (3, "tcp_host", TEXT, OPTIONAL),
+)
+SHARD = _message_type(
+    "ShardInfo",
+    (1, "id", NUMBER, REQUIRED),
+)
+GROUP = _message_type(
     "ShardGroupInfo",
-    (1, "id", NUMBER, ONE),
-    (2, "start_ns", SIGNED, ONE),
-    (3, "end_ns", SIGNED, ONE),
-    (4, "deleted_ns", SIGNED, ONE),
-    (5, "shards", SHARD, MANY),
-    (6, "truncated_ns", SIGNED, MAYBE),
+    (1, "id", NUMBER, REQUIRED),
+    (2, "start_ns", SIGNED, REQUIRED),
+    (3, "end_ns", SIGNED, REQUIRED),
+    (4, "deleted_ns", SIGNED, REQUIRED),
+    (5, "shards", SHARD, REPEATED),
+    (6, "truncated_ns", SIGNED, OPTIONAL),
 )
-SUBSCRIPTION = _message(
-    "SubscriptionInfo", (1, "name", TEXT, ONE), (2, "mode", TEXT, ONE), (3, "destinations", TEXT, MANY)
+SUBSCRIPTION = _message_type(
+    "SubscriptionInfo",
+    (1, "name", TEXT, REQUIRED),
+    (2, "mode", TEXT, REQUIRED),
+    (3, "destinations", TEXT, REPEATED),
 )
-POLICY = _message(
+POLICY = _message_type(
     "RetentionPolicyInfo",
-    (1, "name", TEXT, ONE),
-    (2, "duration_ns", SIGNED, ONE),
-    (3, "shard_group_duration_ns", SIGNED, ONE),
-    (4, "replica_n", NUMBER, ONE),
-    (5, "groups", GROUP, MANY),
-    (6, "subscriptions", SUBSCRIPTION, MANY),
-    (7, "future_write_limit_ns", SIGNED, MAYBE),
-    (8, "past_write_limit_ns", SIGNED, MAYBE),
+    (1, "name", TEXT, REQUIRED),
+    (2, "duration_ns", SIGNED, REQUIRED),
+    (3, "shard_group_duration_ns", SIGNED, REQUIRED),
+    (4, "replica_n", NUMBER, REQUIRED),
+    (5, "groups", GROUP, REPEATED),
+    (SUBSCRIPTIONS_FIELD, "subscriptions", SUBSCRIPTION, REPEATED),
+    (FUTURE_LIMIT_FIELD, "future_write_limit_ns", SIGNED, OPTIONAL),
+    (PAST_LIMIT_FIELD, "past_write_limit_ns", SIGNED, OPTIONAL),
 )
-QUERY = _message("ContinuousQueryInfo", (1, "name", TEXT, ONE), (2, "query", TEXT, ONE))
-DATABASE = _message(
+QUERY = _message_type(
+    "ContinuousQueryInfo",
+    (1, "name", TEXT, REQUIRED),
+    (2, "query", TEXT, REQUIRED),
+)
+DATABASE = _message_type(
     "DatabaseInfo",
-    (1, "name", TEXT, ONE),
-    (2, "default_policy", TEXT, ONE),
-    (3, "policies", POLICY, MANY),
-    (4, "continuous_queries", QUERY, MANY),
+    (1, "name", TEXT, REQUIRED),
+    (2, "default_policy", TEXT, REQUIRED),
+    (POLICIES_FIELD, "policies", POLICY, REPEATED),
+    (QUERIES_FIELD, "continuous_queries", QUERY, REPEATED),
 )
-GRANT = _message("UserPrivilege", (1, "name", TEXT, ONE), (2, "privilege", PRIVILEGE, ONE))
-USER = _message(
-    "UserInfo", (1, "name", TEXT, ONE), (2, "hash", TEXT, ONE), (3, "admin", FLAG, ONE), (4, "grants", GRANT, MANY)
+GRANT = _message_type(
+    "UserPrivilege",
+    (1, "name", TEXT, REQUIRED),
+    (2, "privilege", PRIVILEGE, REQUIRED),
 )
-_KIND, _decoded = _message(
+USER = _message_type(
+    "UserInfo",
+    (1, "name", TEXT, REQUIRED),
+    (2, "hash", TEXT, REQUIRED),
+    (3, "admin", FLAG, REQUIRED),
+    (4, "grants", GRANT, REPEATED),
+)
+METASTORE = _message_type(
     "Data",
-    (2, "index", NUMBER, ONE),
-    (3, "cluster_id", NUMBER, ONE),
-    (5, "databases", DATABASE, MANY),
-    (6, "users", USER, MANY),
-    (8, "max_shard_group_id", NUMBER, ONE),
-    (9, "max_shard_id", NUMBER, ONE),
-    (10, "data_nodes", NODE, MANY),
-    (11, "meta_nodes", NODE, MANY),
+    (2, "index", NUMBER, REQUIRED),
+    (3, "cluster_id", NUMBER, REQUIRED),
+    (DATABASES_FIELD, "databases", DATABASE, REPEATED),
+    (USERS_FIELD, "users", USER, REPEATED),
+    (8, "max_shard_group_id", NUMBER, REQUIRED),
+    (9, "max_shard_id", NUMBER, REQUIRED),
+    (10, "data_nodes", NODE, REPEATED),
+    (11, "meta_nodes", NODE, REPEATED),
 )

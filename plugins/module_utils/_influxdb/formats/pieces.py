@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Cuts TSM files into smaller ones, and distributes their series over the shards of a cluster, without decoding a block."""
+"""Cuts TSM files into smaller ones, and distributes their series over a cluster's shards, without decoding a block.
+
+A record here is a key's RECORD with its entries, as TsmFile.batches() yields it.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -11,7 +14,7 @@ __metaclass__ = type
 import struct
 
 from . import keys
-from .index import ENTRY, KEY_LENGTH, RECORD
+from .index import ENTRY, KEY_LENGTH, RECORD_BYTES
 from .tsm_file import CHUNK, FOOTER, HEADER
 
 try:
@@ -19,7 +22,10 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-REMEMBERED = 200000
+REMEMBERED_SERIES = 200000
+"""The shards of about so many series are cached."""
+ONE_BLOCK = struct.pack(">H", 1)
+"""The number of blocks in a RECORD, where it follows the byte for the type."""
 
 
 def fnv(series):
@@ -27,107 +33,135 @@ def fnv(series):
     """Return the hash by which a cluster assigns a series to one of the shards of a group: FNV-1a with 64 bits."""
     value = 0xCBF29CE484222325
     for byte in bytearray(series):
-        value = (value ^ byte) * 0x100000001B3 & 0xFFFFFFFFFFFFFFFF
+        value = ((value ^ byte) * 0x100000001B3) & 0xFFFFFFFFFFFFFFFF
     return value
 
 
 class Piece(object):
-    """A TSM file with some keys of another. Only its index is in memory."""
+    """A TSM file with some keys of another, its source. Only its index is in memory."""
 
     def __init__(self, source):
         # type: (Any) -> None
         self.index = bytearray()
         self._source = source
-        self._ranges = []  # type: List[List[int]]
-        self._end = len(HEADER)
+        self._source_ranges = []  # type: List[List[int]]  # start and end of the source's bytes to copy
+        self._blocks_end = len(HEADER)
 
     def add(self, key, record):
         # type: (bytes, bytes) -> None
-        """Keys must ascend."""
-        index, ranges, end = self.index, self._ranges, self._end
-        index += KEY_LENGTH.pack(len(key)) + key + record[:3]
-        for at in range(3, len(record), 28):
-            first, last, offset, size = ENTRY.unpack_from(record, at)
-            index += ENTRY.pack(first, last, end, size)
-            end += size
-            if ranges and ranges[-1][1] == offset:
+        """Add a key of the source with its blocks. Keys must ascend."""
+        # The loop runs for each block, and local names are faster than attributes.
+        index = self.index
+        ranges = self._source_ranges
+        new_offset = self._blocks_end
+        index += KEY_LENGTH.pack(len(key)) + key + record[:RECORD_BYTES]
+        for position in range(RECORD_BYTES, len(record), ENTRY.size):
+            first, last, source_offset, size = ENTRY.unpack_from(record, position)
+            index += ENTRY.pack(first, last, new_offset, size)
+            new_offset += size
+            if ranges and ranges[-1][1] == source_offset:  # the block continues the last range
                 ranges[-1][1] += size
             else:
-                ranges.append([offset, offset + size])
-        self._end = end
+                ranges.append([source_offset, source_offset + size])
+        self._blocks_end = new_offset
 
     def size(self):
         # type: () -> int
-        return self._end + len(self.index) + FOOTER.size
+        return self._blocks_end + len(self.index) + FOOTER.size
 
     def content(self):
         # type: () -> Iterator[bytes]
         """Yield the file in chunks of about CHUNK bytes."""
-        pending, size = [HEADER], 0
-        for start, end in self._ranges:
+        pending = [HEADER]
+        pending_bytes = 0
+        for start, end in self._source_ranges:
             for offset in range(start, end, CHUNK):
-                pending.append(self._source.read(offset, min(CHUNK, end - offset)))
-                size += len(pending[-1])
-                if size >= CHUNK:
+                blocks = self._source.read(offset, min(CHUNK, end - offset))
+                pending.append(blocks)
+                pending_bytes += len(blocks)
+                if pending_bytes >= CHUNK:
                     yield b"".join(pending)
-                    pending, size = [], 0
-        yield b"".join(pending + [bytes(self.index), FOOTER.pack(self._end)])
+                    pending = []
+                    pending_bytes = 0
+        pending += [bytes(self.index), FOOTER.pack(self._blocks_end)]
+        yield b"".join(pending)
 
 
 class Cutter(object):
-    """Fills one list of pieces for each of some shards. take() returns those lists, and begins new ones."""
+    """Fills one list of pieces for each of some shards, with a piece for each source file."""
 
-    def __init__(self, shards):
+    def __init__(self, shard_count):
         # type: (int) -> None
-        self._pieces = [[] for _shard in range(shards)]  # type: List[List[Piece]]
+        self._pieces_by_shard = [[] for _shard in range(shard_count)]  # type: List[List[Piece]]
         self._source = None  # type: Any
-        self._shard_of = {}  # type: Dict[bytes, int]
+        self._shard_by_series = {}  # type: Dict[bytes, int]
 
-    def add(self, source, names, records):
+    def add(self, source, source_keys, records):
         # type: (Any, List[bytes], List[bytes]) -> None
+        """Add keys of a file, each to the shard of its series."""
         if source is not self._source:
             self._source = source
-            for pieces in self._pieces:
+            for pieces in self._pieces_by_shard:
                 pieces.append(Piece(source))
-        adders = [pieces[-1].add for pieces in self._pieces]
-        for shard, key, record in zip(self.shards(names), names, records):
-            adders[shard](key, record)
+        open_pieces = [pieces[-1] for pieces in self._pieces_by_shard]
+        for shard, key, record in zip(self._shards_of(source_keys), source_keys, records):
+            open_pieces[shard].add(key, record)
 
     def add_fields(self, source):
         # type: (Any) -> None
-        """Add a block for each field of each measurement in each shard."""
-        seen = set()  # type: Set[Tuple[int, bytes]]
-        current = b""
-        for names, records in source.batches():
-            for shard, key, record in zip(self.shards(names), names, records):
+        """Add one block for each field of each measurement in each shard."""
+        current_measurement = b""
+        covered = set()  # type: Set[Tuple[int, bytes]]
+        for source_keys, records in source.batches():
+            for shard, key, record in zip(self._shards_of(source_keys), source_keys, records):
                 series, _separator, field = key.partition(keys.SEPARATOR)
-                if keys.measurement_of(series) != current:
-                    seen, current = set(), keys.measurement_of(series)
-                if (shard, field) not in seen:
-                    seen.add((shard, field))
-                    self.add(
-                        source,
-                        [key],
-                        [record[:1] + struct.pack(">H", 1) + record[RECORD.size : RECORD.size + ENTRY.size]],
-                    )
+                measurement = keys.measurement_of(series)
+                if measurement != current_measurement:
+                    current_measurement = measurement
+                    covered = set()
+                if (shard, field) not in covered:
+                    covered.add((shard, field))
+                    self.add(source, [key], [_with_first_block_only(record)])
 
-    def shards(self, names):
+    def _shards_of(self, source_keys):
         # type: (List[bytes]) -> List[int]
-        if len(self._pieces) == 1:
-            return [0] * len(names)
-        series = [key.partition(keys.SEPARATOR)[0] for key in names]
-        known = self._shard_of = self._shard_of if len(self._shard_of) < REMEMBERED else {}
-        known.update((one, fnv(one) % len(self._pieces)) for one in set(series) if one not in known)
-        return [known[one] for one in series]
+        """Return the number of the shard for each key."""
+        shard_count = len(self._pieces_by_shard)
+        if shard_count == 1:
+            return [0] * len(source_keys)
+        if len(self._shard_by_series) >= REMEMBERED_SERIES:
+            self._shard_by_series = {}
+        shard_by_series = self._shard_by_series
+        series_of_keys = [key.partition(keys.SEPARATOR)[0] for key in source_keys]
+        for series in set(series_of_keys):
+            if series not in shard_by_series:
+                shard_by_series[series] = fnv(series) % shard_count
+        return [shard_by_series[series] for series in series_of_keys]
 
     def sizes(self):
         # type: () -> Tuple[int, int]
         """Return the bytes of all pieces, and of their indexes."""
-        every = [piece for pieces in self._pieces for piece in pieces]
-        return sum(piece.size() for piece in every), sum(len(piece.index) for piece in every)
+        total_bytes = 0
+        index_bytes = 0
+        for pieces in self._pieces_by_shard:
+            for piece in pieces:
+                total_bytes += piece.size()
+                index_bytes += len(piece.index)
+        return total_bytes, index_bytes
 
     def take(self):
         # type: () -> List[List[Piece]]
-        taken = [[piece for piece in pieces if piece.index] for pieces in self._pieces]
-        self._pieces, self._source = [[] for _pieces in taken], None
+        """Return for each shard its pieces that have keys, and begin anew."""
+        taken = []
+        for pieces in self._pieces_by_shard:
+            taken.append([piece for piece in pieces if piece.index])
+        self._pieces_by_shard = [[] for _pieces in taken]
+        self._source = None
         return taken
+
+
+def _with_first_block_only(record):
+    # type: (bytes) -> bytes
+    value_type = record[:1]
+    first_entry = record[RECORD_BYTES : RECORD_BYTES + ENTRY.size]
+    return value_type + ONE_BLOCK + first_entry

@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Recognizes what has happened to the series file of a database: a compaction by influx_inspect, or deleted series."""
+"""Recognizes what has happened to the series file of a database: a compaction by influx_inspect, or deleted series.
+
+The series file is a directory of partitions, each with numbered segments. A segment has a header and entries. An entry
+is a flag byte and a series id; one that adds a series goes on with the length of the key and the key.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -15,7 +19,7 @@ import re
 from ..._host.paths import list_dir, status
 
 try:
-    from typing import Any  # noqa: F401 (read by type comments)
+    from typing import IO  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -26,46 +30,73 @@ COMPACTS_SINCE = (1, 11)
 """The first version whose start scripts compact the series files."""
 
 SEGMENT = re.compile(r"[0-9a-f]{4}\Z")
-HEADER_BYTES, ID_BYTES = 5, 8
-INSERTION, UNUSED = b"\1", b"\0"
-"""The first byte of an entry that adds a series, and of the space after the last entry. An id follows, and then a length and the key."""
+"""The name of a segment: its number."""
+FIRST_SEGMENT_BITS = 22
+LARGEST_SEGMENT_BITS = 28
+HEADER_BYTES = 5
+ID_BYTES = 8
+INSERTION = b"\1"
+"""The flag of an entry that adds a series."""
+UNUSED = b"\0"
+"""What fills the space after the last entry."""
 
 
 def is_compacted(database):
     # type: (str) -> bool
     """Return whether the series file in a database directory has been compacted.
 
-    The server allocates each segment at its full size, doubling from 4 MiB to 256 MiB, and only compaction truncates one
-    (tsdb/series_segment.go). 1.8 maps the full size regardless, and gets SIGBUS if a segment ends on a page boundary.
+    The server allocates each segment at its full size, and only compaction truncates one (tsdb/series_segment.go).
+    1.8 maps the full size regardless, and gets SIGBUS if a segment ends on a page boundary.
     """
-    top = os.path.join(database, SERIES)
-    partitions = [os.path.join(top, name) for name in list_dir(top)] if os.path.isdir(top) else []
-    for partition in filter(os.path.isdir, partitions):
-        for name in filter(SEGMENT.match, list_dir(partition)):
-            found = status(os.path.join(partition, name), True)
-            if found and found.st_size < 1 << min(22 + int(name, 16), 28):
+    series_file = os.path.join(database, SERIES)
+    if not os.path.isdir(series_file):
+        return False
+    for name in list_dir(series_file):
+        partition = os.path.join(series_file, name)
+        if os.path.isdir(partition) and _has_truncated_segment(partition):
+            return True
+    return False
+
+
+def _has_truncated_segment(partition):
+    # type: (str) -> bool
+    for name in list_dir(partition):
+        if SEGMENT.match(name):
+            info = status(os.path.join(partition, name), True)
+            if info and info.st_size < _full_size(int(name, 16)):
                 return True
     return False
 
 
+def _full_size(segment_number):
+    # type: (int) -> int
+    """Return the bytes that the server allocates for a segment. They double from 4 MiB to 256 MiB."""
+    return 1 << min(FIRST_SEGMENT_BITS + segment_number, LARGEST_SEGMENT_BITS)
+
+
 def has_only_insertions(path, known_length):
     # type: (str, int) -> bool
-    """Return whether every entry of a segment adds a series, from the position after an entry's last byte that is not zero."""
+    """Return whether every entry of a segment after the known ones adds a series.
+
+    known_length: the position after the last byte of the known entries that is not zero.
+    """
     with io.open(path, "rb") as stream:
         stream.seek(max(known_length, HEADER_BYTES))
         flag = stream.read(1)
-        for _zero in range(ID_BYTES):  # with which the known entry may end
+        # The last known entry may end with the zeros of an id.
+        for _byte in range(ID_BYTES):
             if flag == UNUSED:
                 flag = stream.read(1)
         while flag == INSERTION:
             stream.seek(ID_BYTES, os.SEEK_CUR)
-            stream.seek(_read_length(stream), os.SEEK_CUR)
+            key_length = _read_length(stream)
+            stream.seek(key_length, os.SEEK_CUR)
             flag = stream.read(1)
     return flag in (UNUSED, b"")
 
 
 def _read_length(stream):
-    # type: (Any) -> int
+    # type: (IO[bytes]) -> int
     """Read a varint of up to three bytes, which suffices for the longest key."""
     length = 0
     for shift in (0, 7, 14):

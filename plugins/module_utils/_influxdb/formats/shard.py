@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A consistent view of the files of one shard, also while the server writes to it and compacts it."""
+"""A consistent view of the files of one shard, also while the server writes to it and compacts it.
+
+Values move from the WAL to a TSM file, and from there to other TSM files. The server removes a file only after its
+values are in the next one. A Shard therefore reads the WAL first, and then opens the TSM files until their list stays
+the same. Open files remain readable, so no flush or compaction hides a value. Later writes may or may not be seen.
+
+In this file, dirs has the server's directories "data" and "wal", and a shard's path is DATABASE/POLICY/ID.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -24,19 +31,24 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ATTEMPTS = 50
+"""How often the files of a shard are listed again because the server has changed them meanwhile."""
+INDEX_DIRECTORY = "index"
+TOMBSTONE_MEMORY = 1 << 20
+"""Bytes for the tombstones of each TSM file. More go to a temporary file."""
 
 
 def find(data_dir):
     # type: (str) -> Dict[int, str]
     """Return the path DATABASE/POLICY/ID of each shard directory, by its id."""
-    return {
-        int(name): os.path.join(database, policy, name)
-        for database in _directories(data_dir)
-        for policy in _directories(os.path.join(data_dir, database))
-        if policy != "_series"
-        for name in _directories(os.path.join(data_dir, database, policy))
-        if name.isdigit()
-    }
+    path_by_id = {}
+    for database in _directories(data_dir):
+        for policy in _directories(os.path.join(data_dir, database)):
+            if policy == "_series":  # the series file, whose partitions have numbers too
+                continue
+            for name in _directories(os.path.join(data_dir, database, policy)):
+                if name.isdigit():
+                    path_by_id[int(name)] = os.path.join(database, policy, name)
+    return path_by_id
 
 
 def _directories(parent):
@@ -44,9 +56,15 @@ def _directories(parent):
     return [name for name in list_dir(parent) if os.path.isdir(os.path.join(parent, name))]
 
 
+def is_tsi1(directory):
+    # type: (str) -> bool
+    """Return whether the shard in a directory has its index on disk. The other type of index is inmem."""
+    return os.path.isdir(os.path.join(directory, INDEX_DIRECTORY))
+
+
 def names(directory, suffix):
     # type: (str, Any) -> List[str]
-    """Return the files of one kind, in the order in which the server reads them."""
+    """Return the files with a suffix, or one of a tuple of suffixes, in the order in which the server reads them."""
     return [name for name in list_dir(directory) if name.endswith(suffix)]
 
 
@@ -59,17 +77,22 @@ def set_aside(directory):
 def storage_files(dirs, path):
     # type: (Dict[str, str], str) -> List[Tuple[str, os.stat_result]]
     """Return the path and status of a shard's WAL segments, TSM files and tombstones that have content."""
-    paths = [
-        os.path.join(dirs[part], path, name)
-        for part, suffixes in (("wal", wal.SUFFIX), ("data", (tsm_file.SUFFIX, tombstones.SUFFIX)))
-        for name in names(os.path.join(dirs[part], path), suffixes)
-    ]
-    return [(one, info) for one, info in zip(paths, [status(one, True) for one in paths]) if info and info.st_size]
+    wal_dir = os.path.join(dirs["wal"], path)
+    data_dir = os.path.join(dirs["data"], path)
+    file_paths = [os.path.join(wal_dir, name) for name in names(wal_dir, wal.SUFFIX)]
+    file_paths += [os.path.join(data_dir, name) for name in names(data_dir, (tsm_file.SUFFIX, tombstones.SUFFIX))]
+
+    files = []
+    for file_path in file_paths:
+        info = status(file_path, True)
+        if info and info.st_size:
+            files.append((file_path, info))
+    return files
 
 
 def wal_bytes(dirs, path):
     # type: (Dict[str, str], str) -> int
-    return sum(info.st_size for name, info in storage_files(dirs, path) if name.endswith(wal.SUFFIX))
+    return sum(info.st_size for file_path, info in storage_files(dirs, path) if file_path.endswith(wal.SUFFIX))
 
 
 @contextlib.contextmanager
@@ -84,25 +107,27 @@ def unless_removed():
 
 
 class Shard(object):
-    """Use as a context manager. files: the open TSM files; incomplete: a Damaged for each WAL segment that ends inside an entry.
+    """The content of a shard. Use it as a context manager; entering raises Damaged.
 
-    borrowed: the paths of further TSM files, by name.
+    files: the open TSM files, oldest first.
+    incomplete: a Damaged for each WAL segment that ends inside an entry.
     """
 
     def __init__(self, dirs, path, borrowed=None):
         # type: (Dict[str, str], str, Optional[Dict[str, str]]) -> None
-        self._borrowed = borrowed or {}
+        """borrowed: the paths of further TSM files, by name. Their tombstones are in the shard's own directory."""
         self.data_dir = os.path.join(dirs["data"], path)
         self.wal_dir = os.path.join(dirs["wal"], path)
         self.files = []  # type: List[tsm_file.TsmFile]
         self.incomplete = []  # type: List[Damaged]
-        self._deleted = {}  # type: Dict[str, Sorter]
-        self._log = Sorter()
+        self._borrowed = borrowed or {}
+        self._deleted = {}  # type: Dict[str, Sorter]  # by the name of a TSM file, the deleted ranges of each key
+        self._log = Sorter()  # the WAL's operations on each key
 
     def __enter__(self):
         # type: () -> Any
-        """The WAL comes first: the server removes a segment only after its values are in a TSM file."""
         try:
+            # The WAL comes first: the server removes a segment only after its values are in a TSM file.
             self._read_wal()
             self._open_files()
         except BaseException:
@@ -120,9 +145,9 @@ class Shard(object):
         for name in names(self.wal_dir, wal.SUFFIX):
             path = os.path.join(self.wal_dir, name)
             with unless_removed():
-                offset = wal.read(path, self._add_operation)
-                if offset is not None:
-                    self.incomplete.append(Damaged(path, "the entry at byte {0} is truncated".format(offset)))
+                truncated_at = wal.read(path, self._add_operation)
+                if truncated_at is not None:
+                    self.incomplete.append(Damaged(path, "the entry at byte {0} is truncated".format(truncated_at)))
 
     def _add_operation(self, key, operation):
         # type: (bytes, bytes) -> None
@@ -130,12 +155,13 @@ class Shard(object):
 
     def _open_files(self):
         # type: () -> None
+        """Open all TSM files. Start again if a flush or a compaction changes their list meanwhile."""
         for _attempt in range(ATTEMPTS):
-            found = names(self.data_dir, tsm_file.SUFFIX)
+            listed = names(self.data_dir, tsm_file.SUFFIX)
             with unless_removed():
-                for name in sorted(set(found).union(self._borrowed)):
+                for name in sorted(set(listed).union(self._borrowed)):
                     self._open(name)
-                if found == names(self.data_dir, tsm_file.SUFFIX):
+                if listed == names(self.data_dir, tsm_file.SUFFIX):
                     return
             self._close_files()
         raise FleetError(
@@ -145,11 +171,13 @@ class Shard(object):
 
     def _open(self, name):
         # type: (str) -> None
+        """Open a TSM file, and read its tombstones if it has any."""
         path = os.path.join(self.data_dir, name)
         self.files.append(tsm_file.TsmFile(self._borrowed.get(name, path)))
-        self._deleted[name] = Sorter(1 << 20)
+        self._deleted[name] = Sorter(TOMBSTONE_MEMORY)
+        tombstone_path = os.path.splitext(path)[0] + tombstones.SUFFIX
         with unless_removed():
-            for key, deleted in tombstones.read(os.path.splitext(path)[0] + tombstones.SUFFIX):
+            for key, deleted in tombstones.read(tombstone_path):
                 self._deleted[name].add(key, deleted)
 
     def _close_files(self):
@@ -158,7 +186,8 @@ class Shard(object):
             source.close()
         for sorter in self._deleted.values():
             sorter.close()
-        self.files, self._deleted = [], {}
+        self.files = []
+        self._deleted = {}
 
     def is_immutable(self):
         # type: () -> bool
@@ -167,15 +196,17 @@ class Shard(object):
 
     def columns(self):
         # type: () -> Iterator[Tuple[bytes, List[Any]]]
-        """Yield each key with its column, in key order."""
+        """Yield each key with its column (column.py), in key order."""
         streams = [self._parts(source) for source in self.files]
         if not self._log.is_empty():
-            streams.append((key, (None, log, b"")) for key, log in self._log.items())
+            wal_parts = ((key, (None, log, b"")) for key, log in self._log.items())
+            streams.append(wal_parts)
         return merged(streams)
 
     def _parts(self, source):
         # type: (tsm_file.TsmFile) -> Iterator[Tuple[bytes, Any]]
-        if self._deleted[source.name].is_empty():
+        """Yield each key of a TSM file with that file's part of its column."""
+        if self._deleted[source.name].is_empty():  # the usual case, which saves a look-up for each key
             return ((key, (source, entries, b"")) for key, entries in source.index())
         deleted = Cursor(self._deleted[source.name].items())
         return ((key, (source, entries, deleted.get(key, b""))) for key, entries in source.index())

@@ -4,7 +4,9 @@
 
 """Scans the directories of InfluxDB 0.10 to 1.x for shards, formats, sizes, owners and free space.
 
-A shard is data/DATABASE/POLICY/ID: a directory for tsm1, or a single bolt file for b1 and bz1.
+A shard is data/DATABASE/POLICY/ID: a directory for tsm1, or a single bolt file for b1 and bz1. The scan follows only
+the symbolic links that the server follows, and tolerates files that a running server removes meanwhile. It opens no
+TSM file, so it says nothing about damage.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -40,9 +42,12 @@ DIRECTORY_OPTIONS = {
 """The options of the documentation fragment influxdb_directories."""
 
 FORMATS = ("tsm1", "wal_only", "b1", "bz1", "unknown")
+BOLT_FORMATS = {None: "b1", b"b1": "b1", b"v1": "b1", b"bz1": "bz1"}
+"""By the value of the key "format" in a shard's bolt file, which may be absent."""
 
-FOLLOWED = {"data": (3,), "wal": (1, 2, 3)}
-"""The depths at which the server follows symbolic links: database, policy, shard.
+DATABASE_DEPTH, POLICY_DEPTH, SHARD_DEPTH = 1, 2, 3
+FOLLOWED = {"meta": (), "data": (SHARD_DEPTH,), "wal": (DATABASE_DEPTH, POLICY_DEPTH, SHARD_DEPTH)}
+"""The depths at which the server follows symbolic links.
 
 It skips linked databases and policies in the data directory, but not in the WAL directory (tsdb/store.go, 0.10 to 1.8).
 """
@@ -52,159 +57,229 @@ OWN_FILES = ("meta.db", "meta.dbtmp", "raft.db", "node.json", "peers.json", "cli
 
 def is_skipped_link(data_dir, path):
     # type: (str, str) -> bool
-    """Return whether a relative path is a linked database or policy. The server writes through it, but ignores it when it starts."""
+    """Return whether a relative path is a linked database or policy.
+
+    The server writes through such a link, but ignores it when it starts.
+    """
     parts = path.split(os.sep)
-    return len(parts) < min(FOLLOWED["data"]) and parts[1:] != [SERIES] and os.path.islink(os.path.join(data_dir, path))
+    if len(parts) >= SHARD_DEPTH or parts[1:] == [SERIES]:
+        return False
+    return os.path.islink(os.path.join(data_dir, path))
 
 
 def survey(params):
     # type: (Dict[str, Any]) -> Dict[str, Any]
     """Return the result of influxdb_shard_info."""
     directories = {part: os_path(params[part + "_dir"]) for part in ("meta", "data", "wal")}
-    expected = owner_ids(params["user"], params["group"])
-    trees = {part: Tree(directories[part], expected, FOLLOWED.get(part, ())) for part in directories}
-    shards, others = find_shards(trees["data"], trees["wal"])
+    expected_ids = owner_ids(params["user"], params["group"])
+    trees = {part: Tree(path, expected_ids, FOLLOWED[part]) for part, path in directories.items()}
+    data = trees["data"]
+    wal = trees["wal"]
+    meta = trees["meta"]
+    shards, other_paths = find_shards(data, wal)
+
+    shard_formats = [shard["format"] for shard in shards]
+    count_by_format = {name: shard_formats.count(name) for name in FORMATS}
+    bolt_paths = [shard["path"] for shard in shards if shard["format"] in ("b1", "bz1")]
+    tsi1_paths = [shard["path"] for shard in shards if shard["index"] == "tsi1"]
+    measured_dirs = [path for option, path in params.items() if option.endswith("_dir")]
+    series_files_in_wal = [path_text(os.path.join(wal.path, path)) for path in wal.series_files]
     return {
         "changed": False,
         "shards": shards,
-        "formats": {name: sum(shard["format"] == name for shard in shards) for name in FORMATS},
-        "b1": [shard["path"] for shard in shards if shard["format"] in ("b1", "bz1")],
-        "tsi1": [shard["path"] for shard in shards if shard["index"] == "tsi1"],
-        "compacted": [
-            path_text(name)
-            for name in list_dir(directories["data"])
-            if is_compacted(os.path.join(directories["data"], name))
-        ],
-        "others": others,
-        "metastore": metastore(trees["meta"].path),
-        "misread": [path_text(os.path.join(trees["wal"].path, name)) for name in trees["wal"].series],
-        "elsewhere": detached_shards(params["process"], [trees["data"], trees["wal"]]) if params["process"] else [],
-        "data_bytes": trees["data"].bytes,
-        "wal_bytes": trees["wal"].bytes,
-        "meta_bytes": trees["meta"].bytes,
+        "formats": count_by_format,
+        "b1": bolt_paths,
+        "tsi1": tsi1_paths,
+        "compacted": _compacted_databases(data.path),
+        "others": other_paths,
+        "metastore": metastore(meta.path),
+        "misread": series_files_in_wal,
+        "elsewhere": detached_shards(params["process"], [data, wal]),
+        "data_bytes": data.bytes,
+        "wal_bytes": wal.bytes,
+        "meta_bytes": meta.bytes,
         "owners": {part: tree.owner() for part, tree in trees.items()},
-        "disk": {params[name]: free_space(os_path(params[name])) for name in params if name.endswith("_dir")},
+        "disk": {path: free_space(os_path(path)) for path in measured_dirs},
     }
+
+
+def _compacted_databases(data_dir):
+    # type: (str) -> List[str]
+    return [path_text(name) for name in list_dir(data_dir) if is_compacted(os.path.join(data_dir, name))]
 
 
 def metastore(directory):
     # type: (str) -> Dict[str, Any]
-    """Return which metastore files exist, and the raft peers of 0.10 or 0.11. A standalone server may list none."""
-    path = os.path.join(directory, "peers.json")
-    peers = []  # type: Any
-    if os.path.exists(path):
-        try:
-            with io.open(path, encoding="utf-8") as stream:
-                peers = native(json.load(stream))
-        except ValueError:
-            peers = None
-    found = {name: os.path.exists(os.path.join(directory, name + ".db")) for name in ("raft", "meta")}
-    return dict(found, peers=peers if isinstance(peers, list) else None)
+    """Return which metastore files exist, and the raft peers."""
+    peers = _raft_peers(os.path.join(directory, "peers.json"))
+    return {
+        "raft": os.path.exists(os.path.join(directory, "raft.db")),
+        "meta": os.path.exists(os.path.join(directory, "meta.db")),
+        "peers": peers,
+    }
+
+
+def _raft_peers(path):
+    # type: (str) -> Optional[List[Any]]
+    """Return the peers of 0.10 or 0.11, or None if the file is not a JSON list. A standalone server may list none."""
+    if not os.path.exists(path):
+        return []
+    try:
+        with io.open(path, encoding="utf-8") as stream:
+            peers = native(json.load(stream))
+    except ValueError:
+        return None
+    return peers if isinstance(peers, list) else None
 
 
 def detached_shards(pid, trees, proc="/proc"):
-    # type: (int, List[Tree], str) -> List[str]
-    """Return the open shard directories that a restart would not find: removed, moved, mounted over or no longer configured."""
-    found = {os.path.realpath(os.path.join(tree.path, top)) for tree in trees for top, _is_directory in tree.tops}
-    below = tuple(os.path.realpath(tree.path) + os.sep for tree in trees)  # covers files created after the scan
-    known = {
-        os.path.dirname(path)
-        for path in runtime().open_files(pid, proc)
-        if os.path.splitext(path)[1] in (".tsm", ".wal")
-    }
-    return sorted(
-        path_text(one) for one in known if not os.path.isdir(one) or not (one in found or one.startswith(below))
-    )
+    # type: (Optional[int], List[Tree], str) -> List[str]
+    """Return the shard directories that a process has open and a restart would not find; none without a process.
+
+    Such a directory was removed, moved or mounted over, or is no longer configured.
+    """
+    if not pid:
+        return []
+    scanned = set()  # type: Set[str]
+    for tree in trees:
+        scanned.update(os.path.realpath(os.path.join(tree.path, path)) for path, _is_directory in tree.shard_entries)
+    # Being below one of these covers shards that were created after the scan.
+    roots = tuple(os.path.realpath(tree.path) + os.sep for tree in trees)
+
+    open_directories = set()
+    for path in runtime().open_files(pid, proc):
+        if os.path.splitext(path)[1] in (".tsm", ".wal"):
+            open_directories.add(os.path.dirname(path))
+
+    detached = []
+    for directory in open_directories:
+        is_configured = directory in scanned or directory.startswith(roots)
+        if not os.path.isdir(directory) or not is_configured:
+            detached.append(path_text(directory))
+    return sorted(detached)
 
 
 def owner_ids(user, group):
     # type: (Optional[str], Optional[str]) -> Tuple[Optional[int], Optional[int]]
     """Return the expected uid and gid. None accepts any."""
+    uid = None
+    gid = None
     try:
-        uid = (int(user) if user.isdigit() else pwd.getpwnam(user).pw_uid) if user else None
-        return (uid, grp.getgrnam(group).gr_gid if group else None)
+        if user:
+            uid = int(user) if user.isdigit() else pwd.getpwnam(user).pw_uid
+        if group:
+            gid = grp.getgrnam(group).gr_gid
     except KeyError as error:
         raise FleetError(
             "Unknown user or group: {0}".format(str(error).strip("'\"")),
             "the user and group of the service",
             "correct user and group",
         )
+    return uid, gid
 
 
 class Tree(object):
-    """One scan of a directory. sizes holds the bytes of each directory at depth 3, which are the shards."""
+    """One scan of a directory. Its results have relative paths; a shard here is any entry at SHARD_DEPTH.
 
-    def __init__(self, path, expected, followed):
+    bytes: the size of all files outside the series files.
+    shard_entries: the path of each shard, and whether it is a directory.
+    shard_bytes: the size of each shard.
+    shard_suffixes: for each shard, the suffixes of its files that are not empty.
+    tsi1_shards: the shards that have an index directory.
+    series_files: the paths DATABASE/_series.
+    """
+
+    def __init__(self, path, expected_ids, followed_depths):
         # type: (str, Tuple[Optional[int], Optional[int]], Tuple[int, ...]) -> None
-        """followed holds the depths at which symbolic links are followed."""
+        """expected_ids: a result of owner_ids(). followed_depths: where symbolic links are followed."""
         self.path = path
         self.bytes = 0
-        self.sizes = {}  # type: Dict[str, int]
-        self.tops = []  # type: List[Tuple[str, bool]]
-        self.suffixes = {}  # type: Dict[str, Set[str]]
-        self.indexed = set()  # type: Set[str]
-        self.series = []  # type: List[str]
-        self._expected = expected
-        self._followed = followed
-        self._foreign = []  # type: List[str]
+        self.shard_entries = []  # type: List[Tuple[str, bool]]
+        self.shard_bytes = {}  # type: Dict[str, int]
+        self.shard_suffixes = {}  # type: Dict[str, Set[str]]
+        self.tsi1_shards = set()  # type: Set[str]
+        self.series_files = []  # type: List[str]
+        self._uid, self._gid = expected_ids
+        self._followed_depths = followed_depths
         self._foreign_count = 0
+        self._first_foreign = None  # type: Optional[str]
         self._status = status(path, True)
         if self._status:
-            self._note(path, self._status)
-        if self._status and stat.S_ISDIR(self._status.st_mode):
-            self._walk(path, ())
+            self._check_owner(path, self._status)
+            if stat.S_ISDIR(self._status.st_mode):
+                self._walk(path, ())
 
-    def _walk(self, directory, parts):
+    def _walk(self, directory, parent_parts):
         # type: (str, Tuple[str, ...]) -> None
+        """Scan a directory. parent_parts: the names that lead to it from the top."""
         for name in list_dir(directory):
-            path, below = os.path.join(directory, name), parts + (name,)
-            found = status(path, len(below) in self._followed)
-            if found is None:
+            path = os.path.join(directory, name)
+            parts = parent_parts + (name,)
+            info = status(path, len(parts) in self._followed_depths)
+            if info is None:
                 continue  # a running server removes files at any time
-            is_directory = stat.S_ISDIR(found.st_mode)
-            if parts or is_directory or name in OWN_FILES:
-                self._note(path, found)
-            self._count(below, found, is_directory)
+            is_directory = stat.S_ISDIR(info.st_mode)
+            is_file_at_top = not parent_parts and not is_directory
+            if not is_file_at_top or name in OWN_FILES:
+                self._check_owner(path, info)
+            self._add_entry(parts, info, is_directory)
             if is_directory:
-                self._walk(path, below)
+                self._walk(path, parts)
 
-    def _note(self, path, found):
+    def _check_owner(self, path, info):
         # type: (str, os.stat_result) -> None
-        """Record an entry with an unexpected owner."""
-        if any(want is not None and want != is_ for want, is_ in zip(self._expected, (found.st_uid, found.st_gid))):
+        """Record an entry if it has an unexpected owner or group."""
+        has_other_user = self._uid is not None and info.st_uid != self._uid
+        has_other_group = self._gid is not None and info.st_gid != self._gid
+        if has_other_user or has_other_group:
             self._foreign_count += 1
-            self._foreign = self._foreign or [path]
+            if self._first_foreign is None:
+                self._first_foreign = path
 
-    def _count(self, parts, found, is_directory):
+    def _add_entry(self, parts, info, is_directory):
         # type: (Tuple[str, ...], os.stat_result, bool) -> None
-        if parts[1:2] == (SERIES,):
-            self.series += [os.path.join(*parts)] if len(parts) == 2 else []
+        """Add a file or directory to the results."""
+        depth = len(parts)
+        if depth >= POLICY_DEPTH and parts[1] == SERIES:
+            if depth == POLICY_DEPTH:
+                self.series_files.append(os.path.join(*parts))
             return
-        size = 0 if is_directory else found.st_size
+        size = 0 if is_directory else info.st_size
         self.bytes += size
-        if len(parts) < 3:
+        if depth < SHARD_DEPTH:
             return
-        top = os.path.join(*parts[:3])
-        self.sizes[top] = self.sizes.get(top, 0) + size
-        if len(parts) == 3:
-            self.tops.append((top, is_directory))
-        elif is_directory and parts[3:] == ("index",):
-            self.indexed.add(top)
+
+        shard = os.path.join(*parts[:SHARD_DEPTH])
+        self.shard_bytes[shard] = self.shard_bytes.get(shard, 0) + size
+        if depth == SHARD_DEPTH:
+            self.shard_entries.append((shard, is_directory))
+        elif is_directory and parts[SHARD_DEPTH:] == ("index",):
+            self.tsi1_shards.add(shard)
         elif size:
-            self.suffixes.setdefault(top, set()).add(os.path.splitext(parts[-1])[1])
+            suffix = os.path.splitext(parts[-1])[1]
+            self.shard_suffixes.setdefault(shard, set()).add(suffix)
 
     def owner(self):
         # type: () -> Dict[str, Any]
-        found = self._status
-        return {
+        """Return the owner and mode of the directory, and its entries with unexpected owners. None means unknown."""
+        owner = {
             "path": path_text(self.path),
-            "exists": found is not None,
-            "user": procfs.user_name(found.st_uid) if found else None,
-            "group": procfs.group_name(found.st_gid) if found else None,
-            "mode": "{0:04o}".format(stat.S_IMODE(found.st_mode)) if found else None,
-            "foreign": None if self._expected == (None, None) else self._foreign_count,
-            "first_foreign": path_text(self._foreign[0]) if self._foreign else None,
-        }
+            "exists": self._status is not None,
+            "user": None,
+            "group": None,
+            "mode": None,
+            "foreign": None,
+            "first_foreign": None,
+        }  # type: Dict[str, Any]
+        if self._status:
+            owner["user"] = procfs.user_name(self._status.st_uid)
+            owner["group"] = procfs.group_name(self._status.st_gid)
+            owner["mode"] = "{0:04o}".format(stat.S_IMODE(self._status.st_mode))
+        if self._uid is not None or self._gid is not None:
+            owner["foreign"] = self._foreign_count
+        if self._first_foreign is not None:
+            owner["first_foreign"] = path_text(self._first_foreign)
+        return owner
 
 
 def subdirectories(path):
@@ -215,41 +290,46 @@ def subdirectories(path):
 
 def find_shards(data, wal):
     # type: (Tree, Tree) -> Tuple[List[Dict[str, Any]], List[str]]
-    """Return the shards by id, and the other paths at their level, such as leftovers of influx_tsm."""
-    shards, others = [], []
-    for top, is_directory in data.tops:
-        database, policy, name = top.split(os.sep)
+    """Return the shards in the order of their ids, and other paths at their depth, such as leftovers of influx_tsm."""
+    shards = []  # type: List[Dict[str, Any]]
+    other_paths = []
+    for path, is_directory in data.shard_entries:
+        database, policy, name = path.split(os.sep)
+        full_path = os.path.join(data.path, path)
         if not name.isdigit():
-            others.append(path_text(os.path.join(data.path, top)))
+            other_paths.append(path_text(full_path))
             continue
-        kind, index = shard_format(data, wal, top, is_directory)
-        shards.append(
-            {
-                "database": path_text(database),
-                "policy": path_text(policy),
-                "id": int(name),
-                "path": path_text(os.path.join(data.path, top)),
-                "format": kind,
-                "index": index,
-                "bytes": data.sizes[top],
-                "wal_bytes": wal.sizes.get(top, 0),
-            }
-        )
-    return sorted(shards, key=lambda shard: shard["id"]), others
+        if is_directory:
+            shard_format = _directory_format(data, wal, path)
+            index = "tsi1" if path in data.tsi1_shards else "inmem"  # type: Optional[str]
+        else:
+            shard_format = file_format(full_path)
+            index = None
+        shard = {
+            "database": path_text(database),
+            "policy": path_text(policy),
+            "id": int(name),
+            "path": path_text(full_path),
+            "format": shard_format,
+            "index": index,
+            "bytes": data.shard_bytes[path],
+            "wal_bytes": wal.shard_bytes.get(path, 0),
+        }
+        shards.append(shard)
+    return sorted(shards, key=lambda shard: shard["id"]), other_paths
 
 
-def shard_format(data, wal, top, is_directory):
-    # type: (Tree, Tree, str, bool) -> Tuple[str, Optional[str]]
-    """Return a shard's format and index type. An empty directory is a tsm1 shard with any data still in the WAL."""
-    if not is_directory:
-        return file_format(os.path.join(data.path, top)), None
-    in_wal = ".wal" in wal.suffixes.get(top, ()) and ".tsm" not in data.suffixes.get(top, ())
-    return "wal_only" if in_wal else "tsm1", "tsi1" if top in data.indexed else "inmem"
+def _directory_format(data, wal, path):
+    # type: (Tree, Tree, str) -> str
+    """Return wal_only for a shard whose data is all still in the WAL, and otherwise tsm1, also for an empty one."""
+    has_wal = ".wal" in wal.shard_suffixes.get(path, ())
+    has_tsm = ".tsm" in data.shard_suffixes.get(path, ())
+    return "wal_only" if has_wal and not has_tsm else "tsm1"
 
 
 def file_format(path):
     # type: (str) -> str
-    """Return b1, bz1 or unknown, from the key "format" of the bolt bucket "meta". Without that bucket it is b1."""
+    """Return b1, bz1 or unknown for a shard that is a single file."""
     try:
         with open(path, "rb") as stream:
             return bolt_format(stream)
@@ -261,11 +341,16 @@ def file_format(path):
 
 def bolt_format(stream):
     # type: (BinaryIO) -> str
-    size, root = bolt.newest_meta(stream)[:2]
-    bucket = bolt.value_of(stream, size, bolt.read_page(stream, size, root), b"meta")
+    """Return the format that the key "format" of the bucket "meta" names. Without that bucket or key it is b1."""
+    meta = bolt.newest_meta(stream)
+    root_page = bolt.read_page(stream, meta.page_size, meta.root_page)
+    bucket = bolt.value_of(stream, meta.page_size, root_page, b"meta")
     if bucket is None:
         return "b1"
-    page, _sequence = bolt.BUCKET.unpack_from(bucket)
-    body = bolt.read_page(stream, size, page) if page else bucket[bolt.BUCKET.size :]
-    value = bolt.value_of(stream, size, body, b"format")
-    return {None: "b1", b"b1": "b1", b"v1": "b1", b"bz1": "bz1"}.get(value, "unknown")
+    page_number, _sequence = bolt.BUCKET.unpack_from(bucket)
+    if page_number:
+        bucket_page = bolt.read_page(stream, meta.page_size, page_number)
+    else:
+        bucket_page = bucket[bolt.BUCKET.size :]
+    stored_format = bolt.value_of(stream, meta.page_size, bucket_page, b"format")
+    return BOLT_FORMATS.get(stored_format, "unknown")

@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Snappy block decompression, in Python because a node has only the standard library."""
+"""Snappy block decompression, in Python because a node has only the standard library.
+
+A block is its uncompressed size as a varint, and then elements. An element is a literal, or a copy of earlier output.
+The low two bits of its first byte, the tag, give its kind:
+
+    0   a literal. Its length is in the tag; above 60, the tag says how many further bytes hold it.
+    1   a copy whose distance has its high bits in the tag, and its low bits in the next byte
+    2   a copy whose distance is in the next two bytes
+    3   a copy whose distance is in the next four bytes
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -15,56 +24,80 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-TAGS = [(tag & 3, 4 + (tag >> 2 & 7) if tag & 3 == 1 else (tag >> 2) + 1, (tag >> 5) * 256) for tag in range(256)]
-"""For the first byte of an element: its kind, its length, and the high bits of a short distance."""
+
+def _parse_tag(tag):
+    # type: (int) -> Tuple[int, int, int]
+    """Return the kind of an element, its length, and for kind 1 the high bits of its distance."""
+    kind = tag & 3
+    if kind == 1:
+        length = 4 + ((tag >> 2) & 7)
+    else:
+        length = 1 + (tag >> 2)
+    return kind, length, (tag >> 5) * 256
 
 
-def varint(data, at):
+TAGS = [_parse_tag(tag) for tag in range(256)]
+
+
+def varint(data, position):
     # type: (bytearray, int) -> Tuple[int, int]
-    """Return the unsigned varint at a position, and the position after it."""
-    if data[at] < 128:
-        return data[at], at + 1
-    value = shift = 0
-    while shift < 70:
-        byte = data[at]
-        at += 1
+    """Return the unsigned varint at a position, and the position after it.
+
+    Each byte holds seven bits, the lowest first. The last byte is the one below 128.
+    """
+    if data[position] < 128:
+        return data[position], position + 1
+    value = 0
+    shift = 0
+    while shift < 70:  # ten bytes hold any number of 64 bits
+        byte = data[position]
+        position += 1
         value |= (byte & 127) << shift
         if byte < 128:
-            return value, at
+            return value, position
         shift += 7
     raise ValueError("a number is too long")
 
 
 def decompress(data):
     # type: (bytearray) -> bytes
-    """Return the content of a block. The declared size is checked but never allocated; the format expands at most 22 times."""
-    size, at = varint(data, 0)
-    out, end = bytearray(), len(data)
-    while at < end:
-        kind, length, distance = TAGS[data[at]]
+    """Return the content of a block. Raises one of errors.MALFORMED.
+
+    The declared size is checked but never allocated; the format expands at most 22 times.
+    """
+    declared_size, position = varint(data, 0)
+    end = len(data)
+    output = bytearray()
+    # This loop runs for every few bytes of a WAL, so it has the format's numbers as literals and no helpers.
+    while position < end:
+        kind, length, distance = TAGS[data[position]]
         if kind == 1:
-            distance += data[at + 1]
-            at += 2
+            distance += data[position + 1]
+            position += 2
         elif kind == 2:
-            distance = data[at + 1] + data[at + 2] * 256
-            at += 3
-        elif kind:
-            distance = struct.unpack("<I", bytes(data[at + 1 : at + 5]))[0]
-            at += 5
+            distance = data[position + 1] + data[position + 2] * 256
+            position += 3
+        elif kind == 3:
+            distance = struct.unpack("<I", bytes(data[position + 1 : position + 5]))[0]
+            position += 5
         else:
-            start = at + 1
+            literal_start = position + 1
             if length > 60:
-                start += length - 60
-                length = struct.unpack("<I", bytes(data[at + 1 : start]).ljust(4, b"\0"))[0] + 1
-            at = start + length
-            out += data[start:at]
+                literal_start += length - 60
+                stored_length = bytes(data[position + 1 : literal_start])
+                length = struct.unpack("<I", stored_length.ljust(4, b"\0"))[0] + 1
+            position = literal_start + length
+            output += data[literal_start:position]
             continue
-        if length < distance <= len(out):
-            out += out[-distance : length - distance]
-        elif 0 < distance <= len(out):
-            out += (out[-distance:] * (length // distance + 1))[:length]
+
+        if length < distance <= len(output):
+            output += output[-distance : length - distance]
+        elif 0 < distance <= len(output):
+            # The copy reaches into its own output, so it repeats the last bytes.
+            repetitions = length // distance + 1
+            output += (output[-distance:] * repetitions)[:length]
         else:
             raise ValueError("compressed data refers to a position outside itself")
-    if at != end or len(out) != size:
+    if position != end or len(output) != declared_size:
         raise ValueError("compressed data does not have its declared size")
-    return bytes(out)
+    return bytes(output)

@@ -25,8 +25,10 @@ KEY_OVERHEAD = 200
 SPILL_DIRECTORY = "/var/tmp"
 """On disk by convention; /tmp is often in memory."""
 MAX_RUNS = 48
-"""Each run is an open file, so this many are merged into one."""
+"""A run is a temporary file of sorted items. Each is open, so this many are merged into one."""
 LENGTHS = struct.Struct(">II")
+"""In a run, the lengths of the key and of the data that follow."""
+_KEY = operator.itemgetter(0)
 
 
 def merged(streams):
@@ -34,8 +36,10 @@ def merged(streams):
     """Merge sorted streams. Each key comes once, with its values in the order of the streams."""
     if len(streams) == 1:
         return ((key, [value]) for key, value in streams[0])
-    ranked = heapq.merge(*[_ranked(stream, rank) for rank, stream in enumerate(streams)])
-    return ((key, [item[2] for item in items]) for key, items in itertools.groupby(ranked, operator.itemgetter(0)))
+    # The rank orders the values of one key, and keeps the merge from comparing them.
+    ranked_streams = [_ranked(stream, rank) for rank, stream in enumerate(streams)]
+    groups = itertools.groupby(heapq.merge(*ranked_streams), _KEY)
+    return ((key, [value for _key, _rank, value in group]) for key, group in groups)
 
 
 def _ranked(stream, rank):
@@ -49,13 +53,17 @@ class Cursor(object):
     def __init__(self, stream):
         # type: (Iterable[Tuple[bytes, Any]]) -> None
         self._stream = iter(stream)
-        self._item = next(self._stream, None)
+        self._current = next(self._stream, None)
 
     def get(self, key, default):
         # type: (bytes, Any) -> Any
-        while self._item is not None and self._item[0] < key:
-            self._item = next(self._stream, None)
-        return self._item[1] if self._item is not None and self._item[0] == key else default
+        """Return the value of a key, or the default. Smaller keys cannot be found afterwards."""
+        while self._current is not None:
+            current_key, value = self._current
+            if current_key >= key:
+                return value if current_key == key else default
+            self._current = next(self._stream, None)
+        return default
 
 
 class Sorter(object):
@@ -63,8 +71,8 @@ class Sorter(object):
 
     def __init__(self, memory=MEMORY):
         # type: (int) -> None
-        self._memory = memory
-        self._used = 0
+        self._memory_limit = memory
+        self._memory_used = 0
         self._items = {}  # type: Dict[bytes, bytearray]
         self._runs = []  # type: List[IO[bytes]]
 
@@ -74,9 +82,9 @@ class Sorter(object):
             self._items[key] += data
         else:
             self._items[key] = bytearray(data)
-            self._used += len(key) + KEY_OVERHEAD
-        self._used += len(data)
-        if self._used > self._memory:
+            self._memory_used += len(key) + KEY_OVERHEAD
+        self._memory_used += len(data)
+        if self._memory_used > self._memory_limit:
             self._spill()
 
     def is_empty(self):
@@ -86,14 +94,17 @@ class Sorter(object):
     def items(self):
         # type: () -> Iterator[Tuple[bytes, bytes]]
         """Iterate in key order. Only one iteration may be in progress at a time."""
-        streams = [_read_run(run) for run in self._runs] + [self._in_memory()]
+        streams = [_read_run(run) for run in self._runs]
+        streams.append(self._in_memory())
         return ((key, b"".join(pieces)) for key, pieces in merged(streams))
 
     def close(self):
         # type: () -> None
+        """Discard all items."""
         for run in self._runs:
             run.close()
-        self._items, self._runs = {}, []
+        self._items = {}
+        self._runs = []
 
     def _in_memory(self):
         # type: () -> Iterator[Tuple[bytes, bytes]]
@@ -101,19 +112,31 @@ class Sorter(object):
 
     def _spill(self):
         # type: () -> None
+        """Move the items from memory to a new run. If there are too many runs, the new one replaces them all."""
         run = tempfile.TemporaryFile(dir=SPILL_DIRECTORY)  # noqa: SIM115 (open until close)
-        is_merging = len(self._runs) >= MAX_RUNS
-        for key, data in self.items() if is_merging else self._in_memory():
-            run.write(LENGTHS.pack(len(key), len(data)) + key + data)
-        if is_merging:
+        if len(self._runs) >= MAX_RUNS:
+            _write_run(run, self.items())
             self.close()
+        else:
+            _write_run(run, self._in_memory())
         self._runs.append(run)
-        self._items, self._used = {}, 0
+        self._items = {}
+        self._memory_used = 0
+
+
+def _write_run(run, items):
+    # type: (IO[bytes], Iterable[Tuple[bytes, bytes]]) -> None
+    for key, data in items:
+        run.write(LENGTHS.pack(len(key), len(data)) + key + data)
 
 
 def _read_run(run):
     # type: (IO[bytes]) -> Iterator[Tuple[bytes, bytes]]
     run.seek(0)
-    for header in iter(lambda: run.read(LENGTHS.size), b""):
+    while True:
+        header = run.read(LENGTHS.size)
+        if not header:
+            return
         key_length, data_length = LENGTHS.unpack(header)
-        yield run.read(key_length), run.read(data_length)
+        key = run.read(key_length)
+        yield key, run.read(data_length)

@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads tombstone files, which list the time ranges deleted from the TSM file of the same name."""
+"""Reads tombstone files, which list the time ranges deleted from the TSM file of the same name.
+
+The first format has no header and one key per line, which is deleted for all time. The later ones have a header, and
+then records of a key's length, the key and a RANGE; either plain, or compressed with gzip.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -20,34 +24,53 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SUFFIX = ".tombstone"
+KEY_LENGTH = struct.Struct(">I")
 RANGE = struct.Struct(">qq")
 """First and last deleted timestamp."""
 ALL_TIME = RANGE.pack(-(1 << 63), (1 << 63) - 1)
 
+# The headers.
 PLAIN = b"\0\0\x15\x02"
 GZIPPED = (b"\0\0\x15\x03", b"\0\0\x15\x04")
+
 MAX_KEY = 65535
 CHUNK = 4096
+GZIP_WBITS = 16 + zlib.MAX_WBITS
+"""Makes zlib expect the header and the trailer of gzip."""
 
 
 def read(path):
     # type: (str) -> Iterator[Tuple[bytes, bytes]]
-    """Yield each key with a packed RANGE, in the order of deletion. The first format has no header and one key per line."""
+    """Yield each key with a packed RANGE, in the order of deletion. Raises Damaged."""
     with io.open(path, "rb") as stream, parsing(path):
-        header = stream.read(4)
-        if header == PLAIN or header in GZIPPED:
-            chunks = iter(lambda: stream.read(CHUNK), b"")
-            records = _records(chunks if header == PLAIN else _gunzipped(chunks))
+        header = stream.read(len(PLAIN))
+        if header == PLAIN:
+            records = _records(_chunks(stream))
+        elif header in GZIPPED:
+            records = _records(_gunzipped(_chunks(stream)))
         else:
             records = _lines(stream)
         for key, deleted in records:
             yield key, deleted
 
 
+def _chunks(stream):
+    # type: (IO[bytes]) -> Iterator[bytes]
+    while True:
+        chunk = stream.read(CHUNK)
+        if not chunk:
+            return
+        yield chunk
+
+
 def _lines(stream):
     # type: (IO[bytes]) -> Iterator[Tuple[bytes, bytes]]
+    """Yield the keys and ranges of a file in the first format."""
     stream.seek(0)
-    for line in iter(lambda: stream.readline(MAX_KEY + 1), b""):
+    while True:
+        line = stream.readline(MAX_KEY + 1)
+        if not line:
+            return
         if b"\0" in line:
             raise ValueError("it has no tombstone header")
         if line != b"\n":
@@ -61,28 +84,35 @@ def _gunzipped(chunks):
     for chunk in chunks:
         while chunk:
             if member is None or member.unused_data:
-                member = zlib.decompressobj(16 + zlib.MAX_WBITS)
+                member = zlib.decompressobj(GZIP_WBITS)
             yield member.decompress(chunk)
             chunk = member.unused_data
+    if member is None:
+        return
     # A member that is complete leaves further input unused.
-    if member is not None and (member.decompress(b"\0") or not member.unused_data):
+    further_output = member.decompress(b"\0")
+    if further_output or not member.unused_data:
         raise ValueError("it is truncated")
 
 
 def _records(chunks):
     # type: (Iterable[bytes]) -> Iterator[Tuple[bytes, bytes]]
-    data = b""
+    """Yield the key and the packed RANGE of each record. A record may span chunks."""
+    unparsed = b""
     for chunk in chunks:
-        data, at = data + chunk, 0
-        while at + 4 <= len(data):
-            length = struct.unpack_from(">I", data, at)[0]
-            if length > MAX_KEY:
-                raise ValueError("a key is {0} bytes long".format(length))
-            end = at + 4 + length + RANGE.size
-            if end > len(data):
+        data = unparsed + chunk
+        position = 0
+        while position + KEY_LENGTH.size <= len(data):
+            key_length = KEY_LENGTH.unpack_from(data, position)[0]
+            if key_length > MAX_KEY:
+                raise ValueError("a key is {0} bytes long".format(key_length))
+            key_start = position + KEY_LENGTH.size
+            key_end = key_start + key_length
+            record_end = key_end + RANGE.size
+            if record_end > len(data):
                 break
-            yield data[at + 4 : end - RANGE.size], data[end - RANGE.size : end]
-            at = end
-        data = data[at:]
-    if data:
+            yield data[key_start:key_end], data[key_end:record_end]
+            position = record_end
+        unparsed = data[position:]
+    if unparsed:
         raise ValueError("it is truncated")

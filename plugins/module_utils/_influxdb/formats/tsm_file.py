@@ -2,7 +2,19 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads a TSM file: a header, blocks that each start with a CRC-32, an index sorted by key, and the offset of the index."""
+"""Reads a TSM file: a header, blocks that each start with a CRC-32, an index sorted by key, and the index's offset.
+
+The index is read in pieces, so a file of any size needs little memory. block() and check() verify the checksums of
+what they read, and raise Damaged. The index has no checksum: damage to it shows only if its structure becomes invalid,
+or if it no longer leads to valid blocks.
+
+check() and digest() can pause. They call step(bytes read) as they go, which may raise, and a later call with the same
+state continues. That state is JSON:
+
+    position, values, overlaps   how far check() has come in the index, and its findings up to there
+    excerpt                      the state of an ExcerptBuilder
+    digested, digest             how far the digest has come in the file, and its CRC-32 up to there
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -14,15 +26,14 @@ import operator
 import os
 import struct
 import zlib
-from itertools import chain
 
 from . import encoding
 from .errors import MALFORMED, Damaged, parsing
 from .excerpt import ExcerptBuilder
-from .index import ENTRY, Parser, times
+from .index import ENTRY, RECORD_BYTES, Parser, times
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import IO, Any, Callable, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -32,20 +43,31 @@ DIGEST_OF_HEADER = zlib.crc32(HEADER) & 0xFFFFFFFF
 FOOTER = struct.Struct(">Q")
 CHECKSUM = struct.Struct(">I")
 CRC_TYPE = "i" if zlib.crc32(b"a") < 0 else "I"
-"""Python 2.7 returns signed checksums."""
-CHUNK, INDEX_CHUNK = 1 << 20, 1 << 16
+"""The format that unpacks a stored checksum as zlib.crc32 returns it. Python 2.7 returns signed checksums."""
+CHUNK = 1 << 20
+INDEX_CHUNK = 1 << 16
 
 
 def unobserved(_size):
     # type: (int) -> None
-    """The step of a read that nothing throttles or interrupts."""
+    """Do nothing. This is the step of a read that nothing throttles or interrupts."""
 
 
 def generation(name):
     # type: (str) -> int
-    """Return the first number of a name such as 000000012-000000002.tsm. Each flush of the WAL starts a new generation."""
+    """Return the first number of a name such as 000000012-000000002.tsm. Each flush of the WAL starts a new one."""
     number = name.partition("-")[0]
     return int(number) if number.isdigit() else 0
+
+
+def chunks(stream):
+    # type: (IO[bytes]) -> Iterator[bytes]
+    """Yield the rest of any file, CHUNK bytes at a time."""
+    while True:
+        chunk = stream.read(CHUNK)
+        if not chunk:
+            return
+        yield chunk
 
 
 class TsmFile(object):
@@ -71,6 +93,7 @@ class TsmFile(object):
 
     def _find_index(self):
         # type: () -> int
+        """Check the header, and return the offset of the index."""
         if self._stream.read(len(HEADER)) != HEADER:
             raise Damaged(self.path, "it does not start with the TSM header")
         self._stream.seek(max(0, self._index_end))
@@ -86,49 +109,64 @@ class TsmFile(object):
 
     def series(self, position=0):
         # type: (int) -> Iterator[Tuple[bytes, List[Any], int]]
-        """Yield pieces of the index, each with its series as index.Parser returns them, and the position in the index after them."""
-        parser, size = Parser(), INDEX_CHUNK
+        """Yield the index in pieces, from a position in it on.
+
+        With each piece come its series, as index.Parser returns them, and the position in the index after those.
+        """
+        parser = Parser()
+        piece_size = INDEX_CHUNK
         while position < self.index_bytes():
             self._stream.seek(self._index_start + position)
-            data = self._stream.read(min(size, self.index_bytes() - position))
+            piece = self._stream.read(min(piece_size, self.index_bytes() - position))
             try:
-                found, used = parser.parse(data)
-                if not found and len(data) < size:
-                    raise ValueError("it is truncated")
+                series, parsed_bytes = parser.parse(piece)
             except ValueError:
-                raise Damaged(self.path, "its index is malformed after byte {0}".format(self._index_start + position))
-            position, size = position + used, INDEX_CHUNK if found else 2 * size
-            if found:
-                yield data, found, position
+                raise self._malformed_index(position)
+            if series:
+                position += parsed_bytes
+                piece_size = INDEX_CHUNK
+                yield piece, series, position
+            elif len(piece) < piece_size:  # the index ends inside a key or its entries
+                raise self._malformed_index(position)
+            else:  # not even one key fits into the piece
+                piece_size *= 2
+
+    def _malformed_index(self, position):
+        # type: (int) -> Damaged
+        return Damaged(self.path, "its index is malformed after byte {0}".format(self._index_start + position))
 
     def series_within(self, ranges):
         # type: (List[List[int]]) -> Iterator[Tuple[bytes, List[Any], int]]
-        """Like series(), but only the pieces that cover some ascending ranges of the index. Each range begins with a series."""
+        """Like series(), but only the pieces that cover some ascending ranges. Each range begins with a series."""
         position = 0
         for start, end in ranges:
             if end <= position:
                 continue
             pieces = self.series(max(start, position))
-            for data, found, position in pieces:
-                yield data, found, position
+            for piece, series, position in pieces:
+                yield piece, series, position
                 if position >= end:
                     break
 
     def batches(self):
         # type: () -> Iterator[Tuple[List[bytes], List[bytes]]]
-        """Yield keys, and the RECORD and entries of each."""
-        for data, found, _position in self.series():
-            pairs = list(chain.from_iterable([layout.pairs.unpack_from(data, at) for at, _prefix, layout in found]))
-            yield pairs[0::2], pairs[1::2]
+        """Yield two lists for each piece of the index: its keys, and for each key its RECORD with its entries."""
+        for piece, series, _position in self.series():
+            alternating = []  # type: List[bytes]
+            for offset, _prefix, layout in series:
+                alternating += layout.pairs.unpack_from(piece, offset)
+            yield alternating[0::2], alternating[1::2]
 
     def index(self):
         # type: () -> Iterator[Tuple[bytes, bytes]]
         """Yield each key with its packed ENTRY records."""
-        return ((key, record[3:]) for names, records in self.batches() for key, record in zip(names, records))
+        for keys, records in self.batches():
+            for key, record in zip(keys, records):
+                yield key, record[RECORD_BYTES:]
 
     def read(self, offset, size):
         # type: (int, int) -> bytes
-        """Return stored blocks with their checksums."""
+        """Return stored blocks with their checksums, without verifying those."""
         if offset + size > self._index_start:
             raise Damaged(self.path, "its index points outside the data")
         self._stream.seek(offset)
@@ -139,81 +177,120 @@ class TsmFile(object):
         # type: (int, int) -> bytearray
         """Return the content of a block after checking its CRC."""
         stored = self.read(offset, size)
-        data = stored[4:]
-        if not data or not stored.startswith(CHECKSUM.pack(zlib.crc32(data) & 0xFFFFFFFF)):
+        content = stored[CHECKSUM.size :]
+        checksum = CHECKSUM.pack(zlib.crc32(content) & 0xFFFFFFFF)
+        if not content or not stored.startswith(checksum):
             raise Damaged(self.path, "the block at byte {0} fails its checksum".format(offset))
-        return bytearray(data)
+        return bytearray(content)
 
     def check(self, state=None, step=unobserved):
         # type: (Optional[Dict[str, Any]], Callable[[int], None]) -> Optional[int]
-        """Check every block. Return the number of values; None if blocks overlap in time, so that they may hold duplicates.
+        """Check every block, and return the number of values.
 
-        step(bytes read) may raise, and a call with the same state then continues. So does digest(), with the bytes that were read here.
-        In the end, state["excerpt"] is that of an ExcerptBuilder.
+        Return None if blocks of one key overlap in time, so that they may hold duplicates. The blocks are also added to
+        the state's digest, so that digest() need not read them again.
         """
-        state = {} if state is None else state
+        if state is None:
+            state = {}
         excerpt = ExcerptBuilder(self.index_bytes(), state.setdefault("excerpt", {}))
-        for data, found, position in self.series(state.get("position", 0)):
-            by_key = list(chain.from_iterable([layout.entries.unpack_from(data, at) for at, _prefix, layout in found]))
-            entries = b"".join(by_key)
-            numbers = struct.Struct(">" + "16xQI" * (len(entries) // ENTRY.size)).unpack(entries)
-            values = state.get("values", 0) + self._check_blocks(numbers[0::2], numbers[1::2], state)
-            overlaps = state.get("overlaps") or (len(numbers) > 2 * len(by_key) and _overlap(by_key, entries))
-            excerpt.add(state.get("position", 0), position, found)
-            state.update(position=position, values=values, overlaps=overlaps)
-            step(sum(numbers[1::2]))
+        for piece, series, position in self.series(state.get("position", 0)):
+            entries_by_key = []  # type: List[bytes]
+            for offset, _prefix, layout in series:
+                entries_by_key += layout.entries.unpack_from(piece, offset)
+            entries = b"".join(entries_by_key)
+            offsets, sizes = _offsets_and_sizes(entries)
+
+            values = state.get("values", 0) + self._check_blocks(offsets, sizes, state)
+            has_overlap = state.get("overlaps") or _has_overlap(entries_by_key, entries)
+            excerpt.add(state.get("position", 0), position, series)
+            state.update(position=position, values=values, overlaps=has_overlap)
+            step(sum(sizes))
         return None if state["overlaps"] else state["values"]
 
     def _check_blocks(self, offsets, sizes, state):
         # type: (Tuple[int, ...], Tuple[int, ...], Dict[str, Any]) -> int
-        """Blocks usually follow each other, so one format splits many of them, and no Python statement runs for each."""
+        """Check some blocks, add them to the state's digest, and return their number of values."""
         if min(sizes) <= CHECKSUM.size:
             raise Damaged(self.path, "its index has an empty block")
-        total = 0
-        for start, end in _runs(offsets, sizes):
-            data = self.read(offsets[start], offsets[end - 1] + sizes[end - 1] - offsets[start])
-            formats = {size: "{0}{1}s".format(CRC_TYPE, size - CHECKSUM.size) for size in set(sizes[start:end])}
-            parts = struct.Struct(">" + "".join(map(formats.__getitem__, sizes[start:end]))).unpack(data)
-            if tuple(map(zlib.crc32, parts[1::2])) != parts[0::2]:
-                for offset, size in zip(offsets[start:end], sizes[start:end]):
-                    self.block(offset, size)
+        values = 0
+        for start, end in _adjacent_runs(offsets, sizes):
+            run_offset = offsets[start]
+            run_sizes = sizes[start:end]
+            data = self.read(run_offset, sum(run_sizes))
+            checksums, contents = _split_blocks(data, run_sizes)
+            if tuple(map(zlib.crc32, contents)) != checksums:
+                for offset, size in zip(offsets[start:end], run_sizes):
+                    self.block(offset, size)  # raises for the damaged one
             try:
-                total += encoding.count_all(parts[1::2])
+                values += encoding.count_all(contents)
             except MALFORMED:
-                raise Damaged(self.path, "a block after byte {0} is malformed".format(offsets[start]))
-            _extend_digest(state, data, offsets[start])
-        return total
+                raise Damaged(self.path, "a block after byte {0} is malformed".format(run_offset))
+            _extend_digest(state, data, run_offset)
+        return values
 
     def digest(self, whole, state=None, step=unobserved):
         # type: (bool, Optional[Dict[str, Any]], Callable[[int], None]) -> int
-        """Return the CRC-32 of the whole file, or of its index alone."""
-        state = {} if state is None else state
-        state.setdefault("digest", DIGEST_OF_HEADER if whole else 0)
-        state.setdefault("digested", len(HEADER) if whole else self._index_start)
+        """Return the CRC-32 of the whole file, or only of what follows the blocks."""
+        if state is None:
+            state = {}
+        if whole:
+            state.setdefault("digest", DIGEST_OF_HEADER)
+            state.setdefault("digested", len(HEADER))
+        else:
+            state.setdefault("digest", 0)
+            state.setdefault("digested", self._index_start)
         self._stream.seek(state["digested"])
-        for chunk in iter(lambda: self._stream.read(CHUNK), b""):
+        for chunk in chunks(self._stream):
             _extend_digest(state, chunk, state["digested"])
             step(len(chunk))
         return int(state["digest"])
 
 
-def _runs(offsets, sizes):
-    # type: (Tuple[int, ...], Tuple[int, ...]) -> Iterator[Tuple[int, int]]
-    """Yield the ranges of blocks that follow each other in about one CHUNK."""
-    if tuple(map(operator.add, offsets, sizes))[:-1] != offsets[1:]:
-        edges = list(range(len(offsets)))
+# A file can have millions of blocks. The following functions leave the loops over them to struct, map and slices.
+
+
+def _offsets_and_sizes(entries):
+    # type: (bytes) -> Tuple[Tuple[int, ...], Tuple[int, ...]]
+    """Return the offset of each ENTRY, and the size of each."""
+    entry_count = len(entries) // ENTRY.size
+    alternating = struct.Struct(">" + "16xQI" * entry_count).unpack(entries)
+    return alternating[0::2], alternating[1::2]
+
+
+def _adjacent_runs(offsets, sizes):
+    # type: (Tuple[int, ...], Tuple[int, ...]) -> List[Tuple[int, int]]
+    """Group blocks into runs that one read of about a CHUNK covers. Return the bounds of each run's slice."""
+    block_ends = tuple(map(operator.add, offsets, sizes))
+    if block_ends[:-1] == offsets[1:]:  # as usual, each block follows the one before
+        chunk_offsets = range(offsets[0], offsets[-1] + 1, CHUNK)
+        starts = sorted({bisect.bisect_left(offsets, offset) for offset in chunk_offsets})
     else:
-        edges = sorted({bisect.bisect_left(offsets, offset) for offset in range(offsets[0], offsets[-1] + 1, CHUNK)})
-    return iter(zip(edges, edges[1:] + [len(offsets)]))
+        starts = list(range(len(offsets)))
+    ends = starts[1:] + [len(offsets)]
+    return list(zip(starts, ends))
 
 
-def _overlap(by_key, entries):
+def _split_blocks(data, sizes):
+    # type: (bytes, Tuple[int, ...]) -> Tuple[Tuple[int, ...], Tuple[bytes, ...]]
+    """Return the stored checksum of each of some adjacent blocks, and the content of each."""
+    format_by_size = {size: "{0}{1}s".format(CRC_TYPE, size - CHECKSUM.size) for size in set(sizes)}
+    formats = [format_by_size[size] for size in sizes]
+    alternating = struct.Struct(">" + "".join(formats)).unpack(data)
+    return alternating[0::2], alternating[1::2]
+
+
+def _has_overlap(entries_by_key, entries):
     # type: (List[bytes], bytes) -> bool
-    bounds = times(entries)
-    firsts, lasts, start = bounds[0::2], bounds[1::2], 0
-    for own in by_key:
-        end = start + len(own) // ENTRY.size
-        if any(map(operator.le, firsts[start + 1 : end], lasts[start : end - 1])):
+    """Return whether a block begins before the previous one of its key has ended. entries: those of all keys."""
+    if len(entries) == len(entries_by_key) * ENTRY.size:  # each key has one block
+        return False
+    alternating = times(entries)
+    first_times = alternating[0::2]
+    last_times = alternating[1::2]
+    start = 0
+    for key_entries in entries_by_key:
+        end = start + len(key_entries) // ENTRY.size
+        if any(map(operator.le, first_times[start + 1 : end], last_times[start : end - 1])):
             return True
         start = end
     return False
@@ -221,8 +298,8 @@ def _overlap(by_key, entries):
 
 def _extend_digest(state, data, offset):
     # type: (Dict[str, Any], bytes, int) -> None
-    """Add the part of some bytes that continues the digest."""
-    known = state.get("digested", len(HEADER)) - offset
-    if 0 <= known < len(data):
-        digest = zlib.crc32(data[known:], state.get("digest", DIGEST_OF_HEADER)) & 0xFFFFFFFF
+    """Add the part of some bytes, read from an offset, that continues the digest. Bytes after a gap add nothing."""
+    already_digested = state.get("digested", len(HEADER)) - offset
+    if 0 <= already_digested < len(data):
+        digest = zlib.crc32(data[already_digested:], state.get("digest", DIGEST_OF_HEADER)) & 0xFFFFFFFF
         state.update(digest=digest, digested=offset + len(data))

@@ -4,7 +4,12 @@
 
 """Reads write-ahead log (WAL) segments: entries of a type byte, a length and a Snappy block.
 
-Entries are regrouped into a log for each key: a sequence of operations, each a type byte, a count and its payload.
+An entry has writes or deletes for many keys. read() splits it into one operation for each key, which is one of:
+
+    a write    a HEADER with the type and the number of the points, and the points as the entry has them
+    a delete   DELETION, and a packed RANGE
+
+The operations of one key, concatenated, are its log. Points stay undecoded until a log is replayed.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -26,82 +31,108 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 SUFFIX = ".wal"
 HEADER = struct.Struct(">BI")
-WRITE, DELETE_KEYS, DELETE_RANGE = 1, 2, 3
+"""Of an entry, its type and length. Of an operation, the type and number of its points."""
 
-POINTS = {1: struct.Struct(">qd"), 2: struct.Struct(">qq"), 3: struct.Struct(">q?"), 5: struct.Struct(">qQ")}
-"""The points of fixed size by their type: float, integer, boolean, unsigned."""
-UNSIGNED = 5
-STRING, STRING_HEADER = 4, struct.Struct(">qI")
-TYPE_AND_KEY_LENGTH, COUNT = struct.Struct(">BH"), struct.Struct(">I")
+# The types of entries.
+WRITE, DELETE_KEYS, DELETE_RANGE = 1, 2, 3
+# The types of points. TSM files number them from 0.
+FLOAT, INTEGER, BOOLEAN, STRING, UNSIGNED = 1, 2, 3, 4, 5
+
+POINTS = {
+    FLOAT: struct.Struct(">qd"),
+    INTEGER: struct.Struct(">qq"),
+    BOOLEAN: struct.Struct(">q?"),
+    UNSIGNED: struct.Struct(">qQ"),
+}
+"""The timestamp and the value of a point, for the types of fixed size."""
+STRING_HEADER = struct.Struct(">qI")
+"""The timestamp of a point, and the length of the string that follows."""
+TYPE_AND_KEY_LENGTH = struct.Struct(">BH")
+COUNT = struct.Struct(">I")
 DELETION = HEADER.pack(0, 0)
 """In the log of a key, this precedes a deleted RANGE."""
 
 
-def entries(stream, at=0):
+def entries(stream, offset=0):
     # type: (IO[bytes], int) -> Iterator[Tuple[int, bytes, int]]
     """Yield type, compressed content and end offset of each complete entry from an offset on."""
     size = os.fstat(stream.fileno()).st_size
-    stream.seek(at)
-    while at + HEADER.size <= size:
-        kind, length = HEADER.unpack(stream.read(HEADER.size))
-        if kind not in (WRITE, DELETE_KEYS, DELETE_RANGE):
+    stream.seek(offset)
+    while offset + HEADER.size <= size:
+        entry_type, length = HEADER.unpack(stream.read(HEADER.size))
+        if entry_type not in (WRITE, DELETE_KEYS, DELETE_RANGE):
             raise ValueError("unknown entry type")
-        at += HEADER.size + length
-        if at > size:
+        offset += HEADER.size + length
+        if offset > size:
             return
-        yield kind, stream.read(length), at
+        yield entry_type, stream.read(length), offset
 
 
 def read(path, add, after=0):
     # type: (str, Callable[[bytes, bytes], None], int) -> Optional[int]
-    """Call add(key, operation) for the entries that end after an offset. Return the offset of an incomplete last entry, if any."""
-    done = 0
+    """Call add(key, operation) for the entries that end after an offset.
+
+    Return the offset of an incomplete last entry, or None. Raises Damaged for a malformed entry.
+    """
+    valid_bytes = 0
     with io.open(path, "rb") as stream:
         size = os.fstat(stream.fileno()).st_size
         try:
-            for kind, content, end in entries(stream):
+            for entry_type, content, end in entries(stream):
                 if end > after:
-                    PARSERS[kind](decompress(bytearray(content)), add)
-                done = end
+                    parse = PARSERS[entry_type]
+                    parse(decompress(bytearray(content)), add)
+                valid_bytes = end
         except MALFORMED:
-            raise Damaged(
-                path, "the entry at byte {0} is malformed, and a restart discards everything from there on".format(done)
-            )
-    return done if done < size else None
+            problem = "the entry at byte {0} is malformed, and a restart discards everything from there on"
+            raise Damaged(path, problem.format(valid_bytes))
+    return valid_bytes if valid_bytes < size else None
 
 
 def _parse_write(data, add):
     # type: (bytes, Callable[[bytes, bytes], None]) -> None
-    at, size = 0, len(data)
-    while at < size:
-        kind, length = TYPE_AND_KEY_LENGTH.unpack_from(data, at)
-        start = at + 3 + length
-        count, end = COUNT.unpack_from(data, start)[0], start + 4
-        if kind == STRING:
+    """Split an entry that has for each key a TYPE_AND_KEY_LENGTH, the key, a COUNT and the points."""
+    size = len(data)
+    position = 0
+    # This loop runs for nearly every value of a WAL, so it has the sizes of the two structs as literals.
+    while position < size:
+        value_type, key_length = TYPE_AND_KEY_LENGTH.unpack_from(data, position)
+        key_start = position + 3
+        key_end = key_start + key_length
+        count = COUNT.unpack_from(data, key_end)[0]
+        end = key_end + 4
+        if value_type == STRING:
             while count:
-                end += STRING_HEADER.size + STRING_HEADER.unpack_from(data, end)[1]
+                _time, length = STRING_HEADER.unpack_from(data, end)
+                end += STRING_HEADER.size + length
                 count -= 1
         else:
-            end += count * POINTS[kind].size
+            end += count * POINTS[value_type].size
         if end > size:
             raise ValueError("truncated values")
-        add(data[at + 3 : start], data[at : at + 1] + data[start:end])
-        at = end
+        # Without the key between them, the type and the count are the operation's HEADER.
+        operation = data[position : position + 1] + data[key_end:end]
+        add(data[key_start:key_end], operation)
+        position = end
 
 
 def _parse_delete_keys(data, add):
     # type: (bytes, Callable[[bytes, bytes], None]) -> None
+    """Split an entry that has one key per line."""
     for key in data.split(b"\n"):
         add(key, DELETION + ALL_TIME)
 
 
 def _parse_delete_range(data, add):
     # type: (bytes, Callable[[bytes, bytes], None]) -> None
-    at = RANGE.size
-    while at != len(data):
-        end = at + 4 + COUNT.unpack_from(data, at)[0]
-        add(data[at + 4 : end], DELETION + data[: RANGE.size])
-        at = end
+    """Split an entry that has a RANGE, and then each key after its length."""
+    operation = DELETION + data[: RANGE.size]
+    position = RANGE.size
+    while position != len(data):  # beyond the end, unpack_from raises
+        key_length = COUNT.unpack_from(data, position)[0]
+        key_start = position + COUNT.size
+        position = key_start + key_length
+        add(data[key_start:position], operation)
 
 
 PARSERS = {WRITE: _parse_write, DELETE_KEYS: _parse_delete_keys, DELETE_RANGE: _parse_delete_range}
@@ -110,39 +141,47 @@ PARSERS = {WRITE: _parse_write, DELETE_KEYS: _parse_delete_keys, DELETE_RANGE: _
 def operations(log):
     # type: (bytes) -> Iterator[Tuple[List[Any], Any]]
     """Yield (points, None) for each write in the log of a key, and ([], (first, last)) for each delete."""
-    at = 0
-    while at < len(log):
-        kind, count = HEADER.unpack_from(log, at)
-        at += HEADER.size
-        if kind in POINTS:
-            layout, start = POINTS[kind], at
-            at += count * layout.size
-            yield [layout.unpack_from(log, offset) for offset in range(start, at, layout.size)], None
-        elif kind == STRING:
+    position = 0
+    while position < len(log):
+        value_type, count = HEADER.unpack_from(log, position)
+        position += HEADER.size
+        if value_type in POINTS:
+            point = POINTS[value_type]
+            start = position
+            position += count * point.size
+            yield [point.unpack_from(log, offset) for offset in range(start, position, point.size)], None
+        elif value_type == STRING:
             points = []
             for _point in range(count):
-                time, length = STRING_HEADER.unpack_from(log, at)
-                at += STRING_HEADER.size + length
-                points.append((time, log[at - length : at]))
+                time, length = STRING_HEADER.unpack_from(log, position)
+                start = position + STRING_HEADER.size
+                position = start + length
+                points.append((time, log[start:position]))
             yield points, None
         else:
-            yield [], RANGE.unpack_from(log, at)
-            at += RANGE.size
+            yield [], RANGE.unpack_from(log, position)
+            position += RANGE.size
 
 
 def last_type(log):
     # type: (bytes) -> int
-    """Return the type of the last write in the log of a key."""
-    at = found = 0
-    while at < len(log):
-        kind, count = HEADER.unpack_from(log, at)
-        at, found = at + HEADER.size, kind or found
-        if kind == STRING:
+    """Return the type of the last write in the log of a key, or 0 if there is none."""
+    last_written = 0
+    position = 0
+    while position < len(log):
+        value_type, count = HEADER.unpack_from(log, position)
+        position += HEADER.size
+        if not value_type:  # a DELETION
+            position += RANGE.size
+            continue
+        last_written = value_type
+        if value_type == STRING:
             for _point in range(count):
-                at += STRING_HEADER.size + STRING_HEADER.unpack_from(log, at)[1]
+                _time, length = STRING_HEADER.unpack_from(log, position)
+                position += STRING_HEADER.size + length
         else:
-            at += count * POINTS[kind].size if kind else RANGE.size
-    return found
+            position += count * POINTS[value_type].size
+    return last_written
 
 
 def replay(log):
@@ -152,5 +191,6 @@ def replay(log):
     for points, deleted in operations(log):
         values.update(points)
         if deleted:
-            values = {time: value for time, value in values.items() if not deleted[0] <= time <= deleted[1]}
+            first, last = deleted
+            values = {time: value for time, value in values.items() if not first <= time <= last}
     return values
