@@ -4,11 +4,12 @@
 
 """The check before a change: are the files intact, and does the running version serve them?
 
-A server reads most files only when it starts, so it can serve data for months that a restart would lose. The check reads the files of
-every shard that the server lists, compares them with what the process has open and has written, and queries them.
+A server reads most files only when it starts, so it can serve data for months that a restart would lose. The check
+reads the files of every shard that the server lists, compares them with what the process has open and has written, and
+queries them.
 
-A problem counts only if repeated reads find it, because the server keeps writing. The check cannot see how another version reads the
-files: that is the trial's job.
+A problem counts only if repeated reads find it, because the server keeps writing. The check cannot see how another
+version reads the files: that is the trial's job.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -27,12 +28,11 @@ from ..formats.outline import Outline
 from ..snapshot import placement
 from ..storage import field_index
 from . import job, memory
-from .probes import Probes
 from .sampling import Sampling, is_served
-from .unserved import Search
+from .task import Task  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Callable, Dict, List  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -45,19 +45,41 @@ class Check(job.Job):
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
         super(Check, self).__init__(params)
-        self._queries_all = bool(
-            params.get("query_all") or params["cluster"]
-        )  # a data node may answer from another replica
-        trial_follows = bool(params.get("trial_follows")) and not self._queries_all
-        self._sampling = Sampling(self.api, self.dirs, self.index_files, {}, trial_follows)
+        self._sampling = Sampling(
+            self.api,
+            self.dirs,
+            self.index_files,
+            notes={},
+            trial_follows=bool(params.get("trial_follows")),
+            query_all=bool(params.get("query_all")),
+            is_data_node=params["cluster"],
+        )
 
     def shards(self):
         # type: () -> List[str]
         listed = self.listed_shards()
-        return [path for path in map(path_text, shards.find(self.dirs["data"]).values()) if path in listed]
+        stored = [path_text(path) for path in shards.find(self.dirs["data"]).values()]
+        return [path for path in stored if path in listed]
 
-    def _damage(self, check):
+    def shard(self, task):
+        # type: (Task) -> Dict[str, Any]
+        """Check a shard. If it is damaged, the result has only what was learned until then. Its items:
+
+        damage, unserved, skipped: sentences.
+        files: the manifest entry of each TSM file.
+        size: the SIZES.
+        conflict: a sentence if a field has two types.
+        note: for later passes (sampling.py).
+        counts, names, unqueried, is_deferred: those of the search (unserved.py).
+        """
+        result = {}  # type: Dict[str, Any]
+        result["damage"] = self._lasting_damage(lambda: self._check_shard(task, result))
+        return result
+
+    def _lasting_damage(self, check):
         # type: (Callable[[], None]) -> List[str]
+        """Return a list with the sentence of the Damaged that a check raises in every round, or an empty list."""
+
         def look():
             # type: () -> List[str]
             try:
@@ -68,174 +90,216 @@ class Check(job.Job):
 
         return job.persistent(look, self.pause)
 
-    def shard(self, task):
-        # type: (Any) -> Dict[str, Any]
-        result = {}  # type: Dict[str, Any]
-        result["damage"] = self._damage(lambda: self._check_shard(task, result))
-        return result
-
     def _check_shard(self, task, result):
-        # type: (Any, Dict[str, Any]) -> None
-        """The TSM files come first, because a task that pauses reads the WAL again."""
-        directory = os.path.join(self.dirs["data"], os_path(task.path))
+        # type: (Task, Dict[str, Any]) -> None
+        """Read and query a shard, and fill its result. Raises Damaged."""
+        directory = self.live_directory(task.path)
+        # The TSM files come first, because a task that pauses reads the WAL again. The task remembers each of them.
         for name in shards.names(directory, tsm_file.SUFFIX):
             with shards.unless_removed(), contextlib.closing(tsm_file.TsmFile(os.path.join(directory, name))) as source:
                 task.examine(source, self.whole)
-        with Outline(self.dirs, os_path(task.path)) as live:
-            result["files"] = {source.name: task.examine(source, self.whole) for source in live.files}
+
+        search = {}  # type: Dict[str, Any]
+        with Outline(self.dirs, os_path(task.path)) as outline:
+            result["files"] = {source.name: task.examine(source, self.whole) for source in outline.files}
             integrity.check_index(directory)
-            if live.incomplete:
-                raise live.incomplete[0]
-            found = {}  # type: Dict[str, Any]
+            if outline.incomplete:
+                raise outline.incomplete[0]
             if self.params["level"] != "metadata":
-                found = self._search(task, live)
-            live.count_series()  # reads what the search has left out, which may hold a field in two types
-            result.update(conflict=self._conflict(task.path, live), size=_size(live))
-            if found and is_served(found) and not self.params["cluster"]:
-                result["note"] = self._sampling.note(task, live)
-        result["unserved"] = [
-            "The server set {0} aside as corrupt".format(path) for path in shards.set_aside(directory)
-        ]
-        if found.get("counts"):
-            result["unserved"].append("Shard {0}, {1}".format(task.path, found["examples"][min(found["examples"])]))
-            result.update(counts=found["counts"], names=found["names"])
-        result.update(skipped=found.get("skipped"), unqueried=found.get("unqueried"))
-        result["is_deferred"] = found.get("is_deferred")
+                self._sampling.begin_note(task, outline)
+                search = self._sampling.search(task, outline, self.pause)
+            outline.count_series()  # reads what the search has left out, which may hold a field in two types
+            result["conflict"] = self._type_conflict(task.path, outline)
+            result["size"] = _sizes_of(outline)
+            if search and is_served(search) and not self.params["cluster"]:
+                result["note"] = self._sampling.note(task, outline)
 
-    def _search(self, task, live):
-        # type: (Any, Outline) -> Dict[str, Any]
-        self._sampling.begin_note(task, live)
-        if self._queries_all:
-            return Search(self.api, self.dirs, task, self.pause).run(Probes(live))
-        return self._sampling.search(task, live, self.pause)
+        unserved = ["The server set {0} aside as corrupt".format(path) for path in shards.set_aside(directory)]
+        result["unserved"] = unserved
+        if search.get("counts"):
+            first_measurement = min(search["examples"])
+            unserved.append("Shard {0}, {1}".format(task.path, search["examples"][first_measurement]))
+            result["counts"] = search["counts"]
+            result["names"] = search["names"]
+        for name in ("skipped", "unqueried", "is_deferred"):
+            result[name] = search.get(name)
 
-    def _conflict(self, path, live):
+    def _type_conflict(self, path, outline):
         # type: (str, Outline) -> str
-        """Every start rebuilds the field index of an inmem shard. A shard that is closed already has nothing to lose."""
+        """Return a sentence about a field that an open shard stores in two types, or "".
+
+        Raise Damaged instead if the next start would rebuild the shard's field index, which fails for such a field.
+        """
 
         def look():
             # type: () -> List[str]
-            with shards.Shard(self.dirs, os_path(path)) as fresh:
-                return integrity.type_conflicts(fresh, live.mixed)
+            with shards.Shard(self.dirs, os_path(path)) as shard:
+                return integrity.type_conflicts(shard, outline.mixed)
 
-        if not live.mixed:
+        if not outline.mixed:
             return ""
         conflicts = job.persistent(look, self.pause)
         if not conflicts:
             return ""
+        # A shard that is closed already has nothing to lose. It counts as open unless the server says otherwise.
         open_shards = memory.open_shards(self.api)
-        if (
-            open_shards is not None and path not in open_shards
-        ):  # a shard counts as open unless the server says otherwise
+        if open_shards is not None and path not in open_shards:
             return ""
-        present = set(list_dir(live.data_dir))
-        if "index" not in present or not present & {field_index.INDEX, field_index.LOG}:
-            raise Damaged(live.data_dir, "a restart does not open it, because " + conflicts[0])
+        if not _keeps_field_index(outline.data_dir):
+            raise Damaged(outline.data_dir, "a restart does not open it, because " + conflicts[0])
         return str(conflicts[0])
 
     def policy(self, task):
-        # type: (Any) -> Dict[str, Any]
+        # type: (Task) -> Dict[str, Any]
+        """Query the tags of a retention policy, or defer that to the trial.
+
+        The result has the digests of the series file: as series_file if the tags are right, and as deferred_series_file
+        if they were not queried. Wrong tags are counts and unserved, as in the result of a shard.
+        """
         if self.params["level"] == "metadata":
             return {}
         if "series_file" not in task.memo:  # before the queries, so that their result vouches for no later content
             task.memo["series_file"] = self.index_files.series_digests(task.path)
-        its_shards = [path for path, _size, _files in self.state["tasks"] if os.path.dirname(path) == task.path]
-        if task.memo["series_file"] and self._sampling.defers_tags(its_shards):
-            return {"deferred_series_file": task.memo["series_file"]}
-        found = self.wrong_tags(task)
-        if not found["tags"] and not found["skipped"]:
-            found["series_file"] = task.memo["series_file"]
-        if found["tags"]:
-            example = found["tags"][min(found["tags"])]
-            found.update(counts=dict.fromkeys(found["tags"], 1), unserved=["In {0}, {1}".format(task.path, example)])
-        return found
+        digests = task.memo["series_file"]
+        policy_shards = [path for path in self.planned_shards() if os.path.dirname(path) == task.path]
+        if digests and self._sampling.defers_tags(policy_shards):
+            return {"deferred_series_file": digests}
+
+        result = self.wrong_tags(task)
+        example_by_tag = result["tags"]
+        if example_by_tag:
+            result["counts"] = dict.fromkeys(example_by_tag, 1)
+            result["unserved"] = ["In {0}, {1}".format(task.path, example_by_tag[min(example_by_tag)])]
+        elif not result["skipped"]:
+            result["series_file"] = digests
+        return result
 
     def end(self):
         # type: () -> Dict[str, Any]
-        listed = self.listed_shards()
-        paths = [path for path, size, _files in self.state["tasks"] if size is not None and path in listed]
+        """Check what belongs to no single task, and return the result of influxdb_data_check."""
+        expiry_by_path = self.listed_shards()
+        paths = [path for path in self.planned_shards() if path in expiry_by_path]
         removed = job.persistent(lambda: integrity.removed_while_open(self.dirs))
-        in_memory = job.persistent(lambda: memory.problems(self.api, self.dirs, paths))
-        damaged = {path for path, _sentence in in_memory}.union(self.results("damage"))
-        for sentence in removed:
-            damaged.update(path for path in paths if os.sep + path + os.sep in sentence)
-        disagreements = self.metadata_disagreements()
-        # What 2.x stores and does not list is no loss, and stays as it is.
-        unlisted = [name for name, _sentence in disagreements if name and "bolt" in self.dirs]
-        damage = [sentence for name, sentence in disagreements if name not in unlisted]
-        damage += removed + sorted({sentence for _path, sentence in in_memory})
+        memory_problems = job.persistent(lambda: memory.problems(self.api, self.dirs, paths))
+        metadata_damage, unlisted = self._check_metadata()
+
+        damage = metadata_damage + removed
+        damage += sorted({problem.sentence for problem in memory_problems})
         damage += self._damaged_series_files()
-        sizes = {}
-        for name in SIZES:
-            sizes[name] = sum(size[name] for size in self.results("size").values())
-        sizes.update(self._later_work())
+        damage += self.sentences("damage")
+
+        damaged_shards = set(self.results("damage"))
+        damaged_shards.update(problem.shard for problem in memory_problems)
+        for sentence in removed:  # each has the full path of a file
+            damaged_shards.update(path for path in paths if os.sep + path + os.sep in sentence)
+
+        files = {path: result["files"] for path, result in self.state["results"].items() if "files" in result}
+        baseline = {
+            "level": self.params["level"],
+            "expiry": {path: expiry_by_path[path] for path in paths},
+            "removed": removed,
+            "files": files,
+            "damaged": sorted(damaged_shards),
+            "unserved": self.results("counts"),
+            "unserved_names": self.results("names"),
+            "unlisted": unlisted,
+            "series_files": self.results("series_file"),
+            "served_shards": self.results("note"),
+        }
         return {
-            "damage": damage + self.sentences("damage"),
+            "damage": damage,
             "unserved": self.sentences("unserved"),
             "conflicts": self.results("conflict"),
             "not_compared": self.sentences("skipped"),
             "unqueried": self.unqueried_buckets(),
             "unseen": self._unseen(paths),
             "snapshot": placement.plan(self.dirs, self.backup_dir),
-            "size": dict(
-                sizes, seconds=round(self.state["seconds"], 1), is_reported=bool(self.api.shard_sizes("files"))
-            ),
-            "baseline": {
-                "level": self.params["level"],
-                "expiry": {path: listed[path] for path in paths},
-                "removed": removed,
-                "files": {path: result["files"] for path, result in self.state["results"].items() if "files" in result},
-                "damaged": sorted(damaged),
-                "unserved": self.results("counts"),
-                "unserved_names": self.results("names"),
-                "unlisted": unlisted,
-                "series_files": self.results("series_file"),
-                "served_shards": self.results("note"),
-            },
+            "size": self._total_sizes(),
+            "baseline": baseline,
             "deferred": {
                 "shards": sorted(self.results("is_deferred")),
                 "policies": self.results("deferred_series_file"),
             },
         }
 
+    def _check_metadata(self):
+        # type: () -> Tuple[List[str], List[str]]
+        """Return the sentences about damage to the metadata, and the names of what 2.x stores and does not list."""
+        damage = []
+        unlisted = []
+        for disagreement in self.metadata_disagreements():
+            # What 2.x stores and does not list is no loss, and stays as it is.
+            if disagreement.unlisted_name and "bolt" in self.dirs:
+                unlisted.append(disagreement.unlisted_name)
+            else:
+                damage.append(disagreement.sentence)
+        return damage, unlisted
+
+    def _damaged_series_files(self):
+        # type: () -> List[str]
+        """Return a sentence for each database whose series file is damaged."""
+        damage = []
+        # A start opens the series file of every directory, also those of _internal and of dropped databases.
+        for name in list_dir(self.dirs["data"]):
+            database = os.path.join(self.dirs["data"], name)
+            if os.path.isdir(database):
+                damage += self._lasting_damage(functools.partial(integrity.check_series_file, database))
+        return damage
+
+    def _unseen(self, paths):
+        # type: (List[str]) -> List[str]
+        """Return what the server did not reveal, so that the files of these shards could not be compared with it."""
+        if not paths:
+            return []
+        unseen = []
+        if not integrity.sees_open_files():
+            unseen.append("open_files")
+        # 2.x never reports its segments. The trial finds a missing one, and the report names a change without a trial.
+        if "bolt" not in self.dirs and memory.open_shards(self.api) is None:
+            unseen.append("wal_segments")
+        return unseen
+
+    def _total_sizes(self):
+        # type: () -> Dict[str, Any]
+        """Return the SIZES of all shards together, with the work of this check and of later passes."""
+        shard_sizes = list(self.results("size").values())
+        total = {}  # type: Dict[str, Any]
+        for name in SIZES:
+            total[name] = sum(sizes[name] for sizes in shard_sizes)
+        total.update(self._later_work())
+        total["seconds"] = round(self.state["seconds"], 1)
+        total["is_reported"] = bool(self.api.shard_sizes("files"))
+        return total
+
     def _later_work(self):
         # type: () -> Dict[str, int]
-        """Return how many series a later pass samples, without and with a trial, and the bytes of indexes that it still reads."""
+        """Return how many series a later pass samples, without and with a trial, and the bytes of indexes it reads."""
         work = {"sampled_series": 0, "sampled_after_trial": 0, "listed_bytes": 0}
         sizes = self.results("size")
         for path, note in self.results("note").items():
             work["sampled_after_trial"] += note["series"]
-            if "index_files" not in note:
+            if "index_files" not in note:  # inmem needs no trial to be sampled
                 work["sampled_series"] += note["series"]
-            if "ranges" not in note:
+            if "ranges" not in note:  # without an excerpt, the whole index is read
                 work["listed_bytes"] += sizes[path]["index_bytes"]
         return work
 
-    def _unseen(self, paths):
-        # type: (List[str]) -> List[str]
-        """Return what the server did not reveal, and the files of these shards could therefore not be compared with."""
-        unseen = []  # type: List[str]
-        if paths and not integrity.sees_open_files():
-            unseen.append("open_files")
-        # 2.x never reports its segments. The trial finds a missing one, and the report names a change without a trial.
-        if paths and "bolt" not in self.dirs and memory.open_shards(self.api) is None:
-            unseen.append("wal_segments")
-        return unseen
 
-    def _damaged_series_files(self):
-        # type: () -> List[str]
-        """A start opens the series file of every directory, also those of _internal and of dropped databases."""
-        damage = []
-        for name in list_dir(self.dirs["data"]):
-            database = os.path.join(self.dirs["data"], name)
-            if os.path.isdir(database):
-                damage += self._damage(functools.partial(integrity.check_series_file, database))
-        return damage
+def _keeps_field_index(shard_dir):
+    # type: (str) -> bool
+    """Return whether a start uses the field index that a shard has on disk. It rebuilds that of every inmem shard."""
+    names = set(list_dir(shard_dir))
+    has_field_index = field_index.INDEX in names or field_index.LOG in names
+    return shards.INDEX_DIRECTORY in names and has_field_index
 
 
-def _size(shard):
+def _sizes_of(outline):
     # type: (Outline) -> Dict[str, int]
-    """Return what the time of a start and of the queries depends on."""
-    index = sum(source.index_bytes() for source in shard.files)
-    is_tsi1 = os.path.isdir(os.path.join(shard.data_dir, "index"))
-    return dict(zip(SIZES, (index, 0 if is_tsi1 else index, shard.logged, shard.count_series())))
+    """Return the SIZES of a shard, on which the time of a start and of the queries depends."""
+    index_bytes = sum(source.index_bytes() for source in outline.files)
+    return {
+        "index_bytes": index_bytes,
+        "inmem_index_bytes": 0 if shards.is_tsi1(outline.data_dir) else index_bytes,
+        "wal_values": outline.logged,
+        "series": outline.count_series(),
+    }

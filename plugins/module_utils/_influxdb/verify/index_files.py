@@ -4,9 +4,11 @@
 
 """Recognizes that a shard's tsi1 index may no longer find the series that it found at an earlier time.
 
-The digest of a file is a length, and the checksum of that many bytes. The shard's own files must be as they were, unless the server
-has compacted them. The database's series file, to which the index refers, may have grown, but only by new series: one appended
-tombstone hides a series in every shard, and leaves the server's count as it is.
+The digest of a file is a length, and the checksum of that many bytes. The shard's own files must be as they were,
+unless the server has compacted them. The database's series file, to which the index refers, may have grown, but only by
+new series: one appended tombstone hides a series in every shard, and leaves the server's count as it is.
+
+A file of the shard's index that is gone, or a new .tsi file, is taken for a compaction and does not count as a change.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -20,8 +22,8 @@ import zlib
 
 from ..._host.paths import list_dir, os_path
 from ..formats import series_file
-from ..formats.shard import unless_removed
-from ..formats.tsm_file import CHUNK
+from ..formats.shard import INDEX_DIRECTORY, unless_removed
+from ..formats.tsm_file import CHUNK, chunks
 
 try:
     from typing import Dict, List, Tuple  # noqa: F401 (read by type comments)
@@ -56,12 +58,13 @@ class IndexFiles(object):
 
     def are_unchanged(self, shard, digests):
         # type: (str, Dict[str, Dict[str, List[int]]]) -> bool
-        """Return whether nothing but new series and compactions has changed the index and the series file."""
+        """Return whether nothing but new series and compactions has changed a shard's index and series file."""
         for name, digest in _digests(self._index(shard)).items():
+            length, _crc = digest
             if name in digests["index"]:
                 if digest != digests["index"][name]:
                     return False
-            elif name.endswith(LOG) and digest[0]:  # a compaction writes a .tsi file, and begins an empty log
+            elif name.endswith(LOG) and length > 0:  # a compaction writes a .tsi file, and begins an empty log
                 return False
         return self.is_series_file_unchanged(shard, digests["series"])
 
@@ -69,16 +72,18 @@ class IndexFiles(object):
         # type: (str, Dict[str, List[int]]) -> bool
         """Return whether the series file of a shard or a retention policy has only gained series."""
         directory = self._series_file(path)
-        question = (directory, json.dumps(digests, sort_keys=True))
-        if question not in self._verdicts:
-            self._verdicts[question] = False
+        if not digests:
+            return False
+        cache_key = (directory, json.dumps(digests, sort_keys=True))
+        if cache_key not in self._verdicts:
+            self._verdicts[cache_key] = False  # stays if a file is gone
             with unless_removed():
-                self._verdicts[question] = bool(digests) and _has_only_gained_series(directory, digests)
-        return self._verdicts[question]
+                self._verdicts[cache_key] = _has_only_gained_series(directory, digests)
+        return self._verdicts[cache_key]
 
     def _index(self, shard):
         # type: (str) -> str
-        return os.path.join(self._data_dir, os_path(shard), "index")
+        return os.path.join(self._data_dir, os_path(shard), INDEX_DIRECTORY)
 
     def _series_file(self, path):
         # type: (str) -> str
@@ -88,12 +93,13 @@ class IndexFiles(object):
 
 def _has_only_gained_series(directory, digests):
     # type: (str, Dict[str, List[int]]) -> bool
+    """Return whether the files of a series file begin as they did, and its segments go on with insertions only."""
     for name, (length, checksum) in digests.items():
         if _checksum(os.path.join(directory, name), length) != checksum:
             return False
     for name in _file_names(directory):
         if series_file.SEGMENT.match(os.path.basename(name)):
-            known_length = digests.get(name, [0])[0]
+            known_length, _crc = digests.get(name, (0, 0))
             if not series_file.has_only_insertions(os.path.join(directory, name), known_length):
                 return False
     return True
@@ -113,6 +119,7 @@ def _file_names(directory):
 
 def _digests(directory):
     # type: (str) -> Dict[str, List[int]]
+    """Return the digest of each finished file of an index or a series file, by PARTITION/NAME."""
     digests = {}
     for name in _file_names(directory):
         path = os.path.join(directory, name)
@@ -124,10 +131,11 @@ def _digests(directory):
 
 def _used_length(path):
     # type: (str) -> int
-    """Return the position after the last byte that is not zero. The server allocates a segment of the series file ahead of its use."""
+    """Return the position after the last byte that is not zero."""
+    # The server allocates a segment of the series file ahead of its use.
     length = 0
     with io.open(path, "rb") as stream:
-        for chunk in iter(lambda: stream.read(CHUNK), b""):
+        for chunk in chunks(stream):
             used = len(chunk.rstrip(b"\0"))
             if used:
                 length = stream.tell() - len(chunk) + used
@@ -136,6 +144,7 @@ def _used_length(path):
 
 def _checksum(path, length):
     # type: (str, int) -> int
+    """Return the CRC-32 of the first bytes of a file."""
     checksum = 0
     with io.open(path, "rb") as stream:
         for start in range(0, length, CHUNK):

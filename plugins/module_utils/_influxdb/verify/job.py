@@ -2,13 +2,22 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Shared base of the check before a change and the verification after it: a resumable pass over all shards."""
+"""Shared base of the check before a change and the verification after it: a resumable pass over all shards.
+
+Each shard is a task, and so is each retention policy with tsi1 shards. One call of run() works on them for a few
+seconds, in several processes if there is enough to do. It returns the job's state, from which the next call continues.
+A job has a result only when every task has one.
+
+The state of an interrupted run is a checkpoint. A later run uses it only for the same options and the same start of the
+server, and keeps a shard's result only if the shard's files are unchanged.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
 import base64
+import collections
 import gc
 import json
 import os
@@ -25,7 +34,8 @@ from ..._host.store import native
 from ..api import node_client
 from ..api.metadata import INTERNAL
 from ..api.query import QueryFailed
-from ..formats.shard import storage_files
+from ..formats.series_file import SERIES
+from ..formats.shard import is_tsi1, storage_files
 from ..formats.shards import DIRECTORY_OPTIONS
 from ..snapshot import snapshot
 from ..v2 import api2, store
@@ -34,7 +44,16 @@ from .index_files import IndexFiles
 from .task import Paused, Task
 
 try:
-    from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import (  # noqa: F401 (read by type comments)
+        Any,
+        Callable,
+        Dict,
+        Iterable,
+        Iterator,
+        List,
+        Optional,
+        Tuple,
+    )
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -47,7 +66,9 @@ ARGUMENTS = {
     "resume": {"type": "str", "no_log": True},  # too large for the system log
     "checkpoint": {"type": "str"},
 }  # type: Dict[str, Dict[str, Any]]
-ARGUMENTS.update(DIRECTORY_OPTIONS, **dict(node_client.ARGUMENTS, **workers.ARGUMENTS))
+ARGUMENTS.update(DIRECTORY_OPTIONS)
+ARGUMENTS.update(node_client.ARGUMENTS)
+ARGUMENTS.update(workers.ARGUMENTS)
 ARGUMENTS.update(snapshot.FILE_OPTIONS)
 
 ROUNDS = 3
@@ -57,11 +78,18 @@ EARLIER_RUN = "checkpoint:"
 """Begins the option resume if an interrupted run left that state."""
 STATE_FORMAT = 2
 """Raise it when the memos or results change, so that the checkpoint of an earlier release is not continued."""
+SUBJECT_OPTIONS = ("level", "timeout", "backup_dir", "data_dir", "wal_dir", "query_all", "trial_follows")
 CHECKPOINT_LIFETIME = 24 * 3600
 ALLOCATIONS_PER_COLLECTION = 200000
 """A batch of probes is many objects without cycles, which the garbage collector would visit again and again."""
 PARALLEL_BYTES = 4 << 20
 """Less is not worth a second process."""
+META_DB_SINCE = [0, 12]
+QUERY_ERROR = ""
+"""Takes the place of a tag key where the queries for the tags have failed."""
+
+PlannedTask = collections.namedtuple("PlannedTask", ["path", "size", "checksum"])
+"""A shard, with its bytes and a checksum of its files' status; or a retention policy, with None and 0."""
 
 
 def lower_io_priority():
@@ -72,30 +100,46 @@ def lower_io_priority():
 
 def persistent(look, pause=PAUSE):
     # type: (Callable[[], Iterable[Any]], float) -> List[Any]
-    """Return the problems that every round finds. On a live server, one look can catch a change halfway."""
-    found = list(look())
+    """Return the problems that look() finds in each of several rounds.
+
+    On a live server, a single look can catch a change halfway.
+    """
+    problems = list(look())
     for _round in range(ROUNDS - 1):
-        if found:
-            time.sleep(pause)
-            again = set(look())
-            found = [problem for problem in found if problem in again]
-    return found
+        if not problems:
+            break
+        time.sleep(pause)
+        found_again = set(look())
+        problems = [problem for problem in problems if problem in found_again]
+    return problems
 
 
 def _pack(state):
     # type: (Dict[str, Any]) -> str
-    return to_native(base64.b64encode(zlib.compress(to_bytes(json.dumps(state)))))
+    compressed = zlib.compress(to_bytes(json.dumps(state)))
+    return to_native(base64.b64encode(compressed))
 
 
 def _unpack(text):
     # type: (str) -> Dict[str, Any]
-    return native(json.loads(to_text(zlib.decompress(base64.b64decode(text)))))
+    content = zlib.decompress(base64.b64decode(text))
+    return native(json.loads(to_text(content)))
 
 
 class Job(object):
-    """Subclasses implement shards, shard, policy and end. state holds everything that a later call needs to resume.
+    """Subclasses implement shards, shard, policy and end.
 
-    shard() and policy() may run in another process, so they only return their results. These are in state["results"], by path.
+    shard() and policy() may run in another process, so they only return their results.
+
+    whole: whether the level asks for every value to be read.
+    pause: the seconds between the rounds that confirm a problem.
+    state: everything that a later call needs to resume, as JSON:
+
+        tasks            each PlannedTask as a list, in the order of work
+        memos, results   those of the tasks, by path
+        since, seconds   when the work began, and how long the calls have taken
+        bytes_before     how much a checkpoint had already done
+        subject          the result of subject(), from the first pause on
     """
 
     def __init__(self, params):
@@ -118,201 +162,285 @@ class Job(object):
 
     def shard(self, task):
         # type: (Task) -> Dict[str, Any]
+        """Process a shard, DATABASE/POLICY/ID, and return its result."""
         raise NotImplementedError
 
     def policy(self, task):
         # type: (Task) -> Dict[str, Any]
-        """Process a retention policy, DATABASE/POLICY, that has tsi1 shards."""
+        """Process a retention policy, DATABASE/POLICY, that has tsi1 shards, and return its result."""
         raise NotImplementedError
 
     def end(self):
         # type: () -> Dict[str, Any]
+        """Return the result of the job, after every task has returned its own."""
         raise NotImplementedError
 
     def subject(self):
         # type: () -> List[Any]
         """Return what must be the same for an interrupted run's results to hold."""
-        options = [
-            self.params.get(name)
-            for name in ("level", "timeout", "backup_dir", "data_dir", "wal_dir", "query_all", "trial_follows")
-        ]
-        return native([STATE_FORMAT, self.api.started() or time.time()] + options)
+        options = [self.params.get(name) for name in SUBJECT_OPTIONS]
+        # If the server does not say when it started, the current time keeps any checkpoint from matching.
+        started = self.api.started() or time.time()
+        return native([STATE_FORMAT, started] + options)
 
     def run(self):
         # type: () -> Dict[str, Any]
-        """Work for about params["interval"] seconds, or to the end if that is 0."""
+        """Work for about params["interval"] seconds, or to the end if that is 0.
+
+        Return the progress, and either the result of end() or "resume", which the next call takes as that option.
+        """
         begun = time.time()
         gc.set_threshold(ALLOCATIONS_PER_COLLECTION)
         try:
-            self._load()
-            self._work(begun + (self.params["interval"] or float("inf")))
+            if not self.state:
+                self._load_state()
+            interval = self.params["interval"] or float("inf")
+            self._work(deadline=begun + interval)
             self.state["seconds"] += time.time() - begun
-            if len(self.state["results"]) < len(self.state["tasks"]):
-                self.state["subject"] = self.state.get("subject") or self.subject()
-                return {"changed": False, "progress": self._progress(), "resume": _pack(self.state)}
-            return dict(self.end(), changed=False, progress=self._progress())
+            if len(self.state["results"]) >= len(self.state["tasks"]):
+                return dict(self.end(), changed=False, progress=self._progress())
+            if not self.state.get("subject"):
+                self.state["subject"] = self.subject()
+            return {"changed": False, "progress": self._progress(), "resume": _pack(self.state)}
         except EnvironmentError as error:
             raise _unreadable(error)
 
-    def _load(self):
+    def _load_state(self):
         # type: () -> None
-        resume = self.params["resume"] or ""
-        if resume.startswith(EARLIER_RUN) and not self.state:
-            self._plan()
-            self._adopt(resume[len(EARLIER_RUN) :])
-        elif not self.state:
-            self.state = _unpack(resume) if resume else self._plan()
+        resume = self.params["resume"]
+        if not resume:
+            self.state = self._new_state()
+        elif resume.startswith(EARLIER_RUN):
+            self.state = self._new_state()
+            self._adopt_checkpoint(resume[len(EARLIER_RUN) :])
+        else:
+            self.state = _unpack(resume)
 
-    def _plan(self):
+    def _new_state(self):
         # type: () -> Dict[str, Any]
-        """A task is a path, its bytes and a checksum of its files' status. The largest come first, so that workers end together."""
-        files = {path: [info for _path, info in storage_files(self.dirs, os_path(path))] for path in self.shards()}
-        tasks = [
-            [
-                path,
-                sum(one.st_size for one in found),
-                zlib.crc32(to_bytes(repr([(one.st_ino, one.st_ctime) for one in found]))),
-            ]
-            for path, found in files.items()
-        ]  # type: List[List[Any]]
-        tasks.sort(key=lambda task: (-task[1], task[0]))
+        """Plan the tasks, and return a state in which none has begun."""
+        task_by_shard = {path: self._plan_shard(path) for path in self.shards()}
+        # The largest come first, so that the workers end together.
+        shard_tasks = sorted(task_by_shard.values(), key=lambda task: (-task.size, task.path))
         # A retention policy's queries visit all of its shards, so they are the longest task.
-        policies = {os.path.dirname(path) for path in files if self.has_series_ids(os_path(path))}
-        policy_tasks = [[path, None, 0] for path in sorted(policies)]  # type: List[List[Any]]
-        self.state = {
-            "tasks": policy_tasks + tasks,
+        policies = {os.path.dirname(path) for path in task_by_shard if self.has_series_ids(os_path(path))}
+        policy_tasks = [PlannedTask(path, size=None, checksum=0) for path in sorted(policies)]
+        return {
+            "tasks": [list(task) for task in policy_tasks + shard_tasks],
             "memos": {},
             "results": {},
             "since": time.time(),
             "seconds": 0,
             "bytes_before": 0,
         }
-        return self.state
 
-    def _adopt(self, packed):
+    def _plan_shard(self, path):
+        # type: (str) -> PlannedTask
+        statuses = [info for _file_path, info in storage_files(self.dirs, os_path(path))]
+        versions = [(info.st_ino, info.st_ctime) for info in statuses]
+        size = sum(info.st_size for info in statuses)
+        return PlannedTask(path, size, checksum=zlib.crc32(to_bytes(repr(versions))))
+
+    def _planned_tasks(self):
+        # type: () -> List[PlannedTask]
+        return [PlannedTask(*task) for task in self.state["tasks"]]
+
+    def planned_shards(self):
+        # type: () -> List[str]
+        """Return the paths of the shards that are tasks, in the order of work."""
+        return [task.path for task in self._planned_tasks() if task.size is not None]
+
+    def _adopt_checkpoint(self, packed):
         # type: (str) -> None
-        """Keep an interrupted run's work on the shards that are unchanged since, and on the unchanged files of the others."""
+        """Take over what still holds of an interrupted run's work. A checkpoint that cannot be used is no error."""
         try:
             earlier = _unpack(packed)
-            if earlier["subject"] != self.subject() or not 0 <= time.time() - earlier["since"] < CHECKPOINT_LIFETIME:
+            if earlier["subject"] != self.subject():
                 return
-            unchanged = {tuple(task) for task in earlier["tasks"]}
-            for task in [one for one in self.state["tasks"] if one[0] in earlier["memos"]]:
-                path, memo = task[0], earlier["memos"][task[0]]
-                self.state["memos"][path] = memo if tuple(task) in unchanged else _only(memo, "files", "bytes")
-                if tuple(task) in unchanged and path in earlier["results"]:
-                    self.state["results"][path] = earlier["results"][path]
+            age = time.time() - earlier["since"]
+            if not 0 <= age < CHECKPOINT_LIFETIME:
+                return
+            self._adopt_tasks(earlier)
         except (ValueError, TypeError, KeyError, zlib.error):  # damaged, or from another version of the collection
             return
         self.state.update(
-            since=earlier["since"], seconds=earlier["seconds"], bytes_before=self._progress()["bytes_done"]
+            since=earlier["since"],
+            seconds=earlier["seconds"],
+            bytes_before=self._progress()["bytes_done"],
         )
+
+    def _adopt_tasks(self, earlier):
+        # type: (Dict[str, Any]) -> None
+        """Keep an earlier state's work on the tasks that are unchanged, and on the unchanged files of the others."""
+        earlier_tasks = {tuple(task) for task in earlier["tasks"]}
+        for task in self._planned_tasks():
+            if task.path not in earlier["memos"]:
+                continue
+            memo = earlier["memos"][task.path]
+            if task in earlier_tasks:
+                self.state["memos"][task.path] = memo
+                if task.path in earlier["results"]:
+                    self.state["results"][task.path] = earlier["results"][task.path]
+            else:
+                # What the memo has for a file is bound to that file's status.
+                self.state["memos"][task.path] = _only(memo, "files", "bytes")
 
     def _work(self, deadline):
         # type: (float) -> None
-        todo = [task for task in self.state["tasks"] if task[0] not in self.state["results"]]
-        is_large = len(todo) > 1 and sum(task[1] or 0 for task in todo) > PARALLEL_BYTES
-        count = min(len(todo), self.params["workers"] or workers.MOST, workers.idle_cores()) if is_large else 1
-        throttle = workers.Throttle(self.params["bandwidth"], count)
+        """Run the unfinished tasks until they pause or end, and store their memos and results."""
+        unfinished = [task for task in self._planned_tasks() if task.path not in self.state["results"]]
+        policies = {task.path for task in unfinished if task.size is None}
+        process_count = self._process_count(unfinished)
+        throttle = workers.Throttle(self.params["bandwidth"], process_count)
 
-        def work(item):
-            # type: (List[Any]) -> Tuple[str, Dict[str, Any], Any]
-            task = Task(item[0], self.state["memos"].get(item[0], {}), deadline, throttle)
+        def run_task(path):
+            # type: (str) -> Tuple[str, Dict[str, Any], Optional[Dict[str, Any]]]
+            """Return the path, the memo, and the result, which is None if the task has paused."""
+            task = Task(path, self.state["memos"].get(path, {}), deadline, throttle)
             try:
-                return task.path, task.memo, self.policy(task) if item[1] is None else self.shard(task)
+                result = self.policy(task) if path in policies else self.shard(task)
             except Paused:
-                return task.path, task.memo, None
+                return path, task.memo, None
             except EnvironmentError as error:
                 raise _unreadable(error)
+            return path, task.memo, result
 
-        due = (task for number, task in enumerate(todo) if not number or time.time() < deadline)
-        for path, memo, result in workers.results(work, due, count):
-            self.state["memos"][path] = memo if result is None else _only(memo, "files", "bytes", "series")
-            if result is not None:
+        for path, memo, result in workers.results(run_task, _paths_until(deadline, unfinished), process_count):
+            if result is None:
+                self.state["memos"][path] = memo
+            else:
+                self.state["memos"][path] = _only(memo, "files", "bytes", "series")
                 self.state["results"][path] = result
+
+    def _process_count(self, tasks):
+        # type: (List[PlannedTask]) -> int
+        total_bytes = sum(task.size or 0 for task in tasks)
+        if len(tasks) <= 1 or total_bytes <= PARALLEL_BYTES:
+            return 1
+        limit = self.params["workers"] or workers.MOST
+        return min(len(tasks), limit, workers.idle_cores())
 
     def _progress(self):
         # type: () -> Dict[str, int]
-        sizes, memos = {path: size for path, size, _files in self.state["tasks"] if size is not None}, self.state[
-            "memos"
-        ]
-        done = set(sizes).intersection(self.state["results"])
+        memos = self.state["memos"]
+        shard_tasks = [task for task in self._planned_tasks() if task.size is not None]
+        shards_done = 0
+        bytes_done = 0
+        for task in shard_tasks:
+            if task.path in self.state["results"]:
+                shards_done += 1
+                bytes_done += task.size
+            else:
+                bytes_read = memos.get(task.path, {}).get("bytes", 0)
+                bytes_done += min(task.size, bytes_read)
         return {
-            "shards_total": len(sizes),
-            "shards_done": len(done),
-            "bytes_total": sum(sizes.values()),
-            "bytes_done": sum(
-                size if path in done else min(size, memos.get(path, {}).get("bytes", 0)) for path, size in sizes.items()
-            ),
+            "shards_total": len(shard_tasks),
+            "shards_done": shards_done,
+            "bytes_total": sum(task.size for task in shard_tasks),
+            "bytes_done": bytes_done,
             "bytes_before": self.state["bytes_before"],
             "series_done": sum(memo.get("series", 0) for memo in memos.values()),
         }
 
     def results(self, name):
         # type: (str) -> Dict[str, Any]
-        """Return one item of the results by path, where it is not empty."""
+        """Return one item of the tasks' results by path, where it is not empty."""
         return {path: result[name] for path, result in self.state["results"].items() if result.get(name)}
 
     def sentences(self, name):
         # type: (str) -> List[str]
-        return [sentence for _path, found in sorted(self.results(name).items()) for sentence in found]
+        """Return the sentences that one item of the tasks' results lists, in the order of their paths."""
+        sentences = []  # type: List[str]
+        for _path, task_sentences in sorted(self.results(name).items()):
+            sentences += task_sentences
+        return sentences
 
     def unqueried_buckets(self):
         # type: () -> List[str]
-        """Return the buckets with shards that no query reaches."""
-        keys = sorted({path.split(os.sep)[0] for path in self.results("unqueried")})
-        buckets = store.Store(self.dirs["bolt"], only=[store.BUCKETS]).records(store.BUCKETS) if keys else {}
-        return [store.name_of("bucket", key, buckets.get(key, {})) for key in keys]
+        """Return the names of the buckets with shards that no query reaches."""
+        bucket_ids = sorted({path.split(os.sep)[0] for path in self.results("unqueried")})
+        if not bucket_ids:
+            return []
+        buckets = store.Store(self.dirs["bolt"], only=[store.BUCKETS]).records(store.BUCKETS)
+        return [store.name_of("bucket", bucket_id, buckets.get(bucket_id, {})) for bucket_id in bucket_ids]
 
     def has_series_ids(self, path):
         # type: (str) -> bool
         """Return whether a shard has a tsi1 index that refers to a series file, as from version 1.5 on."""
-        wanted = (os.path.join(path, "index"), os.path.join(path.split(os.sep)[0], "_series"))
-        return all(os.path.isdir(os.path.join(self.dirs["data"], one)) for one in wanted)
+        if not is_tsi1(os.path.join(self.dirs["data"], path)):
+            return False
+        database = path.split(os.sep)[0]
+        return os.path.isdir(os.path.join(self.dirs["data"], database, SERIES))
+
+    def live_directory(self, path):
+        # type: (str) -> str
+        """Return the server's data directory of a shard or a retention policy."""
+        return os.path.join(self.dirs["data"], os_path(path))
 
     def listed_shards(self):
         # type: () -> Dict[str, Optional[str]]
-        """Return the expiry time of each shard that the server lists, by its path."""
-        shards = [one for one in native(self.api.shards()) if one["database"] != INTERNAL]
-        return {os.path.join(one["database"], one["policy"], str(one["id"])): one["expiry"] for one in shards}
+        """Return the expiry time of each shard that the server lists outside _internal, by its path."""
+        expiry_by_path = {}
+        for shard in native(self.api.shards()):
+            if shard["database"] != INTERNAL:
+                path = os.path.join(shard["database"], shard["policy"], str(shard["id"]))
+                expiry_by_path[path] = shard["expiry"]
+        return expiry_by_path
 
     def uses_meta_db(self):
         # type: () -> bool
-        return not self.params["cluster"] and self.api.version >= [0, 12]
+        """Return whether the server's metadata is in files that catalog.py reads. That includes 2.x."""
+        return not self.params["cluster"] and self.api.version >= META_DB_SINCE
 
     def metadata_disagreements(self):
-        # type: () -> List[Tuple[str, str]]
-        """Return the result of catalog.disagreements."""
+        # type: () -> List[catalog.Disagreement]
+        """Return the lasting differences between the metadata in the server's files and what the server lists."""
 
         def look():
-            # type: () -> List[Tuple[str, str]]
+            # type: () -> List[catalog.Disagreement]
             try:
                 return catalog.disagreements(self.api, self.dirs)
             except FleetError as error:  # meta.db is damaged, or a client has just dropped what a query names
                 if error.facts.get("reason") in ("credentials", "unreachable"):
                     raise
-                return [("", problem_of(error))]
+                return [catalog.Disagreement(unlisted_name="", sentence=problem_of(error))]
 
-        return persistent(look) if self.uses_meta_db() else []
+        if not self.uses_meta_db():
+            return []
+        return persistent(look)
 
     def wrong_tags(self, task):
         # type: (Task) -> Dict[str, Any]
-        """Return as "tags" an example for each tag key of a retention policy that selects a foreign series."""
+        """Query the tags of a retention policy, and return these items:
+
+        tags: an example for each tag key that selects a foreign series in every round.
+        skipped: a sentence if the queries fail in every round, although the policy's directory still exists.
+        """
         examples = {}  # type: Dict[str, str]
 
-        def tag_keys():
+        def wrong_tag_keys():
             # type: () -> List[str]
             try:
-                found = tag_index.wrong_selections(self.api, task)
+                example_by_key = tag_index.wrong_selections(self.api, task)
             except QueryFailed as failure:
-                found = {"": failure.error}
-            examples.update(found)
-            return list(found)
+                example_by_key = {QUERY_ERROR: failure.error}
+            examples.update(example_by_key)
+            return list(example_by_key)
 
-        wrong = {name: examples[name] for name in persistent(tag_keys)}
-        error = wrong.pop("", None)
-        is_skipped = error and os.path.isdir(os.path.join(self.dirs["data"], os_path(task.path)))
-        return {"tags": wrong, "skipped": ["the tag index of {0} ({1})".format(task.path, error)] if is_skipped else []}
+        wrong = {tag_key: examples[tag_key] for tag_key in persistent(wrong_tag_keys)}
+        error = wrong.pop(QUERY_ERROR, None)
+        skipped = []
+        if error and os.path.isdir(self.live_directory(task.path)):
+            skipped.append("the tag index of {0} ({1})".format(task.path, error))
+        return {"tags": wrong, "skipped": skipped}
+
+
+def _paths_until(deadline, tasks):
+    # type: (float, List[PlannedTask]) -> Iterator[str]
+    """Yield the paths of tasks while there is time. The first always comes, so that every call makes progress."""
+    for position, task in enumerate(tasks):
+        if position == 0 or time.time() < deadline:
+            yield task.path
 
 
 def _only(memo, *names):

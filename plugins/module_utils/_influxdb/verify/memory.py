@@ -2,12 +2,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds what the running server has written and its files no longer hold. It serves that from memory until it stops."""
+"""Finds what the running server has written and its files no longer hold. It serves that from memory until it stops.
+
+    links          a database or retention policy is a symbolic link, which a start ignores
+    WAL segments   one is missing that this process has written
+    tsi1 logs      a log has fewer valid bytes than the process has written to it
+
+Missing segments are seen only if the server reports its WAL in SHOW STATS, and logs only if /proc shows the process.
+A missing oldest segment is seen only if just one other is left.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import io
 import os
 import re
@@ -22,125 +31,175 @@ from ..._runtime.current import runtime
 from ..api.query import QueryFailed
 from ..api.timestamps import BILLION, parse_time
 from ..formats.meta_file import varint
-from ..formats.shard import unless_removed
+from ..formats.series_file import SERIES
+from ..formats.shard import INDEX_DIRECTORY, unless_removed
 from ..formats.shards import is_skipped_link
 
 try:
-    from typing import Any, Dict, Iterator, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SEGMENT = re.compile(r"_(\d+)\.wal$")
 SEGMENT_SIZE = 10 << 20
 """The server closes a WAL segment when it exceeds this size."""
+LOG_CHECKSUM = struct.Struct(">I")
+
+SKIPPED_LINK = "{0} is a symbolic link, which the server ignores when it starts; a bind mount works"
+MISSING_SEGMENT = "The WAL segment _{0:05d}.wal is missing from {1}; {2}"
 FLUSH = "a restart loses its points unless the server writes them to disk first, which influxd backup makes it do"
+SHORT_LOG = "{0} lacks series that the server has written to it, and a restart hides them"
+
+Problem = collections.namedtuple("Problem", ["shard", "sentence"])
+Segment = collections.namedtuple("Segment", ["number", "status"])
 
 
 def open_shards(api):
     # type: (Any) -> Optional[Dict[str, int]]
-    """Return the path of each open shard, with the bytes of closed WAL segments that the server has seen; None if it does not say."""
+    """Return the path of each open shard, with the bytes of closed WAL segments that the server has seen.
+
+    Return None if the server reports no shard.
+    """
+    if api.version < [1, 0]:
+        return None
     try:
-        rows = api.query(u"SHOW STATS FOR 'tsm1_wal'") if api.version >= [1, 0] else []
+        rows = api.query(u"SHOW STATS FOR 'tsm1_wal'")
     except QueryFailed:
         return None
-    paths = [to_native((row["_tags"] or {}).get("path", "")).split(os.sep)[-3:] for row in rows]
-    return {os.path.join(*path): row.get("oldSegmentsDiskBytes", 0) for path, row in zip(paths, rows)} or None
+    closed_bytes_by_shard = {}
+    for row in rows:
+        tags = row["_tags"] or {}
+        database_policy_and_id = to_native(tags.get("path", "")).split(os.sep)[-3:]
+        closed_bytes_by_shard[os.path.join(*database_policy_and_id)] = row.get("oldSegmentsDiskBytes", 0)
+    return closed_bytes_by_shard or None
 
 
 def problems(api, dirs, shards):
-    # type: (Any, Dict[str, str], List[str]) -> List[Tuple[str, str]]
-    """Return pairs of a shard and a sentence. A change in progress can show up here too, so callers repeat the check."""
+    # type: (Any, Dict[str, str], List[str]) -> List[Problem]
+    """Return the problems of those shards that are open. A change in progress can show up too, so callers repeat it."""
+    # The statistics are read before and after the segments, because the server may close or remove one meanwhile.
     before = open_shards(api)
-    opened = [shard for shard in shards if before is None or shard in before]
-    segments = {shard: _segments(os.path.join(dirs["wal"], os_path(shard))) for shard in opened}
-    after = open_shards(api) or {}
-    found = [(shard, sentence) for shard in opened for sentence in _links(dirs["data"], os_path(shard))]
-    for shard in opened if before and after else ():
-        closed = min((before or {})[shard], after.get(shard, 0))
-        directory = path_text(os.path.join(dirs["wal"], os_path(shard)))
-        found += [
-            (shard, "The WAL segment _{0:05d}.wal is missing from {1}; {2}".format(number, directory, FLUSH))
-            for number in _missing_segments(api, segments[shard], closed)
-        ]
-    return found + list(_damaged_logs(dirs["data"], opened))
+    if before is not None:
+        shards = [shard for shard in shards if shard in before]
+    wal_dirs = {shard: os.path.join(dirs["wal"], os_path(shard)) for shard in shards}
+    segments = {shard: _segments(wal_dirs[shard]) for shard in shards}
+    after = open_shards(api)
+
+    all_problems = []
+    for shard in shards:
+        for link in _skipped_links(dirs["data"], os_path(shard)):
+            all_problems.append(Problem(shard, SKIPPED_LINK.format(path_text(link))))
+    if before and after:
+        for shard in shards:
+            closed_bytes = min(before[shard], after.get(shard, 0))
+            for number in _missing_segments(api, segments[shard], closed_bytes):
+                all_problems.append(Problem(shard, MISSING_SEGMENT.format(number, path_text(wal_dirs[shard]), FLUSH)))
+    return all_problems + _short_logs(dirs["data"], shards)
 
 
-def _links(data_dir, shard):
+def _skipped_links(data_dir, shard):
     # type: (str, str) -> List[str]
+    """Return the directories of a shard's database and policy that are symbolic links."""
     policy = os.path.dirname(shard)
-    return [
-        "{0} is a symbolic link, which the server ignores when it starts; a bind mount works".format(
-            path_text(os.path.join(data_dir, path))
-        )
-        for path in (os.path.dirname(policy), policy)
-        if is_skipped_link(data_dir, path)
-    ]
+    database = os.path.dirname(policy)
+    return [os.path.join(data_dir, path) for path in (database, policy) if is_skipped_link(data_dir, path)]
 
 
 def _segments(directory):
-    # type: (str) -> List[Tuple[int, os.stat_result]]
-    matches = [match for match in map(SEGMENT.match, list_dir(directory)) if match]
-    found = [(int(match.group(1)), status(os.path.join(directory, match.group()), True)) for match in matches]
-    return sorted((number, info) for number, info in found if info)
+    # type: (str) -> List[Segment]
+    """Return the WAL segments in a directory, in the order of their numbers."""
+    segments = []
+    for name in list_dir(directory):
+        match = SEGMENT.match(name)
+        if not match:
+            continue
+        info = status(os.path.join(directory, match.group()), True)
+        if info:
+            segments.append(Segment(int(match.group(1)), info))
+    return sorted(segments)
 
 
 def _missing_segments(api, segments, closed_bytes):
-    # type: (Any, List[Tuple[int, os.stat_result]], int) -> List[int]
-    """A start skips the number of an empty last segment, so a gap counts only after a segment that this process has written."""
-    if len(segments) == 1 and closed_bytes > max(SEGMENT_SIZE, segments[0][1].st_size):
-        return [segments[0][0] - 1]
-    gaps = [
-        (number + 1, info)
-        for (number, info), (following, _info) in zip(segments, segments[1:])
-        if following > number + 1
-    ]
-    started = [parse_time(row["started"]) for row in (api.query(u"SHOW DIAGNOSTICS FOR 'system'") if gaps else ())]
-    return [number for number, info in gaps if started and info.st_mtime * BILLION > started[0]]
+    # type: (Any, List[Segment], int) -> List[int]
+    """Return the first number of each gap in the segments. closed_bytes: what the server reports for closed ones."""
+    # The server knows of a closed segment, and the only one on disk is too small to be that.
+    if len(segments) == 1 and closed_bytes > max(SEGMENT_SIZE, segments[0].status.st_size):
+        return [segments[0].number - 1]
+
+    before_gaps = []
+    for segment, following in zip(segments, segments[1:]):
+        if following.number > segment.number + 1:
+            before_gaps.append(segment)
+    if not before_gaps:
+        return []
+    # A start skips the number of an empty last segment, so a gap counts only after one that this process has written.
+    started = [parse_time(row["started"]) for row in api.query(u"SHOW DIAGNOSTICS FOR 'system'")]
+    if not started:
+        return []
+    return [segment.number + 1 for segment in before_gaps if segment.status.st_mtime * BILLION > started[0]]
 
 
-def _damaged_logs(data_dir, shards):
-    # type: (str, List[str]) -> Iterator[Tuple[str, str]]
-    """A start reads the log of a tsi1 index up to its first invalid entry, and silently forgets the series after it."""
-    indexed = [
-        shard for shard in shards if os.path.isdir(os.path.join(data_dir, os_path(shard).split(os.sep)[0], "_series"))
-    ]
-    owners = {os.path.realpath(os.path.join(data_dir, os_path(shard), "index")): shard for shard in indexed}
+def _short_logs(data_dir, shards):
+    # type: (str, List[str]) -> List[Problem]
+    """Return a problem for each log of a tsi1 index that is not valid as far as a server has written it.
+
+    A start reads such a log up to its first invalid entry, and silently forgets the series after it.
+    """
+    shard_by_index_dir = {}
+    for shard in shards:
+        database = os_path(shard).split(os.sep)[0]
+        if os.path.isdir(os.path.join(data_dir, database, SERIES)):
+            shard_by_index_dir[os.path.realpath(os.path.join(data_dir, os_path(shard), INDEX_DIRECTORY))] = shard
+
+    short_logs = []
     for process in runtime().processes("influxd"):
-        for path, written in _write_positions(process["pid"], ".tsl"):
-            shard = owners.get(os.path.dirname(os.path.dirname(path)))
-            if shard and _valid_bytes(path) < written:
-                yield shard, "{0} lacks series that the server has written to it, and a restart hides them".format(
-                    path_text(path)
-                )
+        for path, written_bytes in _write_positions(process["pid"], ".tsl"):
+            partition_dir = os.path.dirname(path)
+            log_shard = shard_by_index_dir.get(os.path.dirname(partition_dir))
+            if log_shard and _valid_bytes(path) < written_bytes:
+                short_logs.append(Problem(log_shard, SHORT_LOG.format(path_text(path))))
+    return short_logs
 
 
 def _write_positions(pid, suffix):
     # type: (int, str) -> List[Tuple[str, int]]
-    targets = runtime().descriptors(pid)
-    paths = {name: procfs.original_path(target) for name, target in targets.items()}
-    details = [
-        (path, procfs.try_inspect(pid, "fdinfo/" + name, procfs.read))
-        for name, path in paths.items()
-        if path.endswith(suffix)
-    ]
-    return [(path, procfs.numbers(text)["pos"]) for path, text in details if text]
+    """Return the path of each file with a suffix that a process has open, and the process's position in it."""
+    positions = []
+    for descriptor, target in runtime().descriptors(pid).items():
+        path = procfs.original_path(target)
+        if not path.endswith(suffix):
+            continue
+        fdinfo = procfs.try_inspect(pid, "fdinfo/" + descriptor, procfs.read)
+        if fdinfo:
+            positions.append((path, procfs.numbers(fdinfo)["pos"]))
+    return positions
 
 
 def _valid_bytes(path):
     # type: (str) -> int
-    """An entry is a flag, a series ID, three strings and a CRC-32 (tsdb/index/tsi1/log_file.go, from 1.5)."""
-    content, end = b"", 0
+    """Return the position after the last of the valid entries with which a tsi1 log begins; 0 if the log is gone.
+
+    An entry is a flag, a series ID, three strings and a CRC-32 (tsdb/index/tsi1/log_file.go, from 1.5).
+    """
+    content = b""
     with unless_removed(), io.open(path, "rb") as stream:
         content = stream.read()
+    entry_start = 0
     try:
-        while end < len(content):
-            at = varint(content, end + 1)[1]
+        while entry_start < len(content):
+            _series_id, position = varint(content, entry_start + 1)
             for _string in range(3):
-                length, at = varint(content, at) if content[at : at + 1] != b"\0" else (0, at + 1)
-                at += length
-            if content[at : at + 4] != struct.pack(">I", zlib.crc32(content[end:at]) & 0xFFFFFFFF):
+                # This loop runs for every series. Most strings are empty, and skipping those needs no call.
+                if content[position : position + 1] == b"\0":
+                    position += 1
+                else:
+                    length, position = varint(content, position)
+                    position += length
+            checksum = LOG_CHECKSUM.pack(zlib.crc32(content[entry_start:position]) & 0xFFFFFFFF)
+            entry_end = position + LOG_CHECKSUM.size
+            if content[position:entry_end] != checksum:
                 break
-            end = at + 4
-    except (ValueError, OverflowError):
+            entry_start = entry_end
+    except (ValueError, OverflowError):  # a length is truncated or absurd, so the valid entries end here
         pass
-    return end
+    return entry_start

@@ -2,9 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Chooses the points of a shard to query: one for each series, each field of each measurement, each TSM file and the WAL.
+"""Chooses the points of a shard to query: one for each series, each field of a measurement, each TSM file and the WAL.
 
-The cost of a query grows with series times fields. Covering each of them once costs only their sum.
+The cost of a query grows with series times fields. Covering each of them once costs only their sum. A series or a field
+gets its first point, and a file gets the last point of one of its keys.
+
+The probes show that the server has opened every file, and finds every series and every field. They do not cover each
+pair of series and field, nor names that InfluxQL cannot express.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -14,18 +18,20 @@ __metaclass__ = type
 # pylint: disable=unknown-option-value,use-yield-from  # Python 2.7 has no yield from, and older pylint lacks the rule
 
 import collections
-import itertools
 
 from ..api.query import UNQUOTABLE
 from ..formats import column, keys
 
 try:
-    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Probe = collections.namedtuple("Probe", ["series", "measurement", "tags", "time", "values", "is_first"])
-"""values: {field: value} at that time. is_first: it is the first point of these fields in the series."""
+"""series: as stored. measurement and tags: as text, the tags as sorted pairs of name and value.
+
+values: {field: value} at that time. is_first: it is the first point of these fields in the series.
+"""
 
 SYSTEM_FIELDS = frozenset([u"_fieldKey", u"_name", u"_seriesKey", u"_tagKey", u"_tagValue"])
 """A query for a field with such a name returns a column of the server's own."""
@@ -35,20 +41,6 @@ REMEMBERED_SHAPES = 10000
 """Forgetting a shape only adds probes."""
 
 
-def _add(points, field, point, is_first):
-    # type: (Dict[Tuple[int, bool], Dict[bytes, Any]], bytes, Any, bool) -> bool
-    """Add a point, unless it is None because everything was deleted."""
-    if point:
-        points.setdefault((point[0], is_first), {})[field] = point[1]
-    return bool(point)
-
-
-def _last_point(part, parts):
-    # type: (Any, List[Any]) -> Any
-    blocks = column.blocks([part])
-    return column.point_at(parts, blocks[-1].last) if blocks else None
-
-
 class Probes(object):
     """The probes of a shard. unqueryable: how many series or fields no query can name."""
 
@@ -56,64 +48,110 @@ class Probes(object):
         # type: (Any) -> None
         self.unqueryable = 0
         self.shard = shard
-        self._sources = set()  # type: Set[Any]
+        self._covered_sources = set()  # type: Set[Any]  # TSM files, and None for the WAL
 
-    def since(self, first):
+    def since(self, first_key):
         # type: (bytes) -> Iterator[Probe]
         """Yield the probes from a key on."""
-        current, measurement, needs_series = b"", b"", False
-        points = {}  # type: Dict[Tuple[int, bool], Dict[bytes, Any]]
-        covered = set()  # type: Set[bytes]
-        for key, parts in itertools.dropwhile(lambda item: item[0] < first, self.shard.columns()):
+        current_series = b""
+        current_measurement = b""
+        needs_point = False  # whether the current series is yet to get a probe
+        covered_fields = set()  # type: Set[bytes]  # of the current measurement
+        # The chosen values of the current series: by field, under the time and is_first of their probe.
+        chosen = {}  # type: Dict[Tuple[int, bool], Dict[bytes, Any]]
+
+        # This loop runs for every key. It reads a block only for a key that covers something new.
+        for key, parts in self.shard.columns():
+            if key < first_key:
+                continue
             series, _separator, field = key.partition(keys.SEPARATOR)
-            if series != current:
-                for probe in self._of_series(current, points):
+            if series != current_series:
+                for probe in self._probes_of(current_series, chosen):
                     yield probe
-                needs_series, name = self._needs_series(series) or not current, keys.measurement_of(series)
-                current, measurement, points, covered = series, name, {}, covered if name == measurement else set()
-            if (needs_series or field not in covered) and _add(points, field, column.first_point(parts), True):
-                covered.add(field)
-                needs_series = False
+                chosen = {}
+                needs_point = self._needs_series(series) or not current_series
+                current_series = series
+                measurement = keys.measurement_of(series)
+                if measurement != current_measurement:
+                    current_measurement = measurement
+                    covered_fields = set()
+
+            if needs_point or field not in covered_fields:
+                point = column.first_point(parts)
+                if point:  # otherwise everything was deleted
+                    time, value = point
+                    chosen.setdefault((time, True), {})[field] = value
+                    covered_fields.add(field)
+                    needs_point = False
+
             for part in parts:
-                if part[0] not in self._sources and _add(points, field, _last_point(part, parts), False):
-                    self._sources.add(part[0])
-        for probe in self._of_series(current, points):
+                source = part[0]
+                if source in self._covered_sources:
+                    continue
+                point = _point_at_end_of(part, parts)
+                if point:
+                    time, value = point
+                    chosen.setdefault((time, False), {})[field] = value
+                    self._covered_sources.add(source)
+
+        for probe in self._probes_of(current_series, chosen):
             yield probe
 
     def _needs_series(self, series):
         # type: (bytes) -> bool
+        """Return whether a series gets a probe even if its fields are covered. This is called once for each series."""
         return True
 
-    def _of_series(self, series, points):
+    def _probes_of(self, series, chosen):
         # type: (bytes, Dict[Tuple[int, bool], Dict[bytes, Any]]) -> List[Probe]
-        if not points:
+        """Return the probes for the chosen values of a series, and count what no query can name."""
+        if not chosen:
             return []
-        text = series.decode("utf-8", "replace")
-        if UNQUOTABLE.search(text):
+        series_text = series.decode("utf-8", "replace")
+        if UNQUOTABLE.search(series_text):
             self.unqueryable += 1
             return []
-        measurement, tags = _names(series, text)
-        found = []
-        for (time, is_first), stored in points.items():
-            named = [(field.decode("utf-8", "replace"), value) for field, value in stored.items()]
-            values = {
-                field: value for field, value in named if not UNQUOTABLE.search(field) and field not in SYSTEM_FIELDS
-            }
-            self.unqueryable += len(stored) - len(values)
-            found += [Probe(series, measurement, tags, time, values, is_first)] if values else []
-        return found
+        measurement, tags = _measurement_and_tags(series, series_text)
+
+        probes = []
+        for (time, is_first), stored_values in chosen.items():
+            values = {}
+            for stored_field, value in stored_values.items():
+                field = stored_field.decode("utf-8", "replace")
+                if UNQUOTABLE.search(field) or field in SYSTEM_FIELDS:
+                    self.unqueryable += 1
+                else:
+                    values[field] = value
+            if values:
+                probes.append(Probe(series, measurement, tags, time, values, is_first))
+        return probes
 
 
-def _names(series, text):
+def _point_at_end_of(part, parts):
+    # type: (Any, List[Any]) -> Optional[Tuple[int, Any]]
+    """Return the point that a column has at the last timestamp of one of its parts; None if that is deleted."""
+    blocks = column.blocks([part])
+    if not blocks:
+        return None
+    return column.point_at(parts, blocks[-1].last)
+
+
+def _measurement_and_tags(series, series_text):
     # type: (bytes, str) -> Tuple[str, Tuple[Any, ...]]
-    """Return the measurement and the sorted tags."""
-    if u"\\" not in text:
-        parts = text.split(u",")
-        return parts[0], tuple(sorted([pair[::2] for pair in [part.partition(u"=") for part in parts[1:]] if pair[2]]))
-    measurement, pairs = keys.parse_series(series)
-    return measurement.decode("utf-8"), tuple(
-        sorted((name.decode("utf-8"), value.decode("utf-8")) for name, value in pairs if value)
-    )
+    """Return as text the measurement of a series, and its sorted tags that have a value."""
+    if u"\\" in series_text:
+        measurement, stored_tags = keys.parse_series(series)
+        tags = [(name.decode("utf-8"), value.decode("utf-8")) for name, value in stored_tags if value]
+        return measurement.decode("utf-8"), tuple(sorted(tags))
+
+    # The usual case. Splitting the text saves decoding each name and value.
+    parts = series_text.split(u",")
+    tags = []
+    for tag in parts[1:]:
+        tag_name, _equals, tag_value = tag.partition(u"=")
+        if tag_value:
+            tags.append((tag_name, tag_value))
+    return parts[0], tuple(sorted(tags))
 
 
 class SampleProbes(Probes):
@@ -125,12 +163,13 @@ class SampleProbes(Probes):
     def __init__(self, shard):
         # type: (Any) -> None
         super(SampleProbes, self).__init__(shard)
-        self._seen = {}  # type: Dict[Any, int]
+        self._series_count_by_shape = {}  # type: Dict[Any, int]
 
     def _needs_series(self, series):
         # type: (bytes) -> bool
-        if len(self._seen) > REMEMBERED_SHAPES:
-            self._seen.clear()
+        if len(self._series_count_by_shape) > REMEMBERED_SHAPES:
+            self._series_count_by_shape.clear()
         shape = keys.shape_of(series)
-        number = self._seen[shape] = self._seen.get(shape, 0) + 1
-        return number in SAMPLED
+        place = self._series_count_by_shape.get(shape, 0) + 1
+        self._series_count_by_shape[shape] = place
+        return place in SAMPLED

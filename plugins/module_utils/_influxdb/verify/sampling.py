@@ -4,22 +4,23 @@
 
 """Decides whether a sample of queries shows that the server serves a shard, or every series must be queried.
 
-A server that has opened a shard's files fails to return one of their series for one of three reasons. A sample counts only with evidence
-against each:
+A server that has opened a shard's files fails to return one of their series for one of three reasons. A sample counts
+only with evidence against each:
 
-    its name               the sample has every field and file, and every shape of a series (probes.py)
-    the index lacks it     the server reports at least as many series in the shard as the files have
-    the index misleads     it is inmem, which each start builds from the files; or it is tsi1, a trial server has returned every one of
-                           these series, and nothing has damaged the index since (index_files.py)
+    its name             the sample has every field and file, and every shape of a series (probes.py)
+    the index lacks it   the server reports at least as many series in the shard as the files have
+    the index misleads   it is inmem, which each start builds from the files; or it is tsi1, a trial server has returned
+                         every one of these series, and nothing has damaged the index since (index_files.py)
 
-The live server cannot vouch for a tsi1 index, because it also serves from files that were deleted under it. If a trial follows, the
-check therefore takes only a sample there, and defers the other series to the trial server.
+The live server cannot vouch for a tsi1 index, because it also serves from files that were deleted under it. If a trial
+follows, the check therefore takes only a sample there, and defers the other series to the trial server.
 
-Every series is queried without that evidence, after any failure in the sample, in a small shard, and where a field has two types.
-A sample cannot see that an index lacks a series if clients have added another one since the files were read. It also trusts the
-server's own compaction of a tsi1 index.
+Every series is queried without that evidence, after any failure in the sample, in a small shard, on a data node, and
+where a field has two types. A sample cannot see that an index lacks a series if clients have added another one since
+the files were read. It also trusts the server's own compaction of a tsi1 index.
 
-The check leaves a note for each large shard that it found fully served, from which later passes take what they would read again:
+The check leaves a note for each large shard that it found fully served, from which later passes take what they would
+read again:
 
     series        the number of series in the files
     file, ranges  the only TSM file, and its excerpt
@@ -37,6 +38,7 @@ import os
 from ..._host.paths import os_path
 from ..formats.errors import Damaged
 from ..formats.outline import Outline
+from ..formats.shard import is_tsi1
 from ..snapshot.snapshot import is_same_file
 from .index_files import IndexFiles  # noqa: F401 (read by type comments)
 from .probes import Probes, SampleProbes
@@ -48,25 +50,30 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-SMALL_INDEX, SMALL_WAL = 1 << 20, 20000
-"""Up to these bytes of TSM indexes and values in the WAL, querying every series of a shard takes less than a second."""
+# Up to these bytes of TSM indexes and values in the WAL, querying every series of a shard takes less than a second.
+SMALL_INDEX = 1 << 20
+SMALL_WAL = 20000
 SERIES_FILE_SINCE = [1, 5]
-"""Earlier versions build inmem from the TSM files alone, so it cannot lack a series. They count series only by database."""
+"""Earlier versions build inmem from the TSM files alone, so it cannot lack a series. They count only by database."""
 COUNTS_UNTIL = [2]
 """From this version on, the number of series in a shard is up to 30 seconds old, and 0 after a start."""
 
 
 class Sampling(object):
-    """Searches the shards of one server for unserved data. notes: those of the check, by shard."""
+    """Searches the shards of one server for unserved data.
 
-    def __init__(self, api, dirs, index_files, notes, trial_follows=False):
-        # type: (Any, Dict[str, str], IndexFiles, Dict[str, Dict[str, Any]], bool) -> None
-        self._trial_follows = trial_follows
+    notes: those of the check, by shard. query_all: take no sample, and defer nothing to a trial.
+    """
+
+    def __init__(self, api, dirs, index_files, notes, trial_follows=False, query_all=False, is_data_node=False):
+        # type: (Any, Dict[str, str], IndexFiles, Dict[str, Dict[str, Any]], bool, bool, bool) -> None
+        self._queries_all = query_all or is_data_node  # a data node may answer from another replica
+        self._trial_follows = trial_follows and not self._queries_all
         self._api = api
         self._dirs = dirs
         self._notes = notes
         self._index_files = index_files
-        self._reported = {}  # type: Dict[str, int]
+        self._reported_by_id = {}  # type: Dict[str, int]
 
     def search(self, task, outline, pause, relevant=every_failure):
         # type: (Task, Any, float, Callable[[Any], Any]) -> Dict[str, Any]
@@ -77,10 +84,11 @@ class Sampling(object):
         has_begun_in_full = "search" in task.memo
         if not has_begun_in_full and self._may_sample(task.path, outline):
             outline.excerpt = self._excerpt(task, outline)
-            found = Search(self._api, self._dirs, task, pause, "sample").run(SampleProbes(outline))
-            stored = outline.count_series()
-            if is_served(found) and not outline.mixed and self._index_has(task.path, stored):
-                return dict(found, is_deferred=self._trial_follows and self._is_tsi1(task.path))
+            result = Search(self._api, self._dirs, task, pause, "sample").run(SampleProbes(outline))
+            stored_series = outline.count_series()
+            if is_served(result) and not outline.mixed and self._index_has_all(task.path, stored_series):
+                is_deferred = self._trial_follows and self._is_tsi1(task.path)
+                return dict(result, is_deferred=is_deferred)
             outline.excerpt = None
         return Search(self._api, self._dirs, task, pause).run(Probes(outline), relevant)
 
@@ -106,7 +114,7 @@ class Sampling(object):
 
     def note(self, task, outline):
         # type: (Task, Any) -> Dict[str, Any]
-        """Return the note for a shard that the check found fully served. It is empty if later passes query every series anyway."""
+        """Return the note for a shard that the check found fully served; empty if later passes cannot sample it."""
         if not _is_large(outline):
             return {}
         note = {"series": outline.count_series()}  # type: Dict[str, Any]
@@ -115,9 +123,8 @@ class Sampling(object):
                 return {}
             note["index_files"] = task.memo["index_files"]
             note["indexed"] = self._reported_series(task.path, note["series"])
-            if (
-                note["indexed"] < note["series"]
-            ):  # the server did not say, so later passes have no number to compare with
+            # The server did not say, so later passes have no number to compare with.
+            if note["indexed"] < note["series"]:
                 return {}
         excerpt = self._excerpt(task, outline)
         if excerpt:
@@ -128,38 +135,42 @@ class Sampling(object):
 
     def _may_sample(self, path, outline):
         # type: (str, Any) -> bool
-        if not _is_large(outline):
+        """Return whether a sample of a shard can suffice, as far as that is known before it is taken."""
+        if self._queries_all or not _is_large(outline):
             return False
         if not self._is_tsi1(path):
             return self._has_counts() or self._api.version < SERIES_FILE_SINCE
+        if not self._has_counts():
+            return False
         if self._trial_follows:
-            return self._has_counts()
+            return True
         note = self._notes.get(path, {})
-        if not (note.get("is_tried") and "index_files" in note and self._has_counts()):
+        if not note.get("is_tried") or "index_files" not in note:
             return False
         return self._index_files.are_unchanged(path, note["index_files"])
 
-    def _index_has(self, path, stored):
+    def _index_has_all(self, path, stored_series):
         # type: (str, int) -> bool
         """Return whether there is evidence that a shard's index has all of its stored series."""
         if self._api.version < SERIES_FILE_SINCE:
             return True
-        expected = stored
+        expected = stored_series
         if self._is_tsi1(path) and not self._trial_follows:
             note = self._notes[path]
-            if stored > note["series"]:  # nothing has queried the new ones
+            if stored_series > note["series"]:  # nothing has queried the new ones
                 return False
             # A rejected write leaves a series without values in the index, which must not make up for a lost one.
-            expected = max(stored, note["indexed"])
+            expected = max(stored_series, note["indexed"])
         return self._reported_series(path, expected) >= expected
 
     def _reported_series(self, path, expected):
         # type: (str, int) -> int
-        """Return the server's number of series in a shard, or 0. It is asked again only if its last answer is less than expected."""
-        number = os.path.basename(path)
-        if self._reported.get(number, 0) < expected:
-            self._reported = self._api.shard_sizes("series")
-        return self._reported.get(number, 0)
+        """Return the number of series that the server reports for a shard, or 0."""
+        shard_id = os.path.basename(path)
+        # One response has all shards. It is requested again only if the last one had fewer series than expected.
+        if self._reported_by_id.get(shard_id, 0) < expected:
+            self._reported_by_id = self._api.shard_sizes("series")
+        return self._reported_by_id.get(shard_id, 0)
 
     def _excerpt(self, task, outline):
         # type: (Task, Any) -> Optional[Dict[str, Any]]
@@ -175,17 +186,20 @@ class Sampling(object):
 
     def _has_counts(self):
         # type: () -> bool
+        """Return whether the server's version reports the current number of series in each shard."""
         return bool(SERIES_FILE_SINCE <= self._api.version < COUNTS_UNTIL)
 
     def _is_tsi1(self, path):
         # type: (str) -> bool
-        return os.path.isdir(os.path.join(self._dirs["data"], os_path(path), "index"))
+        return is_tsi1(os.path.join(self._dirs["data"], os_path(path)))
 
 
-def is_served(found):
+def is_served(result):
     # type: (Dict[str, Any]) -> bool
     """Return whether every query of a Search was sent and returned the stored value."""
-    return not (found["counts"] or found["skipped"] or found["deleted"] or found.get("unqueried"))
+    has_failures = result["counts"] or result["deleted"]
+    is_incomplete = result["skipped"] or result.get("unqueried")
+    return not has_failures and not is_incomplete
 
 
 def _is_large(outline):

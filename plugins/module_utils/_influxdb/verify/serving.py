@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Verifies that the server returns what the files of a shard hold, by querying its probes within the server's limits."""
+"""Verifies that the server returns what the files of a shard hold, by querying its probes within the server's limits.
+
+One request asks for thousands of probes, with statements that select a few more series than needed. A probe passes if
+a returned row has its measurement, tags, timestamp and values. Otherwise it is queried alone, and is a Failure only
+then; CONFIRMED_ALONE has the exception. A request that the server rejects is halved. If a single probe exceeds one of
+the server's limits, the error is kept in limited, and no further probes are queried.
+
+A Failure here can still be a client's delete or overwrite. unserved.py rules that out.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -19,7 +27,7 @@ from ansible.module_utils.common.text.converters import to_bytes, to_native
 
 from ..api.metadata import NAMES_KEPT_SINCE
 from ..api.query import QueryFailed, halves, literal, quote
-from ..api.selection import Selection
+from ..api.selection import MICROSECOND, Selection
 from ..api.timestamps import format_time
 from ..formats import keys
 from .probes import Probe  # noqa: F401 (read by type comments)
@@ -36,18 +44,25 @@ Failure = collections.namedtuple(
 
 is_series, is_field: the server returned nothing of this series, or of this field in the whole measurement.
 """
+_Digests = collections.namedtuple("_Digests", ["key", "series", "field"])
 
 PROBES_PER_REQUEST = 8000
 CHARACTERS_PER_URL = 32000
-"""Before 1.0, a query may have to fit into a URL, of which Go reads 1 MiB. An encoded character takes up to 12 bytes."""
-NAMED_VALUES, PREFIXES = 8, 64
-"""A condition names so many tag values. More are selected by at most so many prefixes, because the server logs each query."""
+"""Before 1.0, a query may have to fit into a URL, of which Go reads 1 MiB. An encoded character has up to 12 bytes."""
+NAMED_VALUES = 8
+"""A condition names at most so many values of a tag, because the server logs each query."""
+PREFIXES = 64
+"""More values are selected by at most so many prefixes."""
 CONFIRMED_ALONE = 100
-"""After so many failures, a measurement gets statements of its own, and a series that they do not return is not queried again."""
+"""After so many failures, a measurement gets its own statements, and a series that they lack is not queried again."""
 SHARDS_PER_TIME = 10
 """So many shards may each return a row for one series and timestamp."""
-DIGEST = 12
-FIRST, SECOND = operator.itemgetter(0), operator.itemgetter(1)
+DIGEST_LENGTH = 12
+TEXT = type(u"")
+
+# With map and filter, these split the tags of each series without a loop in Python.
+TAG_NAME = operator.itemgetter(0)
+TAG_VALUE = operator.itemgetter(1)
 
 
 def describe(failure):
@@ -59,176 +74,247 @@ def describe(failure):
 
 def pack_names(failures):
     # type: (List[Failure]) -> str
-    """Return the digests of what is not served. A later check may query another field of such a series, or another series of a field."""
-    digests = set()
+    """Return the digests of what is not served, concatenated.
+
+    A whole series or field is named as such, because a later check may query another of its keys.
+    """
+    packed = set()
     for failure in failures:
-        key, series, field = _digests(failure)
-        digests.add(series if failure.is_series else key)
+        digests = _digests(failure)
+        packed.add(digests.series if failure.is_series else digests.key)
         if failure.is_field:
-            digests.add(field)
-    return "".join(sorted(digests))
+            packed.add(digests.field)
+    return "".join(sorted(packed))
 
 
 def newly_unserved(packed):
     # type: (str) -> Callable[[List[Failure]], List[Failure]]
     """Return a function that leaves out the failures that results of pack_names cover."""
-    known = {packed[at : at + DIGEST] for at in range(0, len(packed), DIGEST)}
-    return lambda failures: [one for one in failures if known.isdisjoint(_digests(one))]
+    known = {packed[start : start + DIGEST_LENGTH] for start in range(0, len(packed), DIGEST_LENGTH)}
+
+    def without_known(failures):
+        # type: (List[Failure]) -> List[Failure]
+        return [failure for failure in failures if known.isdisjoint(_digests(failure))]
+
+    return without_known
 
 
 def _digests(failure):
-    # type: (Failure) -> List[str]
+    # type: (Failure) -> _Digests
     field = to_bytes(failure.field)
-    names = (failure.series + keys.SEPARATOR + field, failure.series, to_bytes(failure.measurement) + b"\n" + field)
-    return [hashlib.sha256(name).hexdigest()[:DIGEST] for name in names]
+    return _Digests(
+        key=_digest(failure.series + keys.SEPARATOR + field),
+        series=_digest(failure.series),
+        field=_digest(to_bytes(failure.measurement) + b"\n" + field),
+    )
+
+
+def _digest(name):
+    # type: (bytes) -> str
+    return hashlib.sha256(name).hexdigest()[:DIGEST_LENGTH]
 
 
 class ShardQueries(object):
-    """Queries one shard. limited: the errors of queries that no split brought within the limits."""
+    """Queries one shard.
+
+    failures: those since the last take_failures().
+    limited: the errors of queries that no split brought within the limits.
+    """
 
     def __init__(self, api, database, policy, bounds):
         # type: (Any, str, str, Callable[[], Optional[Tuple[int, int]]]) -> None
-        """bounds() returns the first and the last timestamp that the server looks for in the shard, if they are known."""
-        self._bounds = bounds
+        """bounds() returns the first and the last timestamp that the server looks for in the shard, or None."""
         self.failures = []  # type: List[Failure]
         self.limited = set()  # type: Set[str]
         self._api = api
-        self._is_chunked = False
         self._database = database
         self._policy = policy
-        self._size = PROBES_PER_REQUEST
-        self._failed = collections.Counter()  # type: Dict[str, int]
-        self._served = set()  # type: Set[Tuple[str, str]]
-        self._tag, self._field = (u"::tag", u"::field") if api.version >= [1, 0] else (u"", u"")
+        self._bounds = bounds
+        self._batch_size = PROBES_PER_REQUEST
+        self._is_chunked = False
+        self._failure_counts = collections.Counter()  # type: Dict[str, int]  # by measurement
+        self._served_fields = set()  # type: Set[Tuple[str, str]]  # each with its measurement
+        self._is_before_1_0 = api.version < [1, 0]
+        self._tag_cast = u"" if self._is_before_1_0 else u"::tag"
+        self._field_cast = u"" if self._is_before_1_0 else u"::field"
 
     def query(self, probes):
         # type: (List[Probe]) -> None
+        """Query the probes, and add what the server does not return to failures."""
+        # Each batch may lower the batch size or reach a limit, so the next one is taken only afterwards.
         wanted = (probe for probe in probes if self._is_wanted(probe.measurement))
-        for batch in iter(lambda: list(itertools.islice(wanted, self._size)), []):
-            self._query(batch)
+        while True:
+            batch = list(itertools.islice(wanted, self._batch_size))
+            if not batch:
+                return
+            self._query_batch(batch)
 
     def take_failures(self):
         # type: () -> List[Failure]
-        found = [one._replace(is_field=(one.measurement, one.field) not in self._served) for one in self.failures]
-        self.failures, self._failed = [], collections.Counter()
-        return found
+        """Return the failures, now with is_field, and forget them."""
+        failures = []
+        for failure in self.failures:
+            is_field_served = (failure.measurement, failure.field) in self._served_fields
+            failures.append(failure._replace(is_field=not is_field_served))
+        self.failures = []
+        self._failure_counts = collections.Counter()
+        return failures
 
     def _is_wanted(self, measurement):
         # type: (str) -> bool
-        """Versions before 0.13 do not find a measurement with a space or comma in its name after a restart."""
-        is_hidden = tuple(self._api.version) < NAMES_KEPT_SINCE and (u" " in measurement or u"," in measurement)
-        return not is_hidden and not self.limited
+        """Return whether the probes of a measurement are to be queried."""
+        if self.limited:
+            return False
+        # Versions before 0.13 do not find a measurement with a space or comma in its name after a restart.
+        if u" " in measurement or u"," in measurement:
+            return tuple(self._api.version) >= NAMES_KEPT_SINCE
+        return True
 
-    def _query(self, batch):
+    def _query_batch(self, batch):
         # type: (List[Probe]) -> None
-        """A shared statement may return an earlier point, written just now or from an overlapping shard. Such a probe is repeated alone."""
-        failing = {name for name, count in self._failed.items() if count >= CONFIRMED_ALONE}
-        statements = self._statements(batch, failing)
-        if len(batch) > 1 and self._api.version < [1, 0] and sum(map(len, statements)) > CHARACTERS_PER_URL:
+        """Query some probes in one request, or in several if that is too large."""
+        failing = {name for name, count in self._failure_counts.items() if count >= CONFIRMED_ALONE}
+        statements = self._statements(batch, separate=failing)
+        can_split = len(batch) > 1
+        if can_split and self._is_before_1_0 and sum(len(text) for text in statements) > CHARACTERS_PER_URL:
             self._query_halves(batch)
             return
         try:
             rows = self._rows(statements)
-        except QueryFailed as failure:
-            if len(batch) > 1:
-                if failure.is_limit:
-                    self._size = max(1, min(self._size, len(batch) // 2))
+        except QueryFailed as error:
+            if can_split:
+                if error.is_limit:
+                    self._batch_size = max(1, min(self._batch_size, len(batch) // 2))
                 self._query_halves(batch)
                 return
-            rows, failing = {}, set()
-        mismatched = [(probe, _mismatches(probe, rows)) for probe in batch]
-        if not self._is_chunked and any(found for _probe, found in mismatched):
+            # Without rows, the probe goes on to _query_alone(), which records the error.
+            rows = {}
+            failing = set()
+
+        mismatches_by_probe = [_mismatches(probe, rows) for probe in batch]
+        if not self._is_chunked and any(mismatches_by_probe):
             self._is_chunked = True  # the response may have been cut off
-            self._query(batch)
+            self._query_batch(batch)
             return
-        returned = set()  # type: Set[Any]
+
+        returned_series = set()  # type: Set[Any]
         if failing:
-            returned = {(measurement, tags) for measurement, tags, _time in rows}
-        for probe, mismatches in mismatched:
+            returned_series = {(measurement, tags) for measurement, tags, _time in rows}
+        for probe, mismatches in zip(batch, mismatches_by_probe):
             if not mismatches:
-                self._served.update((probe.measurement, field) for field in probe.values)
-            elif (
-                probe.measurement in failing
-                and (probe.measurement, probe.tags) not in returned
-                and self._reach(probe) == probe.time
-            ):
+                self._served_fields.update((probe.measurement, field) for field in probe.values)
+            elif probe.measurement in failing and self._is_surely_absent(probe, returned_series):
                 self._record(probe, mismatches)
             elif self._is_wanted(probe.measurement):
+                # A shared statement may return an earlier point, written just now or from an overlapping shard.
                 self._query_alone(probe)
+
+    def _is_surely_absent(self, probe, returned_series):
+        # type: (Probe, Set[Any]) -> bool
+        """Return whether a response has no row of a probe's series, although its statement has reached the shard."""
+        if (probe.measurement, probe.tags) in returned_series:
+            return False
+        return self._nearest_time_in_shard(probe) == probe.time
 
     def _query_halves(self, batch):
         # type: (List[Probe]) -> None
-        for part in halves(batch):
-            self._query([probe for probe in part if self._is_wanted(probe.measurement)])
+        for half in halves(batch):
+            self._query_batch([probe for probe in half if self._is_wanted(probe.measurement)])
 
     def _query_alone(self, probe):
         # type: (Probe) -> None
+        """Query one probe, and record the result. An error is a failure of each field, unless a limit is its cause."""
         try:
-            found = _mismatches(probe, self._rows_of(probe))
-        except QueryFailed as failure:
-            if failure.is_limit:
-                self.limited.add(failure.error)
+            mismatches = _mismatches(probe, self._rows_alone(probe))
+        except QueryFailed as error:
+            if error.is_limit:
+                self.limited.add(error.error)
                 return
-            found = [(field, "the query fails with " + failure.error) for field in sorted(probe.values)]
-        self._record(probe, found)
+            mismatches = [(field, "the query fails with " + error.error) for field in sorted(probe.values)]
+        self._record(probe, mismatches)
 
     def _record(self, probe, mismatches):
         # type: (Probe, List[Tuple[str, str]]) -> None
-        failed = dict(mismatches)
-        self._served.update((probe.measurement, field) for field in probe.values if field not in failed)
-        for field, why in mismatches:
-            is_series = len(failed) == len(probe.values)
-            self._failed[probe.measurement] += 1
-            self.failures.append(
-                Failure(probe.series, probe.measurement, field, probe.time, probe.values[field], why, is_series, False)
+        """Note a failure for each mismatch, and the other fields of the probe as served."""
+        failed_fields = {field for field, _problem in mismatches}
+        self._served_fields.update((probe.measurement, field) for field in probe.values if field not in failed_fields)
+        for field, problem in mismatches:
+            failure = Failure(
+                series=probe.series,
+                measurement=probe.measurement,
+                field=field,
+                time=probe.time,
+                value=probe.values[field],
+                problem=problem,
+                is_series=len(failed_fields) == len(probe.values),
+                is_field=False,  # known only in take_failures()
             )
+            self.failures.append(failure)
+            self._failure_counts[probe.measurement] += 1
 
-    def _reach(self, probe):
+    def _nearest_time_in_shard(self, probe):
         # type: (Probe) -> int
-        """Return the shard's time that is nearest to a probe. A value outside its shard's range needs a query that reaches the shard."""
-        first, last = self._bounds() or (probe.time, probe.time)
+        """Return the time within the shard's bounds that is nearest to a probe. Without bounds, that is its own."""
+        bounds = self._bounds()
+        if not bounds:
+            return int(probe.time)
+        first, last = bounds
         return int(min(max(probe.time, first), last))
 
-    def _select_alone(self, probe, fields, tags):
-        # type: (Probe, List[str], Dict[str, List[str]]) -> str
-        reach = self._reach(probe)
-        limit = u"{0} LIMIT {1}".format(u" ORDER BY time DESC" if reach < probe.time else u"", SHARDS_PER_TIME)
-        return self._select(fields, [probe.measurement], self._where(tags), [probe.time, reach], limit)
-
-    def _rows_of(self, probe):
+    def _rows_alone(self, probe):
         # type: (Probe) -> Dict[Any, List[Dict[str, Any]]]
-        """A series' tags also select every series that has further tags. If those are too many, they are excluded by name."""
-        tags = {name: [value] for name, value in probe.tags}
+        """Query the series of one probe, and return the rows."""
+        values_by_tag = {name: [value] for name, value in probe.tags}
         try:
-            return self._rows([self._select_alone(probe, sorted(probe.values), tags)])
-        except QueryFailed as failure:
-            if not failure.is_limit:
+            return self._rows([self._select_alone(probe, sorted(probe.values), values_by_tag)])
+        except QueryFailed as error:
+            if not error.is_limit:
                 raise
+        # A series' tags also select every series that has further tags. Those are too many, so exclude them by name.
         for row in self._api.query(u"SHOW TAG KEYS FROM " + self._source(probe.measurement), self._database):
-            tags.setdefault(row["tagKey"], [u""])
-        return self._rows([self._select_alone(probe, [field], tags) for field in probe.values])
+            values_by_tag.setdefault(row["tagKey"], [u""])
+        return self._rows([self._select_alone(probe, [field], values_by_tag) for field in probe.values])
+
+    def _select_alone(self, probe, fields, values_by_tag):
+        # type: (Probe, List[str], Dict[str, List[str]]) -> str
+        """Return the statement for some fields of one probe."""
+        # A value outside its shard's range needs a query that reaches the shard. The order puts the value first.
+        shard_time = self._nearest_time_in_shard(probe)
+        order = u" ORDER BY time DESC" if shard_time < probe.time else u""
+        limit = u"{0} LIMIT {1}".format(order, SHARDS_PER_TIME)
+        return self._select(fields, [probe.measurement], self._where(values_by_tag), [probe.time, shard_time], limit)
 
     def _statements(self, batch, separate):
         # type: (List[Probe], Set[str]) -> List[str]
-        """Series with the same fields and tag keys share a statement, and so do measurements with the same series, unless separate."""
-        groups = collections.defaultdict(list)  # type: Dict[Any, List[Probe]]
-        shared = collections.defaultdict(list)  # type: Dict[Any, List[Probe]]
+        """Return few statements that cover a batch. separate: the measurements that share a statement with no other."""
+        # Series of a measurement with the same fields and tag keys share a statement. With LIMIT 1 it returns the first
+        # point of each, whenever that is. Other points can share a statement only if they have the same time.
+        alike = collections.defaultdict(list)  # type: Dict[Any, List[Probe]]
         for probe in batch:
-            shape = tuple(sorted(probe.values)), None if probe.is_first else probe.time
-            groups[shape, probe.measurement, tuple(map(FIRST, probe.tags))].append(probe)
-        for (shape, measurement, names), members in groups.items():
-            tags = {name: sorted({probe.tags[index][1] for probe in members}) for index, name in enumerate(names)}
-            shared[shape, self._where(tags), measurement in separate and measurement] += members
-        return [
-            self._select(
-                shape[0], sorted({probe.measurement for probe in members}), where, [probe.time for probe in members]
-            )
-            for (shape, where, _own), members in shared.items()
-        ]
+            fields = tuple(sorted(probe.values))
+            fixed_time = None if probe.is_first else probe.time
+            tag_keys = tuple(map(TAG_NAME, probe.tags))
+            alike[fields, fixed_time, probe.measurement, tag_keys].append(probe)
 
-    def _where(self, tags):
+        # Measurements share one too if their series give the same condition.
+        shared = collections.defaultdict(list)  # type: Dict[Any, List[Probe]]
+        for (fields, fixed_time, measurement, tag_keys), probes in alike.items():
+            where = self._where(_values_by_tag(tag_keys, probes))
+            only_for = measurement if measurement in separate else None
+            shared[fields, fixed_time, where, only_for] += probes
+
+        statements = []
+        for (fields, _fixed_time, where, _only_for), probes in shared.items():
+            measurements = sorted({probe.measurement for probe in probes})
+            times = [probe.time for probe in probes]
+            statements.append(self._select(fields, measurements, where, times))
+        return statements
+
+    def _where(self, values_by_tag):
         # type: (Dict[str, List[str]]) -> str
-        return u"".join(u" AND " + _any_of(quote(name) + self._tag, tags[name]) for name in sorted(tags))
+        """Return a condition for each tag, each after AND."""
+        conditions = [_any_of(quote(name) + self._tag_cast, values_by_tag[name]) for name in sorted(values_by_tag)]
+        return u"".join(u" AND " + condition for condition in conditions)
 
     def _source(self, measurement):
         # type: (str) -> str
@@ -236,56 +322,78 @@ class ShardQueries(object):
 
     def _select(self, fields, measurements, where, times, limit=u" LIMIT 1"):
         # type: (Sequence[str], List[str], str, List[int], str) -> str
-        first, last, is_current = min(times), max(times), self._api.version >= [1, 0]
-        period = Selection.of(
-            (self._database, self._policy), None, first, last + (1 if is_current else 1000), is_current
-        )
-        text = period.select(
-            u",".join(quote(field) + self._field for field in fields), u",".join(map(self._source, measurements))
-        )
-        return u"{0}{1} GROUP BY *{2}".format(text, where, u"" if first == last else limit)
+        """Return a statement from the least to the greatest of some times. The limit applies only if those differ."""
+        first = min(times)
+        last = max(times)
+        # The end is exclusive, and a Selection for a version before 1.0 has whole microseconds.
+        end = last + (MICROSECOND if self._is_before_1_0 else 1)
+        selection = Selection.of((self._database, self._policy), None, first, end, not self._is_before_1_0)
+        columns = u",".join(quote(field) + self._field_cast for field in fields)
+        sources = u",".join(self._source(measurement) for measurement in measurements)
+        if first == last:
+            limit = u""
+        return u"{0}{1} GROUP BY *{2}".format(selection.select(columns, sources), where, limit)
 
     def _rows(self, statements):
         # type: (List[str]) -> Dict[Any, List[Dict[str, Any]]]
-        """Return the rows by (measurement, tags, time). Shards that overlap in time may each return one."""
+        """Send statements, and return the rows by (measurement, tags, time). Overlapping shards may each return one."""
         rows = collections.defaultdict(list)  # type: Dict[Any, List[Dict[str, Any]]]
         if not statements:
             return rows
         for series in self._api.series(u";".join(statements), self._database, self._is_chunked):
-            tags = tuple(sorted(filter(SECOND, (series.get("tags") or {}).items())))
+            # GROUP BY * gives an empty value for each tag that a series lacks.
+            all_tags = series.get("tags") or {}
+            tags = tuple(sorted(filter(TAG_VALUE, all_tags.items())))
             for values in series["values"]:
-                rows[series.get("name"), tags, values[0]].append(dict(zip(series["columns"], values)))
+                time = values[0]
+                rows[series.get("name"), tags, time].append(dict(zip(series["columns"], values)))
         return rows
+
+
+def _values_by_tag(tag_keys, probes):
+    # type: (Sequence[str], List[Probe]) -> Dict[str, List[str]]
+    """Return the sorted values of each tag, for probes that all have exactly these tag keys in this order."""
+    values_by_tag = {}
+    for position, tag_key in enumerate(tag_keys):
+        values_by_tag[tag_key] = sorted({probe.tags[position][1] for probe in probes})
+    return values_by_tag
 
 
 def _any_of(tag, values):
     # type: (str, List[str]) -> str
-    """Return a condition that sorted values meet, and few others. 0.11 needs the space before a regular expression."""
+    """Return a condition that sorted values meet, and few others."""
     if len(values) <= NAMED_VALUES:
-        return u"({0})".format(u" OR ".join(u"{0}={1}".format(tag, literal(value)) for value in values))
+        comparisons = [u"{0}={1}".format(tag, literal(value)) for value in values]
+        return u"({0})".format(u" OR ".join(comparisons))
+
     common = os.path.commonprefix([values[0], values[-1]])  # noqa: RUF071 (not paths)
     rests = [value[len(common) :] for value in values]
     length = _prefix_length(rests)
     prefixes = {rest[:length] for rest in rests if len(rest) > length}
     # As a prefix, a whole value such as "1" would also select a ninth of all numbers.
-    whole = {rest for rest in rests if len(rest) <= length} - prefixes
-    patterns = [_escape(prefix) for prefix in prefixes] + [_escape(rest) + u"$" for rest in whole]
+    whole_rests = {rest for rest in rests if len(rest) <= length} - prefixes
+    patterns = [_escape(prefix) for prefix in prefixes]
+    patterns += [_escape(rest) + u"$" for rest in whole_rests]
     alternatives = u"|".join(sorted(patterns))
     if not common and not alternatives:  # an empty pattern would select the series without this tag too
         alternatives = u"."
+    # 0.11 needs the space before a regular expression.
     return u"{0}=~ /(?s)^{1}({2})/".format(tag, _escape(common), alternatives)
 
 
 def _prefix_length(values):
     # type: (List[str]) -> int
     """Return the least length at which prefixes tell apart as many values as PREFIXES allows."""
-    best_length, best_count = 0, 1
-    for length in range(1, max(map(len, values)) + 1):
+    best_length = 0
+    best_count = 1
+    longest = max(map(len, values))
+    for length in range(1, longest + 1):
         count = len({value[:length] for value in values})
         if count > PREFIXES:
             break
         if count > best_count:
-            best_length, best_count = length, count
+            best_length = length
+            best_count = count
         if count == len(values):
             break
     return best_length
@@ -293,29 +401,39 @@ def _prefix_length(values):
 
 def _escape(text):
     # type: (str) -> str
+    """Return the server's regular expression for a text, with all but letters, digits and _ as code points."""
     return re.sub(u"[^0-9A-Za-z_]", lambda match: u"\\x{{{0:x}}}".format(ord(match.group())), text)
 
 
 def _mismatches(probe, rows):
     # type: (Probe, Dict[Any, List[Dict[str, Any]]]) -> List[Tuple[str, str]]
-    found, mismatches = rows.get((probe.measurement, probe.tags, probe.time), []), []
+    """Return each field of a probe whose value no row has, with what the server does instead."""
+    probe_rows = rows.get((probe.measurement, probe.tags, probe.time), [])
+    mismatches = []
     for field, value in probe.values.items():
-        for row in found:
+        # This runs for every probe, and for-else is faster than any().
+        for row in probe_rows:
             if _is_served_as(value, row.get(field)):
                 break
         else:
-            is_absent = all(row.get(field) is None for row in found)
-            mismatches.append(
-                (field, "the server returns nothing" if is_absent else "the server returns another value")
-            )
+            if all(row.get(field) is None for row in probe_rows):
+                mismatches.append((field, "the server returns nothing"))
+            else:
+                mismatches.append((field, "the server returns another value"))
     return sorted(mismatches)
 
 
 def _is_served_as(stored, served):
     # type: (Any, Any) -> bool
-    """JSON replaces invalid UTF-8, and writes a large float as an integer with its shortest digits."""
-    if isinstance(served, type(u"")):
-        return isinstance(stored, bytes) and stored.decode("utf-8", "replace").replace(
-            u"\ufffd", u""
-        ) == served.replace(u"\ufffd", u"")
-    return served is not None and stored == (float(served) if isinstance(stored, float) else served)
+    """Return whether a value from a JSON response is the stored one."""
+    if served is None:
+        return False
+    if isinstance(served, TEXT):
+        if not isinstance(stored, bytes):
+            return False
+        # JSON replaces invalid UTF-8, so the replacement characters are left out on both sides.
+        stored_text = stored.decode("utf-8", "replace")
+        return stored_text.replace(u"\ufffd", u"") == served.replace(u"\ufffd", u"")
+    if isinstance(stored, float):
+        return stored == float(served)  # JSON writes a large float as an integer with its shortest digits
+    return stored == served

@@ -4,10 +4,11 @@
 
 """Verifies that a condition on a tag selects only series that meet it.
 
-A tsi1 index refers to series by their ids in the series file. If the two get out of step, a tag selects unrelated series. The other
-direction, that each series is selected by its own tags, is covered by the queries of each shard.
+A tsi1 index refers to series by their ids in the series file. If the two get out of step, a tag selects unrelated
+series. The other direction, that each series is selected by its own tags, is covered by the queries of each shard.
 
-Each SHOW SERIES visits every measurement in every shard, so the values of a tag key are queried in a few groups that cover them all.
+Each SHOW SERIES visits every measurement in every shard, so the values of a tag key are queried in a few groups. A
+mix-up between two values of one group goes unnoticed. So does one of a tag key that InfluxQL cannot express.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -24,89 +25,135 @@ from ..api.query import UNQUOTABLE, literal, quote
 from ..formats import keys
 
 try:
-    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 GROUPS = 8
-SAMPLE, SAMPLED_SERIES = 200, 10000
+SAMPLED_VALUES = 200
+"""For 1.x, the LIMIT of the query for the values of a tag key."""
+SAMPLED_SERIES = 10000
+"""For 2.x, the LIMIT of the query for the series whose tags make the sample."""
 POSITIONS = 64
+"""Values are grouped by one of their first so many characters."""
+LITERAL_BACKSLASH = re.compile(r"\\(?![ ,=])")
+
+Group = collections.namedtuple("Group", ["condition", "pattern"])
+"""condition: the InfluxQL that follows the tag key. pattern: the regular expression that a selected value matches."""
 
 
 def wrong_selections(api, task):
     # type: (Any, Any) -> Dict[str, str]
     """Return an example for each tag key of the task's policy that selects a foreign series. Raises QueryFailed."""
     names = api.names(*to_text(task.path).split(os.sep))
-    if not names:
+    if not names:  # no query reaches the bucket
         return {}
-    (database, policy), passed, found = names, task.memo.setdefault("passed", {}), {}
-    for key, values in (_sample_of_series if api.version >= [2] else _sample)(api, database, quote(policy)):
-        sample = {value for value in values if not UNQUOTABLE.search(value)}
-        for condition, pattern in [one for one in groups(sample) if to_native(key + one[0]) not in passed]:
-            # The empty name stands for all measurements. With /.*/ the server would scan all of them once for each.
-            selected = api.series(
-                u'SHOW SERIES FROM {0}."" WHERE {1}::tag{2}'.format(quote(policy), quote(key), condition), database
-            )
-            foreign = next(
-                (row[0] for one in selected for row in one["values"] if not _meets(row[0], key, pattern)), None
-            )
+    database, policy = names
+    passed = task.memo.setdefault("passed", {})
+    if api.version >= [2]:
+        samples = _sample_from_series(api, database, quote(policy))
+    else:
+        samples = _sample_from_tag_values(api, database, quote(policy))
+
+    examples = {}
+    for tag_key, values in samples:
+        quotable_values = {value for value in values if not UNQUOTABLE.search(value)}
+        for group in groups(quotable_values):
+            group_id = to_native(tag_key + group.condition)
+            if group_id in passed:
+                continue
+            foreign = _foreign_series(api, database, policy, tag_key, group)
             if foreign:
-                found[to_native(key)] = to_native(
-                    u'the condition {0}{1} selects the series "{2}"'.format(quote(key), condition, foreign)
-                )
+                example = u'the condition {0}{1} selects the series "{2}"'
+                examples[to_native(tag_key)] = to_native(example.format(quote(tag_key), group.condition, foreign))
                 break
-            passed[to_native(key + condition)] = True
+            passed[group_id] = True
             task.step()
-    return found
+    return examples
 
 
-def _sample(api, database, policy):
+def _foreign_series(api, database, policy, tag_key, group):
+    # type: (Any, str, str, str, Group) -> Optional[str]
+    """Return the first series that a group's condition selects although it does not belong to the group, or None."""
+    # The empty name stands for all measurements. With /.*/ the server would scan all of them once for each.
+    query = u'SHOW SERIES FROM {0}."" WHERE {1}::tag{2}'.format(quote(policy), quote(tag_key), group.condition)
+    for table in api.series(query, database):
+        for row in table["values"]:
+            series = row[0]
+            if not _meets(series, tag_key, group.pattern):
+                return series
+    return None
+
+
+def _meets(series, tag_key, pattern):
+    # type: (str, str, str) -> bool
+    """Return whether a series' value of a tag matches a pattern."""
+    _measurement, tags = keys.parse_series(to_bytes(series))
+    value = dict(tags).get(to_bytes(tag_key), b"")
+    if re.match(pattern, to_text(value)):
+        return True
+    # The key of a series with a literal backslash is ambiguous, so it passes.
+    return bool(LITERAL_BACKSLASH.search(series))
+
+
+def _sample_from_tag_values(api, database, quoted_policy):
     # type: (Any, str, str) -> Iterator[Tuple[str, List[str]]]
     """Yield each tag key with some of its values."""
-    source = policy + u"./.*/"
-    for key in {
-        row["tagKey"]
-        for row in api.query(u"SHOW TAG KEYS FROM " + source, database)
-        if not UNQUOTABLE.search(row["tagKey"])
-    }:
-        listing = api.series(
-            u"SHOW TAG VALUES FROM {0} WITH KEY = {1} LIMIT {2}".format(source, quote(key), SAMPLE), database
-        )
-        yield key, [row[1] for series in listing for row in series["values"]]
+    source = quoted_policy + u"./.*/"
+    rows = api.query(u"SHOW TAG KEYS FROM " + source, database)
+    tag_keys = {row["tagKey"] for row in rows if not UNQUOTABLE.search(row["tagKey"])}
+    for tag_key in tag_keys:
+        query = u"SHOW TAG VALUES FROM {0} WITH KEY = {1} LIMIT {2}".format(source, quote(tag_key), SAMPLED_VALUES)
+        values = []
+        for table in api.series(query, database):
+            values += [row[1] for row in table["values"]]  # the columns are key and value
+        yield tag_key, values
 
 
-def _sample_of_series(api, database, policy):
+def _sample_from_series(api, database, quoted_policy):
     # type: (Any, str, str) -> Iterator[Tuple[str, List[str]]]
-    """2.x lists the tags of the default policy only."""
-    found = collections.defaultdict(list)  # type: Dict[str, List[str]]
-    for row in api.stream(u'SHOW SERIES FROM {0}."" LIMIT {1}'.format(policy, SAMPLED_SERIES), database):
-        for key, value in keys.parse_series(to_bytes(row["key"]))[1] if u"\\" not in row["key"] else ():
-            found[to_text(key)].append(to_text(value))
-    return ((key, values) for key, values in found.items() if not UNQUOTABLE.search(key))
+    """Yield the tag keys of some series, each with its values. 2.x lists the tags of the default policy only."""
+    values_by_key = collections.defaultdict(list)  # type: Dict[str, List[str]]
+    for row in api.stream(u'SHOW SERIES FROM {0}."" LIMIT {1}'.format(quoted_policy, SAMPLED_SERIES), database):
+        if u"\\" in row["key"]:
+            continue
+        _measurement, tags = keys.parse_series(to_bytes(row["key"]))
+        for name, value in tags:
+            values_by_key[to_text(name)].append(to_text(value))
+    for tag_key, values in values_by_key.items():
+        if not UNQUOTABLE.search(tag_key):
+            yield tag_key, values
 
 
 def groups(sample):
-    # type: (Set[str]) -> List[Tuple[str, str]]
-    """Return conditions in InfluxQL, each with the regular expression that a selected value must match.
+    # type: (Set[str]) -> List[Group]
+    """Return at most GROUPS groups for the values of a tag.
 
     A few values are queried one by one. More are grouped by the character at the position where the sample varies most.
+    The last group then takes all other values, also those that the sample lacks.
     """
     if len(sample) <= GROUPS:
-        return [(u"=" + literal(value), re.escape(value) + u"$") for value in sorted(sample)]
-    columns = [
-        sorted(set(re.findall(u"[0-9A-Za-z]", u"".join(value[at : at + 1] for value in sample))))
-        for at in range(POSITIONS)
-    ]
-    at = max(range(POSITIONS), key=lambda position: len(columns[position]))
-    classes = [u"".join(columns[at][start::GROUPS]) for start in range(1, min(GROUPS, len(columns[at])))]
-    patterns = [u"(?s)^.{{{0}}}[{1}]".format(at, characters) for characters in classes]
-    rest = u"(?s)^.{{{0}}}{1}".format(at, u"[^{0}]".format(u"".join(classes)) if classes else u".")
-    patterns.append(rest + (u"|^.{{1,{0}}}$".format(at) if at else u""))
-    return [(u"=~/{0}/".format(pattern), pattern) for pattern in patterns]
+        return [Group(u"=" + literal(value), re.escape(value) + u"$") for value in sorted(sample)]
+
+    characters_by_position = [_letters_and_digits_at(position, sample) for position in range(POSITIONS)]
+    characters = max(characters_by_position, key=len)
+    position = characters_by_position.index(characters)
+
+    # The characters are dealt out to the groups in turn. The first share gets no class, and so goes to the last group.
+    shares = range(1, min(GROUPS, len(characters)))
+    classes = [characters[share::GROUPS] for share in shares]
+    patterns = [u"(?s)^.{{{0}}}[{1}]".format(position, character_class) for character_class in classes]
+
+    other_character = u"[^{0}]".format(u"".join(classes)) if classes else u"."
+    last_pattern = u"(?s)^.{{{0}}}{1}".format(position, other_character)
+    if position > 0:  # a value may be too short to have that character
+        last_pattern += u"|^.{{1,{0}}}$".format(position)
+    patterns.append(last_pattern)
+    return [Group(u"=~/{0}/".format(pattern), pattern) for pattern in patterns]
 
 
-def _meets(series, key, pattern):
-    # type: (str, str, str) -> bool
-    """The key of a series with a literal backslash is ambiguous, so it passes."""
-    tags = dict(keys.parse_series(to_bytes(series))[1])
-    return bool(re.match(pattern, to_text(tags.get(to_bytes(key), b""))) or re.search(r"\\(?![ ,=])", series))
+def _letters_and_digits_at(position, values):
+    # type: (int, Set[str]) -> str
+    """Return the ASCII letters and digits that some values have at a position, each once and sorted."""
+    characters = u"".join(value[position : position + 1] for value in values)
+    return u"".join(sorted(set(re.findall(u"[0-9A-Za-z]", characters))))

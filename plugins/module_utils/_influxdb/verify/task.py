@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The work on one shard, which can pause after any step and continue in another process."""
+"""The work on one shard or retention policy, which can pause after any step and continue in another process."""
 
 from __future__ import absolute_import, division, print_function
 
@@ -39,34 +39,39 @@ class Task(object):
 
     def step(self, size=0):
         # type: (int) -> None
-        """Count bytes that were read, and pause if it is time."""
+        """Count bytes that were read, and raise Paused after the deadline. The first step never pauses."""
         self.memo["bytes"] = self.memo.get("bytes", 0) + size
         self._throttle.add(size)
         now = time.time()
         if not self._has_stepped:
-            self._has_stepped, self._deadline = True, max(self._deadline, now + WORK_PER_SETUP * (now - self._begun))
+            self._has_stepped = True
+            setup_seconds = now - self._begun
+            self._deadline = max(self._deadline, now + WORK_PER_SETUP * setup_seconds)
         elif now > self._deadline:
             raise Paused()
 
     def examine(self, source, whole):
         # type: (Any, bool) -> Dict[str, Any]
         """Check a TSM file and return its manifest entry. Raises Damaged."""
-        return integrity.examine(source, whole, self._state(source), self.step)
+        return integrity.examine(source, whole, self._file_state(source), self.step)
 
     def digest(self, source, whole):
         # type: (Any, bool) -> int
-        return int(source.digest(whole, self._state(source), self.step))
+        """Return the checksum of a TSM file, as its manifest entry has it."""
+        return int(source.digest(whole, self._file_state(source), self.step))
 
     def excerpt(self, source):
         # type: (Any) -> Optional[Dict[str, Any]]
         """Return the number of series and the ranges of a file that was examined whole, if it has an excerpt."""
-        excerpt = self._state(source).get("excerpt", {})
+        excerpt = self._file_state(source).get("excerpt", {})
         if not excerpt.get("ranges"):
             return None
         return {"series": excerpt["series"], "ranges": excerpt["ranges"]}
 
-    def _state(self, source):
+    def _file_state(self, source):
         # type: (Any) -> Dict[str, Any]
-        """Hard links share a state, so each byte is read once. Any write to the file gives it a new one."""
+        """Return the part of the memo that says how far a TSM file has been read."""
+        # Hard links share a state, so each byte is read once. Any write to the file gives it a new one.
         identity = "{0.st_dev} {0.st_ino} {0.st_size} {0.st_ctime!r}".format(source.status)
-        return self.memo.setdefault("files", {}).setdefault(identity, {})
+        states = self.memo.setdefault("files", {})
+        return states.setdefault(identity, {})

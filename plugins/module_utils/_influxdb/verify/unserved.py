@@ -4,8 +4,12 @@
 
 """Finds the stored values of a shard that the server does not return although no client is changing them.
 
-The probes come from an outline, which is fast but may be out of date. The series that fail are read in full from the live files and
-queried again.
+The probes come from an outline, which is fast but may be out of date. A series that fails is therefore only a suspect.
+It is read in full from the live files and queried again, in several rounds. A failure counts if it is the same in each.
+A suspect that the live files no longer have is counted as deleted, and is no failure.
+
+Only the probes are queried (probes.py), not every value. If no query reaches a shard, as in a bucket of 2.x without a
+DBRP mapping, the search shows only that the server has opened the shard's TSM files.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -27,121 +31,159 @@ from ..formats.errors import Damaged
 from ..formats.shard import Shard
 from . import job, serving
 from .probes import Probes
-from .task import Paused
+from .task import Paused, Task  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Callable, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SUSPECTS = 20000
-"""So many series are read again together, at most."""
+"""When more failures than this have come together, they are confirmed before the search goes on."""
+TIMESTAMP = struct.Struct(">q")
+"""As the WAL stores one."""
 
 
 def every_failure(failures):
     # type: (List[serving.Failure]) -> List[serving.Failure]
+    """Leave out no failure. This is the filter of a search for which none is known already."""
     return failures
 
 
 class Search(object):
-    """One pass over a shard. found is part of the task's memo, and has these items:
+    """One pass over a shard. Its result is part of the task's memo, under the search's name, and has these items:
 
-    counts and examples of failures by measurement; names, their digests; deleted, the number of series that the live files no longer
-    have, with an example; skipped, the sentences for what could not be queried; unqueryable; unqueried.
+    counts, examples: the number of failures in each measurement, and the first of them.
+    names: the digests of the failures (serving.pack_names).
+    deleted, deleted_example: the number of suspects that the live files no longer have, and one of them.
+    skipped: sentences for what the server's limits kept from being queried.
+    unqueryable: not 0 if no query can name some series or field.
+    unqueried: True if no query reaches the shard.
+    next, positions: where a paused search continues: a key in hex, and a result of Outline.positions().
     """
 
     def __init__(self, api, dirs, task, pause, name="search"):
-        # type: (Any, Dict[str, str], Any, float, str) -> None
-        self._dirs = dirs
-        self._pause = pause
-        self._task = task
-        self._names = api.names(*to_text(task.path).split(os.sep)[:2])
+        # type: (Any, Dict[str, str], Task, float, str) -> None
         self._api = api
-        database, policy = self._names or ("", "")
-        self._queries = serving.ShardQueries(api, database, policy, self._bounds)
-        self.found = task.memo.setdefault(
-            name, {"counts": {}, "examples": {}, "names": "", "deleted": 0, "skipped": [], "next": ""}
-        )
+        self._dirs = dirs
+        self._task = task
+        self._pause = pause
+        self._query_names = api.names(*to_text(task.path).split(os.sep)[:2])
+        database, policy = self._query_names or ("", "")
+        self._queries = serving.ShardQueries(api, database, policy, self._shard_bounds)
+        empty_result = {"counts": {}, "examples": {}, "names": "", "deleted": 0, "skipped": [], "next": ""}
+        self._result = task.memo.setdefault(name, empty_result)
 
     def run(self, probes, relevant=every_failure):
         # type: (Probes, Callable[[List[serving.Failure]], List[serving.Failure]]) -> Dict[str, Any]
-        """relevant: leaves out the failures that are already known."""
-        if not self._names:
-            return self._require_open()
-        probes.shard.skip = self.found.get("positions", {})
-        stream = probes.since(binascii.unhexlify(self.found["next"]))
-        for batch in iter(lambda: list(itertools.islice(stream, serving.PROBES_PER_REQUEST)), []):
+        """Query the probes of an outline, and return the result. relevant leaves out the failures that are known."""
+        if not self._query_names:
+            self._require_open_files()
+            return dict(self._result, unqueried=True)
+
+        probes.shard.skip = self._result.get("positions", {})
+        remaining = probes.since(binascii.unhexlify(self._result["next"]))
+        while True:
+            batch = list(itertools.islice(remaining, serving.PROBES_PER_REQUEST))
+            if not batch:
+                break
             self._queries.query(batch)
-            self._task.memo["series"] = self._task.memo.get("series", 0) + len({probe.series for probe in batch})
+            series_count = len({probe.series for probe in batch})
+            self._task.memo["series"] = self._task.memo.get("series", 0) + series_count
             try:
                 self._task.step()
             except Paused:
-                self._confirm(relevant, probes)
-                self.found["next"] = to_native(binascii.hexlify(batch[-1].series + keys.SEPARATOR))
-                self.found["positions"] = probes.shard.positions(batch[-1].series + keys.SEPARATOR)
+                self._confirm_failures(relevant, probes)
+                # The last series may have further probes, so the next call begins with it again.
+                next_key = batch[-1].series + keys.SEPARATOR
+                self._result["next"] = to_native(binascii.hexlify(next_key))
+                self._result["positions"] = probes.shard.positions(next_key)
                 raise
             if len(self._queries.failures) > SUSPECTS:
-                self._confirm(relevant, probes)
-        self._confirm(relevant, probes)
-        return self.found
+                self._confirm_failures(relevant, probes)
+        self._confirm_failures(relevant, probes)
+        return self._result
 
-    def _bounds(self):
+    def _shard_bounds(self):
         # type: () -> Any
-        """Only a probe that fails needs them. The start of the earliest possible shard overflows in the metadata."""
+        """Return the first and the last timestamp of the shard, or None. Only a probe that fails needs them."""
         if "bounds" not in self._task.memo:
-            own = [one for one in self._api.shards() if str(one["id"]) == os.path.basename(self._task.path)]
-            found = [[parse_time(one["start"]), parse_time(one["end"]) - 1] for one in own]
-            self._task.memo["bounds"] = next((one for one in found if one[0] < one[1]), None)
+            self._task.memo["bounds"] = self._query_shard_bounds()
         return self._task.memo["bounds"]
 
-    def _require_open(self):
-        # type: () -> Dict[str, Any]
-        """No query reaches the shard. Raises Damaged unless the server has loaded its files."""
+    def _query_shard_bounds(self):
+        # type: () -> Optional[List[int]]
+        shard_id = os.path.basename(self._task.path)
+        for shard in self._api.shards():
+            if str(shard["id"]) == shard_id:
+                first = parse_time(shard["start"])
+                last = parse_time(shard["end"]) - 1
+                if first < last:  # the start of the earliest possible shard overflows in the metadata
+                    return [first, last]
+        return None
+
+    def _require_open_files(self):
+        # type: () -> None
+        """Raise Damaged unless the server has opened every TSM file of the shard."""
         directory = os.path.join(self._dirs["data"], os_path(self._task.path))
-        for path in job.persistent(lambda: integrity.unopened(directory), self._pause)[:1]:
-            raise Damaged(path, "the server has not opened it")
-        return dict(self.found, unqueried=True)
+        unopened = job.persistent(lambda: integrity.unopened(directory), self._pause)
+        if unopened:
+            raise Damaged(unopened[0], "the server has not opened it")
 
-    def _confirm(self, relevant, probes):
+    def _confirm_failures(self, relevant, probes):
         # type: (Callable[[List[serving.Failure]], List[serving.Failure]], Probes) -> None
-        self.found["unqueryable"] = self.found.get("unqueryable") or probes.unqueryable
+        """Query the series that have failed so far again, and bring the result up to date."""
+        result = self._result
+        if not result.get("unqueryable"):
+            result["unqueryable"] = probes.unqueryable
         suspects = {failure.series for failure in relevant(self._queries.take_failures())}
-        stored = set()  # type: Set[bytes]
-        failures = (
-            [one for one, _writes in job.persistent(lambda: self._failures(suspects, stored), self._pause)]
-            if suspects
-            else []
-        )
+        if suspects:
+            self._query_suspects(suspects, relevant)
+
+        skipped = set(result["skipped"])
+        for error in self._queries.limited:
+            skipped.add("whether the server returns shard {0} ({1})".format(self._task.path, error))
+        result["skipped"] = sorted(skipped)
+
+    def _query_suspects(self, suspects, relevant):
+        # type: (Set[bytes], Callable[[List[serving.Failure]], List[serving.Failure]]) -> None
+        """Add to the result the failures that some series have in every round, and the series that are deleted."""
+        result = self._result
+        still_stored = set()  # type: Set[bytes]
+        lasting = job.persistent(lambda: self._query_from_live_files(suspects, still_stored), self._pause)
+        failures = [failure for failure, _mentions in lasting]
         for failure in relevant(failures):
-            name = to_native(failure.measurement)
-            self.found["counts"][name] = self.found["counts"].get(name, 0) + 1
-            self.found["examples"].setdefault(name, serving.describe(failure))
-        self.found["names"] += serving.pack_names(failures)
-        if suspects - stored:
-            self.found["deleted"] += len(suspects - stored)
-            self.found.setdefault("deleted_example", keys.printable(min(suspects - stored)))
-        limits = [
-            "whether the server returns shard {0} ({1})".format(self._task.path, error)
-            for error in self._queries.limited
-        ]
-        self.found["skipped"] = sorted(set(self.found["skipped"] + limits))
+            measurement = to_native(failure.measurement)
+            result["counts"][measurement] = result["counts"].get(measurement, 0) + 1
+            result["examples"].setdefault(measurement, serving.describe(failure))
+        result["names"] += serving.pack_names(failures)
 
-    def _failures(self, suspects, stored):
+        deleted = suspects - still_stored
+        if deleted:
+            result["deleted"] += len(deleted)
+            result.setdefault("deleted_example", keys.printable(min(deleted)))
+
+    def _query_from_live_files(self, suspects, still_stored):
         # type: (Set[bytes], Set[bytes]) -> List[Tuple[serving.Failure, int]]
-        """Pair each failure with how often the WAL mentions its timestamp, so that a point that clients keep rewriting does not persist."""
+        """Query what the live files have of some series, and add those that have any value to still_stored.
+
+        Return each failure with how often the WAL mentions its timestamp. That number differs between the rounds for a
+        point that clients keep rewriting, so that such a failure does not last.
+        """
         with Shard(self._dirs, os_path(self._task.path)) as live:
-            view = _Series(live, suspects)
+            view = _SomeSeries(live, suspects)
             probes = list(Probes(view).since(b""))
-            stored.update(probe.series for probe in probes)
+            still_stored.update(probe.series for probe in probes)
             self._queries.query(probes)
-            return [
-                (one, view.logs[one.series + keys.SEPARATOR + to_bytes(one.field)].count(struct.pack(">q", one.time)))
-                for one in self._queries.take_failures()
-            ]
+            failures = []
+            for failure in self._queries.take_failures():
+                log = view.logs[failure.series + keys.SEPARATOR + to_bytes(failure.field)]
+                failures.append((failure, log.count(TIMESTAMP.pack(failure.time))))
+            return failures
 
 
-class _Series(object):
-    """Some series of a shard. logs: their keys' operations in the WAL."""
+class _SomeSeries(object):
+    """A shard with only some of its series. logs: the WAL's operations on each key that columns() has yielded."""
 
     def __init__(self, shard, wanted):
         # type: (Shard, Set[bytes]) -> None
@@ -151,8 +193,14 @@ class _Series(object):
 
     def columns(self):
         # type: () -> Iterator[Tuple[bytes, List[Any]]]
-        last = max(series + keys.SEPARATOR for series in self._wanted)
-        for key, parts in itertools.takewhile(lambda item: item[0][: len(last)] <= last, self._shard.columns()):
-            if key.partition(keys.SEPARATOR)[0] in self._wanted:
-                self.logs.update((key, part[1]) for part in parts if part[0] is None)
-                yield key, parts
+        last_prefix = max(series + keys.SEPARATOR for series in self._wanted)
+        for key, parts in self._shard.columns():
+            if key[: len(last_prefix)] > last_prefix:
+                return
+            series = key.partition(keys.SEPARATOR)[0]
+            if series not in self._wanted:
+                continue
+            for source, data, _tombstones in parts:
+                if source is None:
+                    self.logs[key] = data
+            yield key, parts

@@ -4,12 +4,14 @@
 
 """The verification after a start: the server holds what the snapshots hold, and serves it.
 
-Each shard of each unverified snapshot is compared with the files at the next start, and then queried (sampling.py). The metadata is
-compared likewise. What the check before the change (the baseline) found damaged or unserved does not count against the change.
+Each shard of each unverified snapshot is compared with the files at the next start (comparison.py), and then queried
+(sampling.py). The metadata is compared likewise (catalog.py). What the check before the change (the baseline) found
+damaged or unserved does not count against the change.
 
-A record without differences and without skipped parts says that every value at the stop was still stored when clients could connect.
-A snapshot or a baseline that this needs and that cannot be read is a skipped part. The record says nothing about writes that the old
-version never stored, nor about what clients and retention removed after the start.
+The result is a record. At the level points, a record without differences and without skipped parts says that every
+value at the stop was still stored when clients could connect. A snapshot or a baseline that this needs and that cannot
+be read is a skipped part. The record says nothing about writes that the old version never stored, nor about what
+clients and retention removed after the start.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -36,47 +38,68 @@ from ..snapshot import snapshot
 from . import catalog, job, serving
 from .activity import Period
 from .comparison import Comparison
-from .probes import Probes
 from .sampling import Sampling
-from .unserved import Search
+from .task import Task  # noqa: F401 (read by type comments)
 
 try:
-    from typing import Any, Dict, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 MAX_DIFFERENCES = 50
+NAMES_IN_NOTE = 5
+SHARDS_WITH_PAUSES = 10
+"""After so many shards with differences, the rounds that confirm further ones follow each other without a pause."""
 FORMER_CAP = 100
 """Baselines without unserved_names have only the number of failures in each measurement, and stopped counting here."""
 UNEXPLAINED = "shard {0}, which the server no longer lists: without {1}, it is unknown whether it has expired"
+COMPACTED = (
+    "The start script compacted the series file of {0}, so its tsi1 index will select wrong series; "
+    "remove buildtsi -compact-series-file from the script, or run the script with bash"
+)
 
 
 class Verification(job.Job):
-    """Implements influxdb_data_verify. The counts in its result are those of the oldest snapshot."""
+    """Implements influxdb_data_verify. The counts in its result are those of the oldest snapshot.
+
+    checked: the baseline from before the upgrade; empty if there is none.
+    baselines: that one, and the one from before a requested rollback, which is empty where it does not apply.
+    snapshots: the unverified ones, oldest first. periods: the Period that follows each.
+    """
 
     def __init__(self, params):
         # type: (Dict[str, Any]) -> None
         self.checked = read_json(os.path.join(os_path(params["backup_dir"]), snapshot.CHECKED))
         # The level of the baseline holds, so that a later run with a lower one cannot clear a failed comparison.
-        super(Verification, self).__init__(dict(params, level=self.checked.get("level", params["level"])))
-        self.snapshots = [one for one in snapshot.unverified(self.backup_dir) if one.is_for(self.dirs)]
-        self.periods = [Period(one) for one in self.snapshots]
+        level = self.checked.get("level", params["level"])
+        super(Verification, self).__init__(dict(params, level=level))
+
+        self.snapshots = [taken for taken in snapshot.unverified(self.backup_dir) if taken.is_for(self.dirs)]
+        self.periods = [Period(taken) for taken in self.snapshots]
         self.is_rollback = os.path.exists(os.path.join(self.backup_dir, snapshot.UPGRADE_VERDICT))
-        is_restored = any(one.manifest["purpose"] == snapshot.RESTORE for one in self.snapshots)
-        before_rollback = {}  # type: Dict[str, Any]
-        if self.is_rollback and not is_restored:
-            before_rollback = read_json(os.path.join(self.backup_dir, snapshot.CHECKED_ROLLBACK))
+
+        before_rollback = self._baseline_before_rollback()
         self.baselines = [self.checked, before_rollback]
         if any(taken.manifest.get("converted") for taken in snapshot.finished(self.backup_dir)):
-            self.baselines = [_moved(baseline, list(self.listed_shards())) for baseline in self.baselines]
+            self.baselines = [_with_current_paths(baseline, self.listed_shards()) for baseline in self.baselines]
         self._last_check = before_rollback if self.is_rollback else self.checked
-        self._sampling = Sampling(self.api, self.dirs, self.index_files, self._last_check.get("served_shards", {}))
-        self._removed = integrity.shards_with_removed_files(self.dirs)
-        self._differing = 0
+
+        notes = self._last_check.get("served_shards", {})
+        self._sampling = Sampling(self.api, self.dirs, self.index_files, notes, is_data_node=params["cluster"])
+        self._shards_with_removed_files = integrity.shards_with_removed_files(self.dirs)
+        self._differing_shard_count = 0
+
+    def _baseline_before_rollback(self):
+        # type: () -> Dict[str, Any]
+        """Return the baseline of a rollback that keeps the current data, and otherwise an empty one."""
+        is_restored = any(taken.manifest["purpose"] == snapshot.RESTORE for taken in self.snapshots)
+        if not self.is_rollback or is_restored:
+            return {}
+        return read_json(os.path.join(self.backup_dir, snapshot.CHECKED_ROLLBACK))
 
     def subject(self):
         # type: () -> List[Any]
-        return super(Verification, self).subject() + [one.manifest["taken"] for one in self.snapshots]
+        return super(Verification, self).subject() + [taken.manifest["taken"] for taken in self.snapshots]
 
     def shards(self):
         # type: () -> List[str]
@@ -95,322 +118,433 @@ class Verification(job.Job):
             paths.update(self.checked.get("files", ()))
         return sorted(path for path in paths if not integrity.is_internal(path))
 
+    # The tasks
+
     def shard(self, task):
-        # type: (Any) -> Dict[str, Any]
-        """A difference in live files counts if the last round still finds one, because a round can catch a change halfway."""
+        # type: (Task) -> Dict[str, Any]
+        """Compare the files of a shard, count its values, and query it unless the files differ. The result has:
+
+        differences: sentences.
+        counts: those of the first snapshot's Comparison, with values and as_stored from _count_values().
+        skipped, unqueryable, unqueried, deleted, deleted_example: those of the search (unserved.py).
+        """
+        problems = self._lasting_file_problems(task)
+        first_comparison = task.memo["compared"].get("0", {})
+        result = {"counts": dict(first_comparison.get("counts", {}))}  # type: Dict[str, Any]
+        try:
+            problems = problems + self._count_and_query(task, result, needs_queries=not problems)
+        except Damaged as error:
+            if not problems:
+                problems = [self._describe_damage(task.path, error)]
+
+        if problems:
+            self._differing_shard_count += 1
+        self.pause = job.PAUSE if self._differing_shard_count < SHARDS_WITH_PAUSES else 0.0
+        result["differences"] = ["Shard {0}: {1}".format(task.path, problem) for problem in problems]
+        return result
+
+    def _lasting_file_problems(self, task):
+        # type: (Task) -> List[str]
+        """Compare the files of a shard in up to job.ROUNDS rounds, and return the problems of the last one.
+
+        A round that reads live files can catch a change halfway. A capture does not change, so one round is enough.
+        """
         memo = task.memo
         while not memo.get("is_compared"):
             try:
-                memo["problems"], is_final = self._compare(task)
+                problems, is_final = self._compare_files(task)
             except Damaged as error:
-                memo["problems"], is_final = [self._damage(task.path, error)], False
+                problems = [self._describe_damage(task.path, error)]
+                is_final = False
+            memo["problems"] = problems
             memo["round"] = memo.get("round", 0) + 1
-            memo["is_compared"] = is_final or not memo["problems"] or memo["round"] == job.ROUNDS
+            memo["is_compared"] = is_final or not problems or memo["round"] == job.ROUNDS
             if not memo["is_compared"]:
                 del memo["compared"]
                 time.sleep(self.pause)
-        result = {"counts": dict(memo["compared"].get("0", {}).get("counts", {}))}  # type: Dict[str, Any]
-        problems = memo["problems"]
-        try:
-            problems = problems + self._count_and_query(task, result, not problems)
-        except Damaged as error:
-            problems = problems or [self._damage(task.path, error)]
-        self._differing += bool(problems)
-        self.pause = job.PAUSE if self._differing < 10 else 0.0
-        return dict(result, differences=["Shard {0}: {1}".format(task.path, problem) for problem in problems])
+        return memo["problems"]
 
-    def _damage(self, path, error):
+    def _describe_damage(self, path, error):
         # type: (str, Damaged) -> str
-        rejected = set_aside(os.path.join(self.dirs["data"], os_path(path)))
-        return error.sentence + ("; the server set {0} aside".format(name_list(rejected)) if rejected else "")
+        rejected = set_aside(self.live_directory(path))
+        if not rejected:
+            return error.sentence
+        return error.sentence + "; the server set {0} aside".format(name_list(rejected))
 
-    def _compare(self, task):
-        # type: (Any) -> Tuple[List[str], bool]
-        """Return the problems, and whether they were found in a capture."""
+    def _compare_files(self, task):
+        # type: (Task) -> Tuple[List[str], bool]
+        """Return the problems of the oldest snapshot that has any, and whether another round is needless."""
         states = task.memo.setdefault("compared", {})
         for position, period in enumerate(self.periods):
-            if period.snapshot.files(task.path):
-                comparison = Comparison(
-                    self.periods[position:], task, self.dirs, self.whole, states.setdefault(str(position), {})
-                )
-                is_captured = (
-                    not self._lost_files(task.path, self.snapshots[position + 1 :]) and comparison.use_capture()
-                )
-                problems = comparison.run()
-                if problems and (
-                    comparison.counts.get("missing") or not self._was_repaired(task.path, period.snapshot)
-                ):
-                    return problems, is_captured
+            if not period.snapshot.files(task.path):
+                continue
+            state = states.setdefault(str(position), {})
+            comparison = Comparison(self.periods[position:], task, self.dirs, self.whole, state)
+            is_captured = False
+            if not self._has_lost_files(task.path, later_snapshots=self.snapshots[position + 1 :]):
+                is_captured = comparison.use_capture()
+
+            problems = comparison.run()
+            if not problems:
+                continue
+            # A repair explains values that have changed or are back, but never missing ones.
+            if comparison.counts.get("missing") or not self._was_repaired(task.path, period.snapshot):
+                return problems, is_captured
         return [], True
 
-    def _lost_files(self, path, later):
+    def _has_lost_files(self, path, later_snapshots):
         # type: (str, List[snapshot.Snapshot]) -> bool
         """Return whether a shard has lost files since the capture in a way that no client or compaction explains."""
-        removed = self._removed + [shard for one in later for shard in one.manifest.get("removed", ())]
-        return path in removed or not os.path.isdir(os.path.join(self.dirs["data"], os_path(path)))
+        if path in self._shards_with_removed_files:
+            return True
+        if any(path in later.manifest.get("removed", ()) for later in later_snapshots):
+            return True
+        return not os.path.isdir(self.live_directory(path))
 
     def _was_repaired(self, path, later):
         # type: (str, snapshot.Snapshot) -> bool
-        """Return whether a file of the first snapshot that a later one lacks is back. Its values rightly replace those of the later one."""
-        live = names(os.path.join(self.dirs["data"], os_path(path)), tsm_file.SUFFIX)
-        return any(name in self.snapshots[0].files(path) and name not in later.files(path) for name in live)
+        """Return whether a file of the first snapshot that a later one lacks is back.
 
-    def _count_and_query(self, task, result, queries):
-        # type: (Any, Dict[str, Any], bool) -> List[str]
-        """Count the values of the first snapshot, and query those of the last. Where that is damaged, the live files equal it."""
-        holders = [one for one in self.snapshots if one.files(task.path)]
+        Its values rightly replace those of the later snapshot.
+        """
+        first_files = self.snapshots[0].files(path)
+        later_files = later.files(path)
+        live_names = names(self.live_directory(path), tsm_file.SUFFIX)
+        return any(name in first_files and name not in later_files for name in live_names)
+
+    def _count_and_query(self, task, result, needs_queries):
+        # type: (Task, Dict[str, Any], bool) -> List[str]
+        """Count a shard's values in the first snapshot, and query those in the last that has the shard.
+
+        Fill the result, and return a sentence if data is not served. Without such a snapshot, use the live files.
+        """
+        with_shard = [taken for taken in self.snapshots if taken.files(task.path)]
+        if not with_shard:
+            return self._count_and_query_in(None, task, result, needs_queries)
         try:
-            if len(holders) > 1 and holders[0] is self.snapshots[0] and self.whole and "count" not in task.memo:
-                with Outline(holders[0].dirs, os_path(task.path)) as first:
-                    self._count(task, first, holders[0])
-            return self._query(task, result, holders[-1] if holders else None, queries)
+            if len(with_shard) > 1 and self._needs_count(task):
+                first = self.snapshots[0]
+                with Outline(first.dirs, os_path(task.path)) as outline:
+                    self._count_values(task, outline, first)
+            return self._count_and_query_in(with_shard[-1], task, result, needs_queries)
         except Damaged:
-            if not queries or not holders:
+            if not needs_queries:
                 raise
-            return self._query(task, result, None, queries)
+            # The snapshot is damaged, but the comparison has passed, so the live files have what it had.
+            return self._count_and_query_in(None, task, result, needs_queries)
 
-    def _query(self, task, result, holder, queries):
-        # type: (Any, Dict[str, Any], Optional[snapshot.Snapshot], bool) -> List[str]
-        with Outline(holder.dirs if holder else self.dirs, os_path(task.path)) as outline:
-            if self.whole and "count" not in task.memo and (not self.snapshots or self.snapshots[0].files(task.path)):
-                self._count(task, outline, holder)
+    def _count_and_query_in(self, taken, task, result, needs_queries):
+        # type: (Optional[snapshot.Snapshot], Task, Dict[str, Any], bool) -> List[str]
+        """Do what is left of _count_and_query() with the files of one snapshot, or for None with the live files."""
+        dirs = taken.dirs if taken else self.dirs
+        with Outline(dirs, os_path(task.path)) as outline:
+            if self._needs_count(task):
+                self._count_values(task, outline, taken)
             result["counts"].update(task.memo.get("count", {}))
-            if not queries:
+            if not needs_queries:
                 return []
-            known = "".join(baseline.get("unserved_names", {}).get(task.path, "") for baseline in self.baselines)
-            relevant = serving.newly_unserved(known)
-            if self.params["cluster"]:  # a data node may answer from another replica
-                found = Search(self.api, self.dirs, task, self.pause).run(Probes(outline), relevant)
-            else:
-                found = self._sampling.search(task, outline, self.pause, relevant)
-        result.update(
-            (name, found.get(name)) for name in ("skipped", "unqueryable", "unqueried", "deleted", "deleted_example")
-        )
-        worse = found["counts"]
-        for counts in [
-            one.get("unserved", {}).get(task.path, {}) for one in self.baselines if "unserved_names" not in one
-        ]:
-            worse = {name: count for name, count in worse.items() if counts.get(name, 0) < min(count, FORMER_CAP)}
-        if not worse:
-            return []
-        return [
-            "stored data of {0} is not served, first in {1}".format(
-                plural(len(worse), "measurement"), found["examples"][min(worse)]
-            )
-        ]
+            known_names = [baseline.get("unserved_names", {}).get(task.path, "") for baseline in self.baselines]
+            search = self._sampling.search(task, outline, self.pause, serving.newly_unserved("".join(known_names)))
+        for name in ("skipped", "unqueryable", "unqueried", "deleted", "deleted_example"):
+            result[name] = search.get(name)
 
-    def _count(self, task, outline, holder):
-        # type: (Any, Outline, Optional[snapshot.Snapshot]) -> None
-        """Count a shard's values. The manifest has the counts of the files that were checked before the stop."""
+        measurements = [name for name, count in search["counts"].items() if self._is_worse(task.path, name, count)]
+        if not measurements:
+            return []
+        example = search["examples"][min(measurements)]
+        sentence = "stored data of {0} is not served, first in {1}"
+        return [sentence.format(plural(len(measurements), "measurement"), example)]
+
+    def _is_worse(self, path, measurement, failure_count):
+        # type: (str, str, int) -> bool
+        """Return whether a measurement has more failures than each baseline that only counted them."""
+        for baseline in self.baselines:
+            if "unserved_names" in baseline:  # the search has already left out what this one names
+                continue
+            former_count = baseline.get("unserved", {}).get(path, {}).get(measurement, 0)
+            if former_count >= min(failure_count, FORMER_CAP):
+                return False
+        return True
+
+    def _needs_count(self, task):
+        # type: (Task) -> bool
+        """Return whether a shard's values are yet to be counted. A shard that the first snapshot lacks has no count."""
+        if not self.whole or "count" in task.memo:
+            return False
+        return not self.snapshots or bool(self.snapshots[0].files(task.path))
+
+    def _count_values(self, task, outline, taken):
+        # type: (Task, Outline, Optional[snapshot.Snapshot]) -> None
+        """Put the number of values in an outline's shard into the memo. as_stored is 1 if the count is not exact."""
+        # The manifest has the counts of the files that were checked before the stop.
         manifest = {}  # type: Dict[str, Any]
-        if holder:
-            manifest = holder.files(task.path)
-        counts = []
+        if taken:
+            manifest = taken.files(task.path)
+        values_by_file = []
         for source in outline.files:
             entry = manifest.get(source.name, {})
             if "values" not in entry:
                 entry = task.examine(source, True)
-            counts.append(entry["values"])
-        values, is_exact = outline.count(counts)
-        task.memo["count"] = {"values": values, "as_stored": int(not is_exact)}
+            values_by_file.append(entry["values"])
+        values, is_exact = outline.count(values_by_file)
+        task.memo["count"] = {"values": values, "as_stored": 0 if is_exact else 1}
 
     def policy(self, task):
-        # type: (Any) -> Dict[str, Any]
-        """A tag selects foreign series if the series file has changed under the indexes. If it has only grown, the check's result holds."""
+        # type: (Task) -> Dict[str, Any]
+        """Query the tags of a retention policy. Each wrong tag key that no baseline knows is a difference."""
+        # A tag selects foreign series if the series file has changed under the indexes. If that file has only grown,
+        # the check's result holds.
         digests = self._last_check.get("series_files", {}).get(task.path, {})
         if self.index_files.is_series_file_unchanged(task.path, digests):
             return {}
-        before = {name for baseline in self.baselines for name in baseline.get("unserved", {}).get(task.path, {})}
-        found = self.wrong_tags(task)
-        examples = [example for name, example in sorted(found["tags"].items()) if name not in before]
-        return dict(
-            found, differences=["The index of {0} is wrong: {1}".format(task.path, example) for example in examples]
-        )
+        wrong_before = set()  # type: Set[str]
+        for baseline in self.baselines:
+            wrong_before.update(baseline.get("unserved", {}).get(task.path, {}))
+
+        result = self.wrong_tags(task)
+        result["differences"] = []
+        for tag_key, example in sorted(result["tags"].items()):
+            if tag_key not in wrong_before:
+                result["differences"].append("The index of {0} is wrong: {1}".format(task.path, example))
+        return result
+
+    # The record
 
     def end(self):
         # type: () -> Dict[str, Any]
+        """Return the record as comparison, and whether the caller must also compare a fingerprint."""
         has_baseline = bool(self.checked or self.is_rollback)
         if not self.snapshots and not has_baseline:  # the change is verified by query
             return {"comparison": {}, "needs_fingerprint": True}
-        has_metadata = self.uses_meta_db() and all(catalog.exists(one.dirs) for one in self.snapshots)
+        has_metadata = self.uses_meta_db() and all(catalog.exists(taken.dirs) for taken in self.snapshots)
+
+        is_restored = self.snapshots and self.snapshots[0].manifest["purpose"] == snapshot.RESTORE
         record = {
             "level": self.params["level"],
-            "method": "snapshot",
+            "method": RESTORED if is_restored else "snapshot",
             "notes": [],
             "before": {},
             "after": {},
+            "differences": self._new_metadata_disagreements(),
+            "skipped": self.sentences("skipped"),
+            "snapshot": self.snapshots[-1].number if self.snapshots else 0,
         }  # type: Dict[str, Any]
-        known = self._known("unlisted")
-        disagreements = [sentence for name, sentence in self.metadata_disagreements() if name not in known]
-        record.update(differences=disagreements, skipped=self.sentences("skipped"))
-        record["snapshot"] = self.snapshots[-1].number if self.snapshots else 0
-        if self.snapshots and self.snapshots[0].manifest["purpose"] == snapshot.RESTORE:
-            record["method"] = RESTORED
         if has_metadata:
             self._add_metadata(record)
         self._add_shards(record, has_metadata)
-        record["differences"] += self._compactions()
-        self._add_caveats(record)
-        record["sentence"] = _sentence(record)
+        record["differences"] += self._series_file_compactions()
+        self._add_missing_snapshots(record)
+        record["notes"] += self._notes_on_unqueried_data()
+        record["sentence"] = _summary(record)
         del record["differences"][MAX_DIFFERENCES:]
-        return {"comparison": record, "needs_fingerprint": not (has_metadata and has_baseline)}
 
-    def _known(self, problem):
+        is_sufficient = has_metadata and has_baseline
+        return {"comparison": record, "needs_fingerprint": not is_sufficient}
+
+    def _in_baselines(self, problem):
         # type: (str) -> List[str]
-        return sorted({path for baseline in self.baselines for path in baseline.get(problem, ())})
+        """Return the paths or names that any baseline lists as "damaged", "unserved" or "unlisted"."""
+        known = set()  # type: Set[str]
+        for baseline in self.baselines:
+            known.update(baseline.get(problem, ()))
+        return sorted(known)
 
-    def _compactions(self):
+    def _new_metadata_disagreements(self):
         # type: () -> List[str]
-        """The guard works only in bash, and the harm of a compaction shows only when clients create new series."""
-        if not self.snapshots or self.params["cluster"] or self.snapshots[-1].manifest.get("converted"):
-            return []
-        indexed = {path.split(os.sep)[0] for path in map(os_path, self.listed_shards()) if self.has_series_ids(path)}
-        return [
-            "The start script compacted the series file of {0}, so its tsi1 index will select wrong series; "
-            "remove buildtsi -compact-series-file from the script, or run the script with bash".format(path_text(name))
-            for name in sorted(indexed)
-            if is_compacted(os.path.join(self.dirs["data"], name))
-            and not is_compacted(os.path.join(self.snapshots[-1].dirs["data"], name))
-        ]
+        unlisted_before = self._in_baselines("unlisted")
+        return [sentence for name, sentence in self.metadata_disagreements() if name not in unlisted_before]
 
     def _add_metadata(self, record):
         # type: (Dict[str, Any]) -> None
+        """Add the comparison of the metadata to the record. Metadata that cannot be read is a difference."""
         try:
             lost, changed = catalog.compare(self.snapshots, self.dirs)
             record["after"] = catalog.Catalog(self.dirs).counts
+            # The other major version counts other objects.
             is_comparable = self.snapshots and not self.snapshots[0].manifest.get("converted")
-            record["before"] = catalog.Catalog(self.snapshots[0].dirs if is_comparable else self.dirs).counts
+            dirs_before = self.snapshots[0].dirs if is_comparable else self.dirs
+            record["before"] = catalog.Catalog(dirs_before).counts
         except FleetError as error:
-            lost, changed = [problem_of(error)], []
+            record["differences"].append(problem_of(error))
+            return
         record["differences"] += lost
         if changed:
-            record["notes"].append("Changed by clients or retention after the start: {0}".format(name_list(changed, 5)))
+            note = "Changed by clients or retention after the start: {0}"
+            record["notes"].append(note.format(name_list(changed, NAMES_IN_NOTE)))
 
     def _add_shards(self, record, has_metadata):
         # type: (Dict[str, Any], bool) -> None
-        """Add the results of the shards to the record."""
+        """Add the results of the tasks to the record."""
         listed = self.listed_shards()
-        differing = self.results("differences")
+        differences_by_path = self.results("differences")
         unlisted = [path for path in self._stored_shards() if path not in listed]
-        damaged = [path for path in self._known("damaged") if path in listed and path in differing]
+        # Earlier damage matters only where it shows as a difference. Such a shard is skipped instead.
+        damaged = [path for path in self._in_baselines("damaged") if path in listed and path in differences_by_path]
         excluded = set(unlisted + damaged)
-        for path in sorted(set(differing) - excluded):
-            record["differences"] += differing[path]
-        # A shard that the server no longer lists was dropped or has expired. The metadata comparison decides whether that is a loss.
-        if not has_metadata:
-            record["differences"] += [
-                "Shard {0} is gone from the metadata".format(path) for path in unlisted if self._is_forgotten(path)
-            ]
-        if not has_metadata and "expiry" not in self.checked:
-            record["skipped"] += [UNEXPLAINED.format(path, snapshot.CHECKED) for path in unlisted]
+
+        for path in sorted(differences_by_path):
+            if path not in excluded:
+                record["differences"] += differences_by_path[path]
         if unlisted:
-            record["notes"].append(
-                "Not compared, because expired, dropped or not in the metadata: {0}".format(name_list(unlisted, 5))
-            )
+            self._add_unlisted_shards(record, unlisted, has_metadata)
         if damaged:
-            record["partial_accepted"] = not record["skipped"]
+            record["partial_accepted"] = not record["skipped"]  # only if nothing else is skipped
             record["skipped"] += ["shard {0}, which was damaged before the change".format(path) for path in damaged]
-        results = self.state["results"]
-        self._add_counts(
-            record, [one["counts"] for path, one in results.items() if "counts" in one and path not in excluded]
-        )
-        deleted = {path: count for path, count in self.results("deleted").items() if path not in excluded}
-        if deleted:
+
+        results = {path: result for path, result in self.state["results"].items() if path not in excluded}
+        self._add_counts(record, [result["counts"] for result in results.values() if "counts" in result])
+        deleted_series = {path: result["deleted"] for path, result in results.items() if result.get("deleted")}
+        if deleted_series:
+            first_path = min(deleted_series)
+            example = results[first_path]["deleted_example"]
             note = 'Deleted after the start, and so not queried: {0} series, such as "{1}" in shard {2}'
-            record["notes"].append(
-                note.format(sum(deleted.values()), results[min(deleted)]["deleted_example"], min(deleted))
-            )
+            record["notes"].append(note.format(sum(deleted_series.values()), example, first_path))
 
-    def _is_forgotten(self, path):
+    def _add_unlisted_shards(self, record, paths, has_metadata):
+        # type: (Dict[str, Any], List[str], bool) -> None
+        """Add the shards that the server no longer lists: they were dropped, have expired, or are lost."""
+        # With metadata, its comparison has decided whether one is lost.
+        if not has_metadata:
+            for path in paths:
+                if "expiry" not in self.checked:
+                    record["skipped"].append(UNEXPLAINED.format(path, snapshot.CHECKED))
+                elif self._should_be_listed(path):
+                    record["differences"].append("Shard {0} is gone from the metadata".format(path))
+        note = "Not compared, because expired, dropped or not in the metadata: {0}"
+        record["notes"].append(note.format(name_list(paths, NAMES_IN_NOTE)))
+
+    def _should_be_listed(self, path):
         # type: (str) -> bool
-        """Dropping a shard removes its directory. Retention removes it some time after the shard is no longer listed."""
-        expiries = self.checked.get("expiry", {})
-        is_current = path in expiries and (expiries[path] is None or parse_time(expiries[path]) > time.time() * BILLION)
-        return is_current and os.path.isdir(os.path.join(self.dirs["data"], os_path(path)))
+        """Return whether a shard was listed before the change, and has neither expired nor been dropped."""
+        if path not in self.checked["expiry"]:
+            return False
+        # Retention removes the directory some time after the shard is no longer listed.
+        expiry = self.checked["expiry"][path]
+        if expiry is not None and parse_time(expiry) <= time.time() * BILLION:
+            return False
+        # Dropping a shard removes its directory.
+        return os.path.isdir(self.live_directory(path))
 
-    def _add_counts(self, record, shards):
+    def _add_counts(self, record, counts_by_shard):
         # type: (Dict[str, Any], List[Dict[str, int]]) -> None
+        """Add the numbers of shards and values to the record, with the notes that explain them."""
         total = collections.Counter()  # type: Any
-        for counts in shards:
+        for counts in counts_by_shard:
             total.update(counts)
+        shard_count = len(counts_by_shard)
+
         if self.params["level"] != "metadata":
-            record["before"]["shards"] = record["after"]["shards"] = len(shards)
+            record["before"]["shards"] = shard_count
+            record["after"]["shards"] = shard_count
         if self.whole:
             record["before"]["values"] = total["values"]
             record["after"]["values"] = total["values"] - total["deleted"] - total["missing"]
         if self.whole and self.snapshots:
-            unchanged = plural(len(shards) - total["by_value"], "shard")
-            record["notes"].append(
-                "{0} matched by checksum, {1} compared value by value".format(unchanged, total["by_value"])
-            )
+            note = "{0} matched by checksum, {1} compared value by value"
+            record["notes"].append(note.format(plural(shard_count - total["by_value"], "shard"), total["by_value"]))
         if total["as_stored"]:
             record["notes"].append(AS_STORED.format(plural(total["as_stored"], "large shard")))
         if total["deleted"] or total["overwritten"]:
-            deleted = plural(total["deleted"], "value")
-            record["notes"].append(
-                "While the server started, clients deleted {0} and overwrote {1}".format(deleted, total["overwritten"])
-            )
+            note = "While the server started, clients deleted {0} and overwrote {1}"
+            record["notes"].append(note.format(plural(total["deleted"], "value"), total["overwritten"]))
 
-    def _was_restarted_from_outside(self):
+    def _series_file_compactions(self):
+        # type: () -> List[str]
+        """Return a sentence for each database with tsi1 shards whose series file the last start has compacted.
+
+        The guard against that works only in bash, and the harm shows only when clients create new series.
+        """
+        if not self.snapshots or self.params["cluster"]:
+            return []
+        last = self.snapshots[-1]
+        if last.manifest.get("converted"):
+            return []
+        shards = [os_path(path) for path in self.listed_shards()]
+        databases = {shard.split(os.sep)[0] for shard in shards if self.has_series_ids(shard)}
+
+        sentences = []
+        for database in sorted(databases):
+            now = os.path.join(self.dirs["data"], database)
+            at_stop = os.path.join(last.dirs["data"], database)
+            if is_compacted(now) and not is_compacted(at_stop):
+                sentences.append(COMPACTED.format(path_text(database)))
+        return sentences
+
+    def _add_missing_snapshots(self, record):
+        # type: (Dict[str, Any]) -> None
+        """Add a skipped part for a restart without any snapshot, and for each snapshot that cannot be read."""
+        skipped = []
+        if not self.snapshots:
+            if self._was_restarted():
+                part = "the data from before the restart, because {0} has no snapshot"
+                skipped.append(part.format(path_text(self.backup_dir)))
+            else:
+                record["notes"].append("The server was not restarted")
+        for taken in snapshot.unusable(self.backup_dir):
+            part = "the data from before a restart, because {0} cannot be read"
+            skipped.append(part.format(path_text(taken.manifest_path)))
+        if skipped:
+            record["skipped"] += skipped
+            record["partial_accepted"] = False
+
+    def _was_restarted(self):
         # type: () -> bool
-        """Once the metadata of 2.x is saved, the installation follows, so any restart changes the version."""
+        """Return whether the server was or may have been restarted as part of the change."""
+        if self.is_rollback or change_record.was_stopped(self.backup_dir):
+            return True
+        # Once the metadata of 2.x is saved, the installation follows, so a restart by anyone changes the version.
         if not os.path.isdir(os.path.join(self.backup_dir, "metadata")):
             return False
-        baseline = status(os.path.join(self.backup_dir, snapshot.CHECKED), True)
+        baseline_status = status(os.path.join(self.backup_dir, snapshot.CHECKED), True)
         started = self.api.started()
-        if not baseline or not started or not started[0]:  # nothing shows that the process is still the same
+        if not baseline_status or not started or not started[0]:  # nothing shows that the process is still the same
             return True
-        return bool(parse_time(started[0]) > baseline.st_mtime * BILLION)
+        return bool(parse_time(started[0]) > baseline_status.st_mtime * BILLION)
 
-    def _add_caveats(self, record):
-        # type: (Dict[str, Any]) -> None
-        if not self.snapshots and (
-            self.is_rollback or change_record.was_stopped(self.backup_dir) or self._was_restarted_from_outside()
-        ):
-            record["skipped"].append(
-                "the data from before the restart, because {0} has no snapshot".format(path_text(self.backup_dir))
-            )
-            record["partial_accepted"] = False
-        elif not self.snapshots:
-            record["notes"].append("The server was not restarted")
-        for taken in snapshot.unusable(self.backup_dir):
-            record["skipped"].append(
-                "the data from before a restart, because {0} cannot be read".format(path_text(taken.manifest_path))
-            )
-            record["partial_accepted"] = False
-        if self._known("unserved"):
-            places = name_list(self._known("unserved"), 5)
-            record["notes"].append(
-                "Data that was already not served before the change is compared in the files only: {0}".format(places)
-            )
+    def _notes_on_unqueried_data(self):
+        # type: () -> List[str]
+        """Return the notes about data that was compared in the files, but not with what the server returns."""
+        notes = []
+        unserved_before = self._in_baselines("unserved")
+        if unserved_before:
+            note = "Data that was already not served before the change is compared in the files only: {0}"
+            notes.append(note.format(name_list(unserved_before, NAMES_IN_NOTE)))
         if self.results("unqueryable"):
-            record["notes"].append(
-                "Series and fields whose names InfluxQL cannot express are compared in the files only"
-            )
+            notes.append("Series and fields whose names InfluxQL cannot express are compared in the files only")
         if self.results("unqueried"):
             note = (
                 "Without a DBRP mapping for the token, and so compared only in the files, which the server has open: "
             )
-            record["notes"].append(note + name_list(self.unqueried_buckets(), 5))
+            notes.append(note + name_list(self.unqueried_buckets(), NAMES_IN_NOTE))
+        return notes
 
 
-def _moved(baseline, paths):
-    # type: (Dict[str, Any], List[str]) -> Dict[str, Any]
-    """Return a baseline for the paths that its shards have now. They keep their ids between 1.x and 2.x."""
-    by_id = {os.path.basename(path): path for path in paths}
-    found = dict(baseline, damaged=[by_id.get(os.path.basename(path), path) for path in baseline.get("damaged", ())])
-    for key in [one for one in ("unserved", "unserved_names") if one in baseline]:
-        found[key] = {by_id.get(os.path.basename(path), path): value for path, value in baseline[key].items()}
-    return found
+def _with_current_paths(baseline, paths):
+    # type: (Dict[str, Any], Iterable[str]) -> Dict[str, Any]
+    """Return a baseline whose problems have the paths that their shards have now. Ids stay between 1.x and 2.x."""
+    path_by_id = {os.path.basename(path): path for path in paths}
+
+    def current(path):
+        # type: (str) -> str
+        return path_by_id.get(os.path.basename(path), path)
+
+    moved = dict(baseline)
+    moved["damaged"] = [current(path) for path in baseline.get("damaged", ())]
+    for problem in ("unserved", "unserved_names"):
+        if problem in baseline:
+            moved[problem] = {current(path): value for path, value in baseline[problem].items()}
+    return moved
 
 
-def _sentence(record):
+def _summary(record):
     # type: (Dict[str, Any]) -> str
+    """Return the sentence that sums up a record. It says "all" only if nothing was skipped."""
     if record["differences"]:
         return plural(len(record["differences"]), "difference")
     if record["level"] == "metadata":
         return "metadata verified; series and values were not compared"
-    extent, shards = "" if record["skipped"] else "all ", plural(record["before"]["shards"], "shard")
+    extent = "" if record["skipped"] else "all "
+    shards = plural(record["before"]["shards"], "shard")
     if record["level"] == "series":
         return "{0}series and fields in {1} verified; values were not compared".format(extent, shards)
     return "{0}{1} in {2} verified".format(extent, plural(record["before"]["values"], "value"), shards)
