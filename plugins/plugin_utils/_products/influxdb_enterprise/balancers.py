@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Selects and checks the load balancers in which a data node is drained, from check mode results of haproxy_server."""
+"""Selects and checks the load balancers in which a data node is drained.
+
+The input is one result of haproxy_server in check mode for each balancer, with the balancer's name as item. A result
+without the key server is a failure, and becomes an error. A node is drained only where it is enabled and another server
+is up, so ending the drain never enables a server that an operator disabled. The node's key out is its drain list.
+Balancers that influxdb_enterprise_balancers does not list are not seen.
+"""
 
 from __future__ import annotations
 
@@ -23,15 +29,24 @@ REFUSALS: Mapping[str, str] = {
 
 
 def balancer_findings(results: Sequence[Facts], others: Sequence[Facts] = ()) -> list[Finding]:
-    """Return the findings about the balancers of a data node; others are nodes of its cluster that may come back before its turn."""
-    return_first = any(one["out"] or one["resume"] for one in others)
-    errors = [_refusal(result) for result in results if "server" not in result]
-    return errors + [_last_server(result) for result in results if _is_last_server(result) and not return_first]
+    """Return an error for each balancer that failed, and a blocker for each in which the node is the last server.
+
+    others are the other nodes of the cluster.
+    """
+    findings = [_failure_finding(result) for result in results if "server" not in result]
+    # A node that is drained or interrupted may return to the balancers before this node's turn.
+    if any(other["out"] or other["resume"] for other in others):
+        return findings
+    findings += [_last_server_finding(result["item"]) for result in results if _is_last_server(result)]
+    return findings
 
 
-def _refusal(result: Facts) -> Finding:
-    advice = "" if split_remedy(result.get("msg", ""))[1] else "correct influxdb_enterprise_balancers"
-    return refused(REFUSALS.get(result.get("reason", ""), "balancer-unreachable"), result, advice)
+def _failure_finding(result: Facts) -> Finding:
+    id_ = REFUSALS.get(result.get("reason", ""), "balancer-unreachable")
+    _problem, own_remedy = split_remedy(result.get("msg", ""))
+    if own_remedy:
+        return refused(id_, result)
+    return refused(id_, result, "correct influxdb_enterprise_balancers")
 
 
 def _is_last_server(result: Facts) -> bool:
@@ -39,30 +54,36 @@ def _is_last_server(result: Facts) -> bool:
     return "server" in result and not result["server"]["out"] and not result["others_up"]
 
 
-def _last_server(result: Facts) -> Finding:
+def _last_server_finding(balancer: Facts) -> Finding:
     return finding(
         "balancer-last-server",
         "blocker",
-        f"{result['item']['stats_url']} has no other server in {result['item']['backend']} that is up",
+        f"{balancer['stats_url']} has no other server in {balancer['backend']} that is up",
         "start the other servers, or add balancer-last-server to fleet_accept to allow client errors during the restart",
     )
 
 
 def with_drain_list(node: EnterpriseNode, results: Sequence[Facts]) -> EnterpriseNode:
-    """Add to the node's drain list (out) the balancers in which it is enabled and another server is up."""
-    found = [_name(result["item"]) for result in results if not result["server"]["out"] and result["others_up"]]
-    return {**node, "out": [*node["out"], *(one for one in found if one not in node["out"])]}
+    """Add to the node's drain list the balancers in which it is enabled and another server is up."""
+    drain_list = list(node["out"])
+    for result in results:
+        if result["server"]["out"] or not result["others_up"]:
+            continue
+        name = balancer_name(result["item"])
+        if name not in node["out"]:
+            drain_list.append(name)
+    return {**node, "out": drain_list}
 
 
 def drained_in(balancers: Sequence[Facts], node: EnterpriseNode) -> list[Facts]:
     """Return the balancers in which a run drained the node."""
-    return [one for one in balancers if _name(one) in node["out"]]
+    return [balancer for balancer in balancers if balancer_name(balancer) in node["out"]]
 
 
 def balancer_names(balancers: Sequence[Facts]) -> list[dict[str, str]]:
-    """Return the balancers without credentials, as the drain marker lists them."""
-    return [_name(one) for one in balancers]
+    return [balancer_name(balancer) for balancer in balancers]
 
 
-def _name(balancer: Facts) -> dict[str, str]:
-    return {key: balancer[key] for key in ("stats_url", "backend")}
+def balancer_name(balancer: Facts) -> dict[str, str]:
+    """Return a balancer without its credentials, as the drain marker lists it."""
+    return {"stats_url": balancer["stats_url"], "backend": balancer["backend"]}

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Matches the members of a cluster with the hosts of the inventory."""
+"""Matches the members of a cluster with the hosts of the inventory. cluster is a result of influxdb_cluster_info."""
 
 from __future__ import annotations
 
@@ -12,56 +12,71 @@ from typing import Any
 from ....module_utils._errors import FleetError
 from ..._node.checks import some
 from ..._records import Facts
-from .node import DATA, host_of, member_in
+from .node import DATA, host_of, http_port_of, member_in, members_of_kind
 
 
-def hosts_of(hosts: Sequence[str], hostvars: Mapping[str, Facts], cluster: str) -> list[str]:
-    """Return the hosts of a cluster. Its name is required if the inventory has several."""
-    clusters: dict[str, list[str]] = {}
+def hosts_of(hosts: Sequence[str], hostvars: Mapping[str, Facts], cluster_name: str) -> list[str]:
+    """Return the hosts whose fleet_cluster has this name. The name may be empty if all hosts are in one cluster."""
+    hosts_by_cluster: dict[str, list[str]] = {}
     for host in hosts:
-        clusters.setdefault(str(hostvars[host].get("fleet_cluster") or ""), []).append(host)
-    if cluster in clusters:
-        return clusters[cluster]
-    if len(clusters) == 1 and not cluster:
-        return next(iter(clusters.values()))
+        name = str(hostvars[host].get("fleet_cluster") or "")
+        hosts_by_cluster.setdefault(name, []).append(host)
+    if cluster_name in hosts_by_cluster:
+        return hosts_by_cluster[cluster_name]
+    if len(hosts_by_cluster) == 1 and not cluster_name:
+        return list(hosts)
+
+    if cluster_name:
+        problem = f"no cluster {cluster_name}"
+    elif hosts_by_cluster:
+        problem = "several clusters"
+    else:
+        problem = "no hosts"
+    known_names = some(sorted(hosts_by_cluster)) or "none found"
     raise FleetError(
-        f"The group influxdb_enterprise has {f'no cluster {cluster}' if cluster else 'several clusters' if clusters else 'no hosts'}",
+        f"The group influxdb_enterprise has {problem}",
         "the meta and data nodes of the cluster that takes the data, all with one fleet_cluster",
-        f"name it in influxdb_to_enterprise_cluster ({some(sorted(clusters)) or 'none found'})",
+        f"name it in influxdb_to_enterprise_cluster ({known_names})",
     )
 
 
 def addresses(hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> list[dict[str, Any]]:
     """Return the API address of each host."""
-    return [{"host": _address(host, hostvars[host])} for host in hosts]
+    return [{"host": api_host(host, hostvars[host])} for host in hosts]
 
 
-def _address(host: str, facts: Facts) -> str:
-    return str(facts.get("influxdb_enterprise_host") or facts.get("ansible_host") or host)
+def api_host(host: str, variables: Facts) -> str:
+    """Return the name or address at which the API of an inventory host is reached."""
+    for name in ("influxdb_enterprise_host", "ansible_host"):
+        if variables.get(name):
+            return str(variables[name])
+    return str(host)
 
 
 def members_of(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> dict[str, str]:
-    """Return the host of each data node that is in the inventory, by cluster address."""
-    known = {}
-    for host in reversed(hosts):
-        names = [host.lower(), _address(host, hostvars[host]).lower()]
-        known[member_in(cluster, {"kind": DATA, "names": names}).get("address", "")] = host
-    return known
+    """Return the host of each data node that is in the inventory, by cluster address.
+
+    If any host is not a data node, the result also has the key "".
+    """
+    host_by_address = {}
+    for host in reversed(hosts):  # so that the first of several matching hosts wins
+        names = [host.lower(), api_host(host, hostvars[host]).lower()]
+        member = member_in(cluster, {"kind": DATA, "names": names})
+        host_by_address[member.get("address", "")] = host
+    return host_by_address
 
 
 def data_nodes(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> list[dict[str, Any]]:
     """Return the HTTP endpoint of each data node: its inventory address, or else its cluster name."""
-    known = members_of(cluster, hosts, hostvars)
-    return [
-        {
-            "host": _address(host, hostvars[host]) if (host := known.get(member["address"])) else host_of(member),
-            "port": int(str(member["http_address"]).rpartition(":")[2]),
-        }
-        for member in cluster.get("members") or ()
-        if member["kind"] == DATA
-    ]
+    host_by_address = members_of(cluster, hosts, hostvars)
+    endpoints = []
+    for member in members_of_kind(cluster, DATA):
+        host = host_by_address.get(member["address"])
+        address = api_host(host, hostvars[host]) if host else host_of(member)
+        endpoints.append({"host": address, "port": http_port_of(member)})
+    return endpoints
 
 
 def speaks_https(cluster: Facts) -> bool:
     """Return whether the data nodes use HTTPS."""
-    return any(member["https"] for member in cluster.get("members") or () if member["kind"] == DATA)
+    return any(member["https"] for member in members_of_kind(cluster, DATA))

@@ -4,8 +4,10 @@
 
 """Checks the files from which a node finds its cluster again after a restart.
 
-A running node keeps its membership in memory, so the cluster looks healthy although these files are gone. A data node needs
-client.json, which names the meta nodes, and a meta node needs raft.db. Of raft.db, only the size is checked.
+A running node keeps its membership in memory, so the cluster looks healthy although these files are gone. A data node
+needs client.json, which names the meta nodes, and a meta node needs raft.db. A missing or damaged file is the error
+membership-lost. A client.json that cannot be read, or that names none of the current meta nodes, is
+membership-unchecked. Of raft.db, only the size is checked.
 """
 
 from __future__ import annotations
@@ -18,7 +20,7 @@ from ....module_utils._influxdb.cluster.membership import CLIENT_FILE
 from ..._node.checks import finding, some
 from ..._records import Facts, Finding
 from ..influxdb.records import EnterpriseNode
-from .node import DATA, META
+from .node import DATA, META, members_of_kind
 
 SMALLEST_RAFT_LOG = 4 * 4096
 """An empty bolt file has four pages."""
@@ -31,9 +33,9 @@ def membership_file(node: EnterpriseNode) -> str:
 
 
 def client_file_findings(node: EnterpriseNode, slurped: Facts, cluster: Facts) -> list[Finding]:
-    """Return a finding unless a data node's client.json names a meta node of the cluster. slurped is the result of slurp."""
+    """Return a finding unless a data node's client.json, as slurp returned it, names a meta node of the cluster."""
     path = membership_file(node)
-    meta_nodes = [member["address"] for member in cluster.get("members") or () if member["kind"] == META]
+    meta_nodes = [member["address"] for member in members_of_kind(cluster, META)]
     remedy = _client_file_remedy(node, meta_nodes)
     question = "whether the node finds its cluster after a restart"
 
@@ -46,11 +48,13 @@ def client_file_findings(node: EnterpriseNode, slurped: Facts, cluster: Facts) -
     servers = _meta_servers(slurped["content"])
     if not servers:
         return [_lost(f"{path} is damaged or names no meta node, so the node would not rejoin after a restart", remedy)]
-    # Without the members, the cluster has a finding of its own.
-    if meta_nodes and {address.lower() for address in meta_nodes}.isdisjoint(server.lower() for server in servers):
-        cause = f"{path} names {some(servers)}, but the meta nodes are {some(meta_nodes)}"
-        return [unknown("membership-unchecked", question, cause, remedy)]
-    return []
+    if not meta_nodes:  # the cluster has a finding of its own
+        return []
+    current_addresses = {address.lower() for address in meta_nodes}
+    if any(server.lower() in current_addresses for server in servers):
+        return []
+    cause = f"{path} names {some(servers)}, but the meta nodes are {some(meta_nodes)}"
+    return [unknown("membership-unchecked", question, cause, remedy)]
 
 
 def _meta_servers(content: str) -> list[str]:
@@ -67,7 +71,8 @@ def _meta_servers(content: str) -> list[str]:
 def _client_file_remedy(node: EnterpriseNode, meta_nodes: list[str]) -> str:
     source = "copy the file from another data node"
     if meta_nodes:
-        source += f", or write {json.dumps({'MetaServers': meta_nodes}, separators=(',', ':'))} into it"
+        content = json.dumps({"MetaServers": meta_nodes}, separators=(",", ":"))
+        source += f", or write {content} into it"
     service = node["service"]["name"]
     return f"{source}, readable for the service's user. If the node already serves no database, restart {service}"
 

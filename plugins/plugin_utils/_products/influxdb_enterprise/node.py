@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Builds the record of a meta or data node from module results."""
+"""Builds the record of a meta or data node from module results, and derives the options of its change from it.
+
+A record grows in three steps: instances.kind_of() selects the node from the result of node_info, configured() adds its
+settings and any interrupted change, and in_cluster() adds what the cluster reports. A node is matched with a member by
+its kind and its host names alone: no name is resolved, and an ambiguous match counts as none.
+
+The version tells the two products apart: InfluxDB Enterprise, and the open-source InfluxDB Cluster.
+Throughout this file, cluster is the result of influxdb_cluster_info, which has no members if the query failed.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +30,8 @@ from ..influxdb.keys import PATHS
 from ..influxdb.records import EnterpriseNode
 from ..influxdb.unit import keeps_unit
 
-META, DATA = "meta", "data"
+META = "meta"
+DATA = "data"
 OTHER = {META: DATA, DATA: META}
 BINARIES = {META: "influxd-meta", DATA: "influxd"}
 
@@ -36,14 +45,58 @@ CONFIGURATIONS: Mapping[str, str] = {
 }
 """The packaged configuration path of each kind of node."""
 
+WIDEST_CERTIFICATE_MODE = 0o644
+WIDEST_KEY_MODE = 0o600
+"""The widest modes of TLS files with which a node starts, from checks.TLS_MODE_CHECK_SINCE on."""
+
+RANKS_PER_GROUP = 1000
+"""The range of fleet_rank within each group: meta followers, the leader, data nodes."""
+
+INTERRUPTED_RANK = -1
+
+# Version rules
+
 METADATA_SINCE = (1, 2)
 """Older versions of InfluxDB Enterprise cannot read this one's metadata (InfluxDB Enterprise 1.2, Upgrading)."""
 
 HANDOFF_SINCE = (1, 3)
 """From this version on, hinted handoff has one queue per shard (InfluxDB Enterprise 1.3 release notes)."""
 
-RANKS = 1000
-"""The range of fleet_rank within each group: meta followers, the leader, data nodes."""
+
+def product(node: EnterpriseNode) -> str:
+    """Return the product, which the version identifies."""
+    return "influxdb_enterprise" if is_enterprise(node) else "influxdb_cluster"
+
+
+def is_enterprise(node: EnterpriseNode) -> bool:
+    """Return whether the node has InfluxDB Enterprise rather than InfluxDB Cluster."""
+    return not is_open_cluster(node["installed"])
+
+
+def engine_follows_version(node: EnterpriseNode) -> bool:
+    """Return whether the node has the storage engine of the OSS version with the same number."""
+    # Every version of InfluxDB Cluster has the engine of 1.8.
+    return node["kind"] == DATA and is_enterprise(node)
+
+
+def _has_meta_ping(node: EnterpriseNode) -> bool:
+    """Return whether the product's meta nodes are known to serve /ping."""
+    # The manual of InfluxDB Enterprise has no /ping for meta nodes.
+    return not is_enterprise(node)
+
+
+def rewrites_metadata(node: EnterpriseNode, old: str, new: str) -> bool:
+    """Return whether the old version cannot read the new version's metadata."""
+    return is_enterprise(node) and release(old) < METADATA_SINCE <= release(new)
+
+
+def needs_joint_rollback(node: EnterpriseNode, old: str, new: str) -> bool:
+    """Return whether the old version cannot read the metadata or the hinted handoff queues of the new one."""
+    changes_queues = is_enterprise(node) and release(old) < HANDOFF_SINCE <= release(new)
+    return changes_queues or rewrites_metadata(node, old, new)
+
+
+# The node's own settings and state
 
 
 def config_path(info: EnterpriseNode) -> str:
@@ -51,10 +104,12 @@ def config_path(info: EnterpriseNode) -> str:
     return influxdb.config_path(info, CONFIGURATIONS[info["kind"]])
 
 
-def configured(info: EnterpriseNode, config: Facts, path: str, host: str, out: Facts) -> EnterpriseNode:
-    """Return the node with its effective settings. config is the slurped configuration; see open_entry for out.
+def configured(info: EnterpriseNode, config: Facts, path: str, host: str, drain_marker: Facts) -> EnterpriseNode:
+    """Return the node with its effective settings.
 
-    installed is the full package version. version is the cluster product's number, or the old one during an interrupted change.
+    config is the slurped configuration. drain_marker is a slurped marker, or {} for the one in the node's state.
+    In the result, installed is the full package version. version is the cluster product's number, or the old one during
+    an interrupted swap.
     """
     resume = unverified(info, SWAP_ID)
     installed = info["package"]["upstream"]
@@ -65,152 +120,204 @@ def configured(info: EnterpriseNode, config: Facts, path: str, host: str, out: F
         "settings": settings,
         "address": {"host": host, "port": settings["http"]["port"]},
         "resume": resume,
-        "out": open_entry(info, "influxdb_enterprise", out).get("balancers", []),
+        "out": open_entry(info, "influxdb_enterprise", drain_marker).get("balancers", []),
         "installed": installed,
         "version": resume["source"] if resume else number(installed),
     }
-    node = {**node, "directories": influxdb.package_directories(node), "keeps_unit": keeps_unit(node)}
-    return node if resume or not _was_stopped_for_rollback(info) else {**node, "resume": rollback_state(node)["last"]}
+    node["directories"] = influxdb.package_directories(node)
+    node["keeps_unit"] = keeps_unit(node)
+    if not resume and _was_stopped_for_rollback(info):
+        node["resume"] = rollback_state(node)["last"]
+    return node
 
 
 def _was_stopped_for_rollback(info: EnterpriseNode) -> bool:
     """Return whether a joint rollback stopped this node and was interrupted before changing it."""
-    last = (info["state"]["journal"] or {"last": {}})["last"]
-    return not info["service"]["active"] and last.get("phase") == "rollback" and last.get("status") != "ok"
+    journal = info["state"]["journal"]
+    if not journal or info["service"]["active"]:
+        return False
+    last_entry = journal["last"]
+    return last_entry.get("phase") == "rollback" and last_entry.get("status") != "ok"
 
 
 def _settings(info: EnterpriseNode, text: str, installed: str, path: str) -> dict[str, Any]:
-    found = influxdb_settings.Lookup(parse(text.removeprefix(MARK), path), info["environment"], release(installed))
-    if info["kind"] == DATA:
-        settings = influxdb_settings.settings(text, info["environment"], installed, path)
-        limits = mode_limits(found, ("http", "cluster"))
-        return {**settings, "meta_https": found.flag((META, "meta-tls-enabled"), False), "tls_limits": limits}
-    certificate = found.text((META, "https-certificate"), "")
+    document = parse(text.removeprefix(MARK), path)
+    lookup = influxdb_settings.Lookup(document, info["environment"], release(installed))
+    if info["kind"] != DATA:
+        return _meta_settings(lookup)
+    server_settings = influxdb_settings.settings(text, info["environment"], installed, path)
+    tls_limits = mode_limits(lookup, ("http", "cluster"))
+    meta_https = lookup.flag(("meta", "meta-tls-enabled"), False)
+    return {**server_settings, "meta_https": meta_https, "tls_limits": tls_limits}
+
+
+def _meta_settings(lookup: influxdb_settings.Lookup) -> dict[str, Any]:
+    certificate = lookup.text(("meta", "https-certificate"), "")
+    bind_address = lookup.text(("meta", "http-bind-address"), ":8091")
     return {
         "http": {
-            **influxdb_settings.reached(found.text((META, "http-bind-address"), ":8091"), "[meta] http-bind-address"),
-            "https": found.flag((META, "https-enabled"), False),
+            **influxdb_settings.reached(bind_address, "[meta] http-bind-address"),
+            "https": lookup.flag(("meta", "https-enabled"), False),
             "certificate": certificate,
-            "key": found.text((META, "https-private-key"), certificate),
+            "key": lookup.text(("meta", "https-private-key"), certificate),
         },
-        "tls_limits": mode_limits(found, (META,)),
-        "meta_dir": found.text((META, "dir"), PATHS[META, "dir"]),
-        "auth": found.flag((META, "auth-enabled"), False),
-        "secret": bool(found.text((META, "internal-shared-secret"), "")),
+        "tls_limits": mode_limits(lookup, ("meta",)),
+        "meta_dir": lookup.text(("meta", "dir"), PATHS["meta", "dir"]),
+        "auth": lookup.flag(("meta", "auth-enabled"), False),
+        "secret": bool(lookup.text(("meta", "internal-shared-secret"), "")),
     }
 
 
-def mode_limits(found: influxdb_settings.Lookup, sections: Sequence[str]) -> dict[str, int]:
-    """Return the widest mode that 1.12 accepts for each TLS file of these sections. A key can be in the certificate's file."""
+def mode_limits(lookup: influxdb_settings.Lookup, sections: Sequence[str]) -> dict[str, int]:
+    """Return the widest mode that 1.12 accepts for each TLS file of these sections, by path."""
     limits: dict[str, int] = {}
     for section in sections:
-        if found.flag((section, "https-enabled"), False) and not found.flag(
-            (section, "https-insecure-certificate"), False
-        ):
-            certificate = found.text((section, "https-certificate"), "/etc/ssl/influxdb.pem")
-            limits.setdefault(certificate, 0o644)
-            limits[found.text((section, "https-private-key"), certificate)] = 0o600
+        if not lookup.flag((section, "https-enabled"), False):
+            continue
+        if lookup.flag((section, "https-insecure-certificate"), False):
+            continue
+        certificate = lookup.text((section, "https-certificate"), "/etc/ssl/influxdb.pem")
+        key = lookup.text((section, "https-private-key"), certificate)
+        # A key can be in a certificate's file, which then has the stricter limit.
+        limits.setdefault(certificate, WIDEST_CERTIFICATE_MODE)
+        limits[key] = WIDEST_KEY_MODE
     return limits
 
 
-def product(node: EnterpriseNode) -> str:
-    """Return the product, which the version identifies."""
-    return "influxdb_cluster" if is_open_cluster(node["installed"]) else "influxdb_enterprise"
+def rollback_state(node: EnterpriseNode) -> Recovery:
+    """Return the unfinished and the last change, for recovery and rollback."""
+    return recovery(node, SWAP_ID)
 
 
-def nodes(hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> list[EnterpriseNode]:
-    """Return the records of the hosts that were inspected."""
-    return [node for host in hosts if (node := hostvars[host].get("influxdb_enterprise_node"))]
+def running_version(node: EnterpriseNode) -> str | None:
+    """Return the version of the service's process, or None if there is none or the cluster reports no version."""
+    service_processes = [process for process in node["processes"] if process["service"]]
+    if not service_processes or not node["member"].get("version"):
+        return None
+    # What the cluster reports can be out of date, so it counts only for a process whose binary was replaced.
+    if service_processes[0]["deleted"]:
+        return str(node["member"]["version"])
+    return str(node["installed"])
 
 
-def addresses(found: Sequence[EnterpriseNode], kind: str) -> list[dict[str, Any]]:
-    """Return the HTTP addresses of the nodes of one kind."""
-    return [one["address"] for one in found if one["kind"] == kind]
+def runs(node: EnterpriseNode, version: str) -> bool:
+    """Return whether a node has a version, which may be given with one of its numbers or both."""
+    return same(node["version"], version)
 
 
-def endpoints(found: Sequence[EnterpriseNode]) -> list[dict[str, Any]]:
-    """Return the option data_nodes of influxdb_cluster_info, for the data nodes whose cluster address is known."""
-    return [
-        {**one["address"], "address": one["member"]["address"], "ssl": one["settings"]["http"]["https"]}
-        for one in found
-        if one["kind"] == DATA and one.get("member")
-    ]
-
-
-def started_uniform(found: Sequence[EnterpriseNode]) -> bool:
-    """Return whether the run found one version installed on all data nodes, and no interrupted change."""
-    data = [one for one in found if one["kind"] == DATA]
-    return len({one["installed"] for one in data}) == 1 and not any(one["resume"] for one in data)
-
-
-def uses_https(found: Sequence[EnterpriseNode], kind: str) -> bool:
-    """Return whether the nodes of one kind use HTTPS. All of a cluster do, or none."""
-    return any(one["settings"]["http"]["https"] for one in found if one["kind"] == kind)
+# The node as a member
 
 
 def in_cluster(node: EnterpriseNode, cluster: Facts, names: Sequence[str]) -> EnterpriseNode:
-    """Add the node's membership, and the cluster's members and problems.
-
-    cluster is the result of influxdb_cluster_info, failed or not; names are the host's inventory name and address.
-    """
-    named: EnterpriseNode = {**node, "names": [name.lower() for name in (node["machine"]["hostname"], *names)]}
-    member = member_in(cluster, named)
-    sibling = member_in(cluster, {**named, "kind": OTHER[node["kind"]]}) if node.get("runs_both") else {}
+    """Add the node's membership, and the cluster's members and problems. names: its inventory name and address."""
+    all_names = [name.lower() for name in (node["machine"]["hostname"], *names)]
+    member = member_in(cluster, {"kind": node["kind"], "names": all_names})
+    sibling = {}
+    if node.get("runs_both"):
+        sibling = member_in(cluster, {"kind": OTHER[node["kind"]], "names": all_names})
+    if "problems" in cluster:
+        problems = [problem["message"] for problem in cluster["problems"]]
+    else:
+        problems = [cluster.get("msg", "")]
     return {
-        **named,
+        **node,
+        "names": all_names,
         "member": member,
         "sibling": sibling,
         "combined": bool(node.get("combined") or sibling),
-        "problems": [one["message"] for one in cluster.get("problems", [{"message": cluster.get("msg", "")}])],
+        "problems": problems,
         "leads": bool(member) and member["tcp_address"] == cluster["leader"],
-        "members": _names(cluster),
+        "members": _member_labels(cluster),
     }
+
+
+def members_of_kind(cluster: Facts, kind: str) -> list[Facts]:
+    return [member for member in cluster.get("members") or () if member["kind"] == kind]
 
 
 def member_in(cluster: Facts, node: Facts) -> dict[str, Any]:
-    """Return the member that matches a node's kind and one of its names, or {}."""
-    own = node["names"]
-    ours = [one for one in cluster.get("members") or () if one["kind"] == node["kind"]]
-    found = [one for one in ours if host_of(one) in own] or [
-        one for one in ours if _short(host_of(one)) in map(_short, own)
-    ]
-    return dict(found[0]) if len(found) == 1 else {}
+    """Return the only member that matches a node's kind and one of its names, or {}.
 
-
-def compare_members(node: EnterpriseNode, cluster: Facts) -> Verification:
-    """Return a meta node's comparison record: the member list before and after."""
-    before, after = node["members"], _names(cluster)
-    lost = [f"{name} is no longer a member" for name in before if name not in after]
-    return {
-        "level": "members",
-        "before": {"members": len(before)},
-        "after": {"members": len(after)},
-        "differences": lost,
-    }
-
-
-def _names(cluster: Facts) -> list[str]:
-    return [f"{one['kind']} node {one['address']}" for one in cluster.get("members") or ()]
+    If no name matches in full, the names are compared without their domains.
+    """
+    names = node["names"]
+    members = members_of_kind(cluster, node["kind"])
+    matches = [member for member in members if host_of(member) in names]
+    if not matches:
+        short_names = [_without_domain(name) for name in names]
+        matches = [member for member in members if _without_domain(host_of(member)) in short_names]
+    if len(matches) != 1:
+        return {}
+    return dict(matches[0])
 
 
 def host_of(member: Facts) -> str:
     """Return the name or address of a member's host."""
-    return str(member["address"]).rpartition(":")[0].strip("[]").lower()
+    return host_in(member["address"])
 
 
-def _short(host: str) -> str:
+def host_in(address: str) -> str:
+    """Return the host of HOST:PORT, in lower case and without the brackets of IPv6."""
+    host, _colon, _port = str(address).rpartition(":")
+    return host.strip("[]").lower()
+
+
+def http_port_of(member: Facts) -> int:
+    _host, _colon, port = str(member["http_address"]).rpartition(":")
+    return int(port)
+
+
+def _without_domain(host: str) -> str:
     """Return a host name without its domain, or an IP address unchanged."""
-    return host if host.replace(".", "").isdigit() else host.partition(".")[0]
+    is_ipv4 = host.replace(".", "").isdigit()
+    return host if is_ipv4 else host.partition(".")[0]
 
 
-def summary(node: EnterpriseNode, package: Facts, cluster: str, rank: int, direction: str) -> NodeSummary:
-    """Return the node for the planner.
+def _member_labels(cluster: Facts) -> list[str]:
+    return [f"{member['kind']} node {member['address']}" for member in cluster.get("members") or ()]
 
-    The upgrade order is meta followers, the leader, data nodes. A rollback reverses it, because data nodes must not be newer than meta
-    nodes. An interrupted node comes first.
-    """
-    turn = 2 if node["kind"] == DATA else int(node["leads"])
-    needed = 2 * (int(package.get("size") or 0) + int(package.get("installed_size") or 0))
+
+# All nodes of a cluster
+
+
+def nodes(hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> list[EnterpriseNode]:
+    """Return the records of the hosts that were inspected."""
+    records = [hostvars[host].get("influxdb_enterprise_node") for host in hosts]
+    return [record for record in records if record]
+
+
+def addresses(records: Sequence[EnterpriseNode], kind: str) -> list[dict[str, Any]]:
+    """Return the HTTP addresses of the nodes of one kind."""
+    return [node["address"] for node in records if node["kind"] == kind]
+
+
+def endpoints(records: Sequence[EnterpriseNode]) -> list[dict[str, Any]]:
+    """Return the option data_nodes of influxdb_cluster_info, for the data nodes whose cluster address is known."""
+    return [
+        {**node["address"], "address": node["member"]["address"], "ssl": node["settings"]["http"]["https"]}
+        for node in records
+        if node["kind"] == DATA and node.get("member")
+    ]
+
+
+def started_uniform(records: Sequence[EnterpriseNode]) -> bool:
+    """Return whether the run found one version installed on all data nodes, and none of them interrupted."""
+    data_nodes = [node for node in records if node["kind"] == DATA]
+    versions = {node["installed"] for node in data_nodes}
+    return len(versions) == 1 and not any(node["resume"] for node in data_nodes)
+
+
+def uses_https(records: Sequence[EnterpriseNode], kind: str) -> bool:
+    """Return whether the nodes of one kind use HTTPS. All of a cluster do, or none."""
+    return any(node["settings"]["http"]["https"] for node in records if node["kind"] == kind)
+
+
+# The plan and the swap
+
+
+def summary(node: EnterpriseNode, package: Facts, cluster_name: str, rank: int, direction: str) -> NodeSummary:
+    """Return the node for the planner. package is the new package, or {}."""
+    package_bytes = int(package.get("size") or 0) + int(package.get("installed_size") or 0)
     return {
         "product": product(node),
         "version": node["version"],
@@ -220,31 +327,29 @@ def summary(node: EnterpriseNode, package: Facts, cluster: str, rank: int, direc
         "package": package_facts(package),
         **revision_facts(node, package),
         "instance": node["kind"] if node.get("combined") else "",
-        "cluster": cluster,
+        "cluster": cluster_name,
         "compared_with_cluster": node["kind"] == DATA,
-        "rank": -1 if node["resume"] else (turn if direction == "upgrade" else 2 - turn) * RANKS + rank,
+        "rank": _rank_in_cluster(node, rank, direction),
         "state_dir_free": node["disk"]["state_dir"]["free"],
-        "disk_needed": needed,
+        "disk_needed": 2 * package_bytes,
         "stages_rollback": node["service"]["active"] and not unfinished(node, SWAP_ID),
     }
 
 
-def rollback_state(node: EnterpriseNode) -> Recovery:
-    """Return the unfinished and the last change, for recovery and rollback."""
-    return recovery(node, SWAP_ID)
-
-
-def running_version(node: EnterpriseNode) -> str | None:
-    """What the cluster reports can be out of date, so it counts only for a process whose binary was replaced."""
-    own = [one for one in node["processes"] if one["service"]]
-    if not own or not node["member"].get("version"):
-        return None
-    return str(node["member"]["version"] if own[0]["deleted"] else node["installed"])
-
-
-def runs(node: EnterpriseNode, version: str) -> bool:
-    """Return whether a node has a version, which may be given with one of its numbers or both."""
-    return same(node["version"], version)
+def _rank_in_cluster(node: EnterpriseNode, rank_in_group: int, direction: str) -> int:
+    """Return the node's rank. Lower ranks change first, and an interrupted node comes before all others."""
+    if node["resume"]:
+        return INTERRUPTED_RANK
+    if node["kind"] == DATA:
+        group = "data nodes"
+    elif node["leads"]:
+        group = "leader"
+    else:
+        group = "followers"
+    order = ["followers", "leader", "data nodes"]
+    if direction != "upgrade":  # data nodes must never be newer than meta nodes
+        order.reverse()
+    return order.index(group) * RANKS_PER_GROUP + rank_in_group
 
 
 def ready(node: EnterpriseNode, version: str, timeout: int) -> dict[str, Any]:
@@ -252,79 +357,88 @@ def ready(node: EnterpriseNode, version: str, timeout: int) -> dict[str, Any]:
     if node["kind"] == DATA:
         return influxdb_arguments.ready(node, version, timeout)
     probe = influxdb_arguments.ready(node, "", timeout)
-    # The manual of InfluxDB Enterprise has no /ping for meta nodes.
-    status = {**probe, "url": probe["url"].removesuffix("/ping") + "/status"}
-    return probe if product(node) == "influxdb_cluster" else status
+    if _has_meta_ping(node):
+        return probe
+    return {**probe, "url": probe["url"].removesuffix("/ping") + "/status"}
 
 
 def owned_directories(node: EnterpriseNode) -> list[str]:
     """Return the directories whose owner and mode must survive a package installation."""
     settings = node["settings"]
-    return [
-        *(settings[name] for name in ("meta_dir", "data_dir", "wal_dir") if name in settings),
-        *influxdb_arguments.SERVICE_FOLDERS,
-    ]
-
-
-def rewrites_metadata(node: EnterpriseNode, old: str, new: str) -> bool:
-    """Return whether the old version cannot read the new version's metadata."""
-    return product(node) == "influxdb_enterprise" and release(old) < METADATA_SINCE <= release(new)
-
-
-def needs_joint_rollback(node: EnterpriseNode, old: str, new: str) -> bool:
-    """Return whether the old version cannot read the metadata or the hinted handoff queues of the new one."""
-    changes_queues = product(node) == "influxdb_enterprise" and release(old) < HANDOFF_SINCE <= release(new)
-    return changes_queues or rewrites_metadata(node, old, new)
+    directories = [settings[name] for name in ("meta_dir", "data_dir", "wal_dir") if name in settings]
+    return [*directories, *influxdb_arguments.SERVICE_FOLDERS]
 
 
 def left_by_new(node: EnterpriseNode, old: str, new: str) -> list[dict[str, str]]:
-    """Return what node_swap has to move away in a rollback of a data node from the version new to old.
+    """Return what node_swap has to move away in a rollback of a data node from the version new to old."""
+    if not engine_follows_version(node):
+        return []
+    return influxdb_arguments.left_by_new(node, old, new)
 
-    InfluxDB Enterprise has the storage engine of the OSS version with the same number. InfluxDB Cluster always has that of 1.8.
+
+def unknown_shards(node: EnterpriseNode, on_disk: Facts, cluster: Facts) -> list[dict[str, str]]:
+    """Return left_by_new entries for the shards that restored metadata does not list, as their ids would be reused.
+
+    on_disk is the result of influxdb_shard_info.
     """
-    return (
-        influxdb_arguments.left_by_new(node, old, new)
-        if node["kind"] == DATA and product(node) != "influxdb_cluster"
-        else []
-    )
+    listed = {(shard["database"], shard["retention_policy"], shard["id"]) for shard in cluster["shards"]}
+    entries = []
+    for shard in on_disk["shards"]:
+        if (shard["database"], shard["policy"], shard["id"]) in listed:
+            continue
+        pattern = glob.escape(f"{shard['database']}/{shard['policy']}/{shard['id']}")
+        entries.append({"folder": node["settings"]["data_dir"], "pattern": pattern})
+        entries.append({"folder": node["settings"]["wal_dir"], "pattern": pattern})
+    return entries
 
 
-def unknown_shards(node: EnterpriseNode, found: Facts, cluster: Facts) -> list[dict[str, str]]:
-    """Return left_by_new entries for the shards that restored metadata does not list, because their ids would be reused.
+# Verification
 
-    found is the result of influxdb_shard_info, cluster that of influxdb_cluster_info.
-    """
-    known = {(one["database"], one["retention_policy"], one["id"]) for one in cluster["shards"]}
-    on_disk = [(one["database"], one["policy"], one["id"]) for one in found["shards"]]
-    return [
-        {"folder": node["settings"][directory], "pattern": glob.escape("/".join(map(str, shard)))}
-        for shard in on_disk
-        if shard not in known
-        for directory in ("data_dir", "wal_dir")
-    ]
+
+def compare_members(node: EnterpriseNode, cluster: Facts) -> Verification:
+    """Return a meta node's comparison record. A member that is gone is a difference, but a new one is not."""
+    before = node["members"]
+    after = _member_labels(cluster)
+    return {
+        "level": "members",
+        "before": {"members": len(before)},
+        "after": {"members": len(after)},
+        "differences": [f"{label} is no longer a member" for label in before if label not in after],
+    }
 
 
 def changes_to_verify(hosts: Sequence[str], hostvars: Mapping[str, Facts], plan: Facts) -> list[dict[str, str]]:
-    """Return host and change id of each data node to verify: this run's change, or else an unverified earlier one."""
-    changes = {one["name"]: one["backup_id"] for one in plan["nodes"] if one["state"] == "upgrade"}
-    found = []
-    if any(_awaits_revision(hostvars[host], changes[host]) for host in hosts if host in changes):
-        return []
+    """Return host and change id of each data node to verify: this run's change, or else an unverified earlier one.
+
+    The list is empty while a data node still waits for a change of revision.
+    """
+    planned_ids = {entry["name"]: entry["backup_id"] for entry in plan["nodes"] if entry["state"] == "upgrade"}
+    # A cluster reports one version throughout a change of revision, so the versions do not show which node is the last.
     for host in hosts:
-        node: Any = hostvars[host].get("influxdb_enterprise_node") or {}
-        if node.get("kind") == DATA:
-            found.append({"host": host, "id": changes.get(host) or unverified_change(node).get("id", "")})
-    return [one for one in found if one["id"]]
+        if host in planned_ids and _awaits_revision(hostvars[host], planned_ids[host]):
+            return []
+
+    changes = []
+    for host in hosts:
+        node = hostvars[host].get("influxdb_enterprise_node")
+        if not node or node.get("kind") != DATA:
+            continue
+        change_id = planned_ids.get(host) or unverified_change(node).get("id")
+        if change_id:
+            changes.append({"host": host, "id": change_id})
+    return changes
 
 
-def _awaits_revision(facts: Facts, change: str) -> bool:
-    """A cluster reports one version throughout a change of revision, so the versions do not show which data node is the last."""
-    return (
-        any(revisions_of(change)) and facts["influxdb_enterprise_node"]["kind"] == DATA and not facts.get("fleet_swap")
-    )
+def _awaits_revision(facts: Facts, change_id: str) -> bool:
+    """Return whether a host is a data node whose change of package revision has not begun."""
+    changes_revision = any(revisions_of(change_id))
+    return changes_revision and facts["influxdb_enterprise_node"]["kind"] == DATA and not facts.get("fleet_swap")
 
 
 def unverified_change(node: EnterpriseNode) -> dict[str, Any]:
-    """Return id, since, source and target of the oldest unverified change, or {}."""
-    changes = [{**one, **match.groupdict()} for one in node["state"]["unproved"] if (match := SWAP_ID.match(one["id"]))]
-    return changes[0] if changes and not node["resume"] else {}
+    """Return id, since, source and target of the oldest unverified change; {} if there is none or the node resumes."""
+    for change in node["state"]["unproved"]:
+        match = SWAP_ID.match(change["id"])
+        if match and not node["resume"]:
+            return {**change, **match.groupdict()}
+    return {}

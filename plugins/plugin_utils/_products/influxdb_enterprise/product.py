@@ -14,38 +14,43 @@ from ..influxdb.product import storage_footprint
 from ..influxdb.start import start_needs
 from .instances import entry_error
 from .membership import membership_file
+from .node import DATA
 from .scope import ClusterNode
 from .steps import cluster, detection, preflight, rollback, stage, traffic, upgrade, verification
 
 
 def footprint(facts: Facts) -> Iterator[str]:
+    """Yield what a change does on a host, for the plan."""
     node = facts.get("influxdb_enterprise_node") or {}
     yield from package_footprint(facts)
-    if node.get("kind") == "data":
+    if node.get("kind") == DATA:
         yield "Drains the node in the load balancers, if any are given"
-        yield from storage_footprint(
-            facts, node, facts.get("influxdb_enterprise_shard_info") or {}, "influxdb_enterprise_compaction_guard"
-        )
+        shard_info = facts.get("influxdb_enterprise_shard_info") or {}
+        yield from storage_footprint(facts, node, shard_info, "influxdb_enterprise_compaction_guard")
 
 
 def needs_at_start(db: ClusterNode) -> StartNeeds:
     """Return what the service must be able to open. A data node does not start if it may not read client.json."""
     needs = start_needs(db.node)
-    if db.node.get("kind") == "data" and not db.fleet.has_finding("membership-lost"):
+    if db.node.get("kind") == DATA and not db.fleet.has_finding("membership-lost"):
         needs["read"] = [*needs["read"], membership_file(db.node)]
     return needs
 
 
 def health(node: Facts) -> Health:
-    problem = " ".join(node["problems"])
-    return (
-        degraded_by(problem) if node["member"] else Health("unknown", problem or "The cluster does not list this node")
-    )
+    """Return the health of the node's cluster, which is unknown unless the cluster lists the node."""
+    problems = " ".join(node["problems"])
+    if not node["member"]:
+        return Health("unknown", problems or "The cluster does not list this node")
+    return degraded_by(problems)
 
 
 def inventory_error(facts: Facts) -> str:
+    """Return what is wrong with the inventory entry of a host that has both nodes, or ""."""
     error = entry_error(facts["influxdb_enterprise_node"], facts)
-    return f"{error['message']}. What to do: {error['remedy']}" if error else ""
+    if not error:
+        return ""
+    return f"{error['message']}. What to do: {error['remedy']}"
 
 
 PRODUCT = Product(

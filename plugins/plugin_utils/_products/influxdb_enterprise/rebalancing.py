@@ -2,11 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Builds the arguments and the output of a rebalance."""
+"""Builds the arguments and the output of a rebalance.
+
+cluster is the result of influxdb_cluster_info, and result that of influxdb_cluster_rebalance.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ....module_utils._errors import FleetError, name_list
@@ -15,14 +18,13 @@ from ....module_utils._text import plural
 from ....module_utils._verdict import ACCEPT_PARTIAL
 from ..._records import Facts
 from ..._report.formatting import size
-from .inventory import (
-    data_nodes,
-    members_of,
-)
+from .inventory import data_nodes, members_of
 from .node import DATA
 
-FILLED = 0.9
-"""The usable fraction of free space. Compactions need the rest."""
+USABLE_FRACTION = 0.9
+"""Of the free disk space. Compactions need the rest."""
+
+DF_BLOCK_BYTES = 1024
 
 
 def meta_nodes(cluster: Facts) -> list[dict[str, Any]]:
@@ -33,74 +35,89 @@ def meta_nodes(cluster: Facts) -> list[dict[str, Any]]:
 def endpoints(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> list[dict[str, Any]]:
     """Return the option data_nodes of the cluster modules."""
     members = [member for member in cluster["members"] if member["kind"] == DATA]
-    reached = data_nodes(cluster, hosts, hostvars)
+    http_endpoints = data_nodes(cluster, hosts, hostvars)
     return [
-        {"address": member["address"], "host": one["host"], "port": one["port"]}
-        for member, one in zip(members, reached, strict=True)
+        {"address": member["address"], "host": endpoint["host"], "port": endpoint["port"]}
+        for member, endpoint in zip(members, http_endpoints, strict=True)
     ]
 
 
 def accepted(accept: str | Sequence[str]) -> list[str]:
     """Return the ids in fleet_accept that apply to a rebalance."""
-    names = [name.strip() for name in (accept.split(",") if isinstance(accept, str) else accept)]
-    return [name for name in names if name in (ACCEPT_FUTURE, ACCEPT_PARTIAL)]
+    if isinstance(accept, str):
+        accept = accept.split(",")
+    ids = [id_.strip() for id_ in accept]
+    return [id_ for id_ in ids if id_ in (ACCEPT_FUTURE, ACCEPT_PARTIAL)]
 
 
 def usable_space(cluster: Facts, hosts: Sequence[str], hostvars: Mapping[str, Facts]) -> dict[str, int]:
-    """Return the usable bytes of each data node, from the output of df (influxdb_rebalance_disk)."""
-    known = members_of(cluster, hosts, hostvars)
-    found = {}
+    """Return the usable bytes of each data node by its address, from the output of df (influxdb_rebalance_disk).
+
+    Raises FleetError if they are unknown for any data node.
+    """
+    host_by_address = members_of(cluster, hosts, hostvars)
+    usable_bytes = {}
     for member in cluster["members"]:
         if member["kind"] != DATA:
             continue
-        host = known.get(member["address"])
-        df = (
-            hostvars[host].get("influxdb_rebalance_disk", {})
-            if host
-            else {"stderr": "no host of the inventory has its name"}
-        )
+        address = member["address"]
+        host = host_by_address.get(address)
+        if not host:
+            raise _unknown_space_error(address, "no host of the inventory has its name")
+        df = hostvars[host].get("influxdb_rebalance_disk", {})
         if df.get("rc") != 0:
-            raise FleetError(
-                f"The free disk space of {member['address']} is unknown: {df.get('stderr') or 'it could not be queried'}",
-                "every data node in the inventory, and its data in influxdb_rebalance_data_dir",
-                "add the node to the inventory, or set that variable",
-            )
-        free = int(df["stdout_lines"][-1].split()[-3])
-        found[member["address"]] = int(free * 1024 * FILLED)
-    return found
+            raise _unknown_space_error(address, df.get("stderr") or "it could not be queried")
+        # The last columns are Available, Capacity and Mounted on.
+        columns = df["stdout_lines"][-1].split()
+        free_bytes = int(columns[-3]) * DF_BLOCK_BYTES
+        usable_bytes[address] = int(free_bytes * USABLE_FRACTION)
+    return usable_bytes
+
+
+def _unknown_space_error(address: str, cause: str) -> FleetError:
+    return FleetError(
+        f"The free disk space of {address} is unknown: {cause}",
+        "every data node in the inventory, and its data in influxdb_rebalance_data_dir",
+        "add the node to the inventory, or set that variable",
+    )
 
 
 def planned(result: Facts) -> list[str]:
     """Return the plan, one line per shard, and the resulting size of each data node."""
-    steps = []
+    lines = []
     if result["truncated"]:
-        current = plural(len(result["truncated"]), "current shard")
-        steps.append(f"truncate {current}, so that new points go to all data nodes")
-    steps += [_line(step) for step in result["plan"]]
-    return [*(steps or ["nothing to do"]), *_not_inspected(result), *_node_sizes(result)]
+        current_shards = plural(len(result["truncated"]), "current shard")
+        lines.append(f"truncate {current_shards}, so that new points go to all data nodes")
+    lines += [_describe_step(step) for step in result["plan"]]
+    if not lines:
+        lines.append("nothing to do")
+    return [*lines, *_not_inspected(result), *_node_sizes(result)]
 
 
-def _line(step: Facts) -> str:
-    what = f"shard {step['shard']} of {step['database']}.{step['retention_policy']}, from {step['start'][:10]}, {size(step['bytes'])}"
-    where = f"{step['source']} to {step['destination']}" if step["destination"] else step["source"]
-    return f"{step['action']} {what}: {where}"
+def _describe_step(step: Facts) -> str:
+    policy = f"{step['database']}.{step['retention_policy']}"
+    start_date = step["start"][:10]
+    shard = f"shard {step['shard']} of {policy}, from {start_date}, {size(step['bytes'])}"
+    nodes = f"{step['source']} to {step['destination']}" if step["destination"] else step["source"]
+    return f"{step['action']} {shard}: {nodes}"
 
 
 def outcome(result: Facts) -> list[str]:
     """Return the remaining steps, the comparison result and the size of each data node."""
     lines = []
-    if result["left"]:
-        weight = size(_bytes(result["left"]))
+    if steps_left := result["left"]:
+        bytes_to_copy = sum(step["bytes"] for step in steps_left if step["destination"])
         lines.append(
-            f"{plural(len(result['left']), 'step')} left ({weight}), as these shards are not cold yet. Data nodes need up to 4 hours after "
-            "the last point. Run again then, or have the run wait (influxdb_rebalance_wait)."
+            f"{plural(len(steps_left), 'step')} left ({size(bytes_to_copy)}), as these shards are not cold yet."
+            " Data nodes need up to 4 hours after the last point."
+            " Run again then, or have the run wait (influxdb_rebalance_wait)."
         )
     elif not result["without_room"] and not result["unread"]:
         lines.append("Every readable shard has the replication factor of its retention policy.")
     lines += _not_inspected(result)
-    if record := result.get("comparison"):
-        gaps = "".join(f" Not compared: {gap}" for gap in record["skipped"])
-        lines.append(f"{record['sentence']}: no differences.{gaps}")
+    if comparison := result.get("comparison"):
+        gaps = "".join(f" Not compared: {gap}" for gap in comparison["skipped"])
+        lines.append(f"{comparison['sentence']}: no differences.{gaps}")
     return [*lines, *_node_sizes(result)]
 
 
@@ -112,8 +129,4 @@ def _not_inspected(result: Facts) -> list[str]:
 
 
 def _node_sizes(result: Facts) -> list[str]:
-    return [f"{node}: {size(held)}" for node, held in sorted(result["data_nodes"].items())]
-
-
-def _bytes(steps: Iterable[Facts]) -> int:
-    return sum(step["bytes"] for step in steps if step["destination"])
+    return [f"{address}: {size(stored_bytes)}" for address, stored_bytes in sorted(result["data_nodes"].items())]

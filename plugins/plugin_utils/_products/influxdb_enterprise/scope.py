@@ -53,6 +53,7 @@ class ClusterNode(InfluxServer):
 
     @property
     def api_client(self) -> Host:
+        """The host whose modules query the cluster's APIs."""
         return self.host.via(self.delegate)
 
     @property
@@ -65,14 +66,23 @@ class ClusterNode(InfluxServer):
 
     @property
     def observer(self) -> str:
+        """The option product of node_service."""
         return f"influxdb_{self.node['kind']}"
 
     @property
     def service_names(self) -> Facts:
-        node = self.node
-        running = (one["exe"] for one in node["processes"] if one["service"])
-        program = self.fleet.binary or next(running, f"/usr/bin/{BINARIES[node['kind']]}")
-        return {"service": node["service"]["name"], "program": program, "config": node["config_path"]}
+        """The options of node_service that identify the node."""
+        return {"service": self.node["service"]["name"], "program": self._binary, "config": self.node["config_path"]}
+
+    @property
+    def _binary(self) -> str:
+        """The binary of an archive install, or else that of the running service, or else the packaged one."""
+        if self.fleet.binary:
+            return self.fleet.binary
+        for process in self.node["processes"]:
+            if process["service"]:
+                return process["exe"]
+        return f"/usr/bin/{BINARIES[self.node['kind']]}"
 
     @property
     def is_data_node(self) -> bool:
@@ -81,7 +91,8 @@ class ClusterNode(InfluxServer):
     @cached_property
     def inventory(self) -> list[str]:
         """The cluster's hosts, this one first."""
-        return members(self.host.name, self.host.hostvars, possible_peers([self.host.name], self.variables))
+        candidates = possible_peers([self.host.name], self.variables)
+        return members(self.host.name, self.host.hostvars, candidates)
 
     @cached_property
     def hosts(self) -> list[str]:
@@ -91,6 +102,7 @@ class ClusterNode(InfluxServer):
 
     @property
     def nodes(self) -> list[EnterpriseNode]:
+        """The records of those hosts that were inspected."""
         return nodes(self.hosts, self.host.hostvars)
 
     @property
@@ -100,8 +112,15 @@ class ClusterNode(InfluxServer):
 
     @property
     def own_balancers(self) -> list[Facts]:
-        """Only data nodes are behind load balancers."""
-        return self.balancers if self.is_data_node else []
+        """The load balancers in front of this node. A meta node has none."""
+        if not self.is_data_node:
+            return []
+        return self.balancers
+
+    @property
+    def takes_full_backup(self) -> bool:
+        """Whether a full backup of the cluster is requested, and this is the meta leader."""
+        return self.backup == "full" and self.node["leads"]
 
     @property
     def changes_at_once(self) -> bool:
@@ -110,4 +129,5 @@ class ClusterNode(InfluxServer):
 
     @property
     def rewrites_metadata(self) -> bool:
+        """Whether the old version of the planned change cannot read the new version's metadata."""
         return rewrites_metadata(self.node, self.fleet.plan_node["from"], self.fleet.plan_node["to"])

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The preflight findings that the methods copy and join share."""
+"""The preflight findings that the methods copy and join share.
+
+The server and the cluster must both respond, and the cluster must be healthy and run one version. The other checks read
+the results of the migration's own modules in check mode. What would merge or lose something is a blocker: a database
+that the cluster already has, a user whose password cannot be copied, and values that only deleted files hold.
+
+Throughout this file, move is the record of the migration, cluster the result of influxdb_cluster_info, and
+metadata_check that of influxdb_metadata in check mode.
+"""
 
 from __future__ import annotations
 
@@ -21,54 +29,82 @@ from ..influxdb.records import InfluxNode
 from ..influxdb_enterprise.checks import of_cluster, refused
 from ..influxdb_enterprise.node import DATA
 from . import service
-from .migration import Migration, databases
+from .migration import Migration, created_databases, databases
+
+RESTORE_SINCE = BACKUP_KINDS["portable"]
+"""influxd-ctl restores a portable backup, so the server and the cluster both need a version that has this format."""
+
+
+def _can_restore_backups(cluster_version: str) -> bool:
+    """Return whether the cluster's product can restore a backup of an OSS server. InfluxDB Cluster cannot."""
+    return not is_open_cluster(cluster_version)
+
+
+def _accepts_shard_files(cluster_version: str) -> bool:
+    """Return whether cold shards can be sent as files. InfluxDB Enterprise always receives the data value by value."""
+    return is_open_cluster(cluster_version)
 
 
 def migration_findings(
     move: Migration,
     cluster: Facts,
-    dry_run: Facts,
+    metadata_check: Facts,
     users: Facts | None = None,
-    down: Sequence[str] = (),
+    may_be_down: Sequence[str] = (),
     observed: Facts | None = None,
     restore: Facts | None = None,
     transfer: Facts | None = None,
 ) -> list[Finding]:
-    """Return the preflight findings that both methods share.
+    """Return the preflight findings that both methods share. Any module result may be that of a failure.
 
-    cluster is the result of influxdb_cluster_info, dry_run that of influxdb_metadata and users that of influxdb_cluster_users in
-    check mode, each failed or not. down lists the members that may be down. For observed, see service.cluster_findings,
-    and for restore _restore_findings. transfer is the result of influxdb_transfer in check mode, with joins.
+    users        the result of influxdb_cluster_users in check mode
+    may_be_down  the addresses of members whose absence is expected
+    observed     see service.cluster_findings
+    restore      see _restore_findings
+    transfer     the result of influxdb_transfer in check mode, with the key joins added
     """
     if move["error"]:
         return [refused("api-unreachable", {"msg": move["error"]})]
     if "problems" not in cluster:
         return [refused("cluster-unchecked", cluster)]
-    found = of_cluster(cluster, _not_meta_nodes(cluster).union(down))
     if not move["data_nodes"]:
         return [finding("cluster-empty", "error", "The cluster has no data node", "add one first")]
+
+    findings = of_cluster(cluster, _not_meta_nodes(cluster).union(may_be_down))
     if not move["release"]:
         versions = some(sorted(cluster["versions"])) or "none"
         message = f"The cluster members do not run one version: {versions}"
-        found.append(finding("cluster-mixed", "error", message, "finish the cluster's upgrade first"))
-    if "made" not in dry_run:
-        return [*found, refused("cluster-unchecked", dry_run)]
+        findings.append(finding("cluster-mixed", "error", message, "finish the cluster's upgrade first"))
+    if "made" not in metadata_check:  # the module has failed
+        return [*findings, refused("cluster-unchecked", metadata_check)]
 
     users = users or {}
-    found += _database_findings(move, dry_run)
+    findings += _database_findings(move, metadata_check)
     if restore:
-        found += _restore_findings(move, restore)
-    if transfer and "due_bytes" in transfer:
-        found += _transfer_findings(move, transfer)
-    if transfer and transfer.get("reason") == "source" and databases(move):
-        found.append(refused("source-unusable", transfer))
-    elif transfer and "msg" in transfer and "due_bytes" not in transfer:  # staging repeats this check before any copy
-        found.append(not_checked("whether the data can be copied", problem_of(transfer["msg"])))
-    found += _user_findings(dry_run, users)
+        findings += _restore_findings(move, restore)
+    if transfer:
+        findings += _transfer_findings(move, transfer)
+    findings += _user_findings(metadata_check, users)
     if observed:
-        found += service.cluster_findings(move, dry_run["databases"], observed)
-        found += service.namesake_findings(dry_run.get("namesakes", {}), users.get("identical", ()), observed)
-    return found + _warnings(move, dry_run)
+        findings += service.cluster_findings(move, metadata_check["databases"], observed)
+        findings += service.namesake_findings(metadata_check.get("namesakes", {}), users.get("identical", ()), observed)
+    findings += _dropped_database_findings(move, metadata_check)
+    findings += _subscription_findings(move)
+    findings += metadata_findings(metadata_check["different"])
+    return findings
+
+
+def _not_meta_nodes(cluster: Facts) -> set[str]:
+    """Return the addresses that were queried as meta nodes, but are none.
+
+    The inventory does not distinguish meta nodes from data nodes. Once every meta node has responded, the addresses
+    that did not must be data nodes.
+    """
+    meta_members = {member["address"] for member in cluster["members"] if member["kind"] != DATA}
+    reached = [node for node in cluster["meta_nodes"] if node["reached"]]
+    if len(reached) != len(meta_members):
+        return set()
+    return {f"{node['host']}:{node['port']}" for node in cluster["meta_nodes"] if not node["reached"]}
 
 
 def directory_findings(server: InfluxNode) -> list[Finding]:
@@ -83,30 +119,45 @@ def directory_findings(server: InfluxNode) -> list[Finding]:
     return elsewhere_findings(server)
 
 
-def _database_findings(move: Migration, dry_run: Facts) -> list[Finding]:
-    names = databases(move)
-    if not names:
+def _database_findings(move: Migration, metadata_check: Facts) -> list[Finding]:
+    """Return a finding if no database is selected, or if the cluster has one that this migration did not create."""
+    selected = databases(move)
+    if not selected:
         return [finding("databases-none", "error", "No database is selected", "see influxdb_to_enterprise_databases")]
-    others = [name for name in names if name in dry_run["databases"] and name not in move["note"].get("made", ())]
-    if not others:
+    in_cluster = [name for name in selected if name in metadata_check["databases"]]
+    preexisting = [name for name in in_cluster if name not in created_databases(move)]
+    if not preexisting:
         return []
-    message = f"These databases already exist in the cluster: {some(others)}"
+    message = f"These databases already exist in the cluster: {some(preexisting)}"
     remedy = "drop them there, or accept that the data is merged"
     return [finding("database-exists", "blocker", message, remedy)]
 
 
 def _transfer_findings(move: Migration, transfer: Facts) -> list[Finding]:
-    found = []
+    is_planned = "due_bytes" in transfer
+    findings = []
+    if is_planned:
+        findings += _planned_transfer_findings(move, transfer)
+    if transfer.get("reason") == "source" and databases(move):
+        findings.append(refused("source-unusable", transfer))
+    elif "msg" in transfer and not is_planned:  # staging repeats this check before any copy
+        findings.append(not_checked("whether the data can be copied", problem_of(transfer["msg"])))
+    return findings
+
+
+def _planned_transfer_findings(move: Migration, transfer: Facts) -> list[Finding]:
+    """Return the estimate of the transfer, and the findings about what it would send slowly or not at all."""
+    findings = []
     if any(transfer["due_bytes"].values()):
-        found.append(estimates.migration(transfer["due_bytes"], move["copies"], transfer["joins"]))
-    if transfer["files_obstacle"] and is_open_cluster(move["release"]):
+        findings.append(estimates.migration(transfer["due_bytes"], move["copies"], transfer["joins"]))
+    if transfer["files_obstacle"] and _accepts_shard_files(move["release"]):
         message = f"Cold shards go by value instead of as files, which is far slower: {transfer['files_obstacle']}"
         remedy = "let the server reach the cluster port of every data node, with TLS if the API has it"
-        found.append(finding("files-unavailable", "warning", message, remedy))
-    if transfer["set_aside"]:
-        message = f"The server set these files aside as corrupt, and their values are not migrated: {some(transfer['set_aside'])}"
+        findings.append(finding("files-unavailable", "warning", message, remedy))
+    if files := transfer["set_aside"]:
+        message = f"The server set these files aside as corrupt, and their values are not migrated: {some(files)}"
         remedy = "keep them, or check whether they open: stop the server, remove .bad from their names, and start it"
-        found.append(finding("data-set-aside", "warning", message, remedy))
+        findings.append(finding("data-set-aside", "warning", message, remedy))
     if shards := transfer["shards_with_deleted_files"]:
         message = (
             f"The server serves values from deleted files, and these would not be migrated. Shards: {some(shards)}"
@@ -115,37 +166,48 @@ def _transfer_findings(move: Migration, transfer: Facts) -> list[Finding]:
             "do not restart the server. Copy each file back from /proc/PID/fd, or save the values by query."
             " To continue without them, add data-damaged to fleet_accept"
         )
-        found.append(finding("data-damaged", "blocker", message, remedy))
-    return found
+        findings.append(finding("data-damaged", "blocker", message, remedy))
+    return findings
 
 
 def _restore_findings(move: Migration, restore: Facts) -> list[Finding]:
     """Return the findings about influxd-ctl restore.
 
-    restore has the databases to restore, the server's version, joins, and dry_run: influxdb_cluster_restore in check mode.
+    restore has the databases to restore, the server's version, joins, and dry_run: the result of
+    influxdb_cluster_restore in check mode.
     """
-    versions = [version for version in (restore["version"], move["release"]) if version]
-    too_old = [version for version in versions if release(version) < BACKUP_KINDS["portable"]]
-    problem = ""
-    if restore["joins"]:
-        problem = "The method join does not restore backups"
-    elif is_open_cluster(move["release"]):
-        problem = f"The target is InfluxDB Cluster {move['release']}, which cannot restore a backup"
-    elif too_old:
-        problem = f"A restore needs 1.5 or later on the server and in the cluster, not {some(too_old)}"
-    elif restore["dry_run"].get("reason") == "anti-entropy-enabled":
-        return [refused("anti-entropy-enabled", restore["dry_run"])]
-    elif restore["dry_run"].get("reason") == "anti-entropy-unchecked":
-        message, remedy = split_remedy(restore["dry_run"]["msg"])
+    if obstacle := _restore_obstacle(move, restore):
+        return [_unavailable_restore(obstacle)]
+
+    dry_run = restore["dry_run"]
+    if dry_run.get("reason") == "anti-entropy-enabled":
+        return [refused("anti-entropy-enabled", dry_run)]
+    if dry_run.get("reason") == "anti-entropy-unchecked":
+        message, remedy = split_remedy(dry_run["msg"])
         return [finding("anti-entropy-unchecked", "blocker", message, remedy), _untested_restore(restore)]
-    elif "msg" in restore["dry_run"]:
-        problem = problem_of(restore["dry_run"]["msg"])
-    if problem:
-        remedy = "correct that, or unset influxdb_to_enterprise_influxd_ctl to migrate without a restore"
-        return [finding("restore-unavailable", "error", problem, remedy)]
+    if problem := problem_of(dry_run.get("msg", "")):
+        return [_unavailable_restore(problem)]
     if not restore["databases"]:
         return []
     return [_untested_restore(restore)]
+
+
+def _restore_obstacle(move: Migration, restore: Facts) -> str:
+    """Return why this method or these versions cannot restore a backup, or ""."""
+    known_versions = [version for version in (restore["version"], move["release"]) if version]
+    too_old = [version for version in known_versions if release(version) < RESTORE_SINCE]
+    if restore["joins"]:
+        return "The method join does not restore backups"
+    if not _can_restore_backups(move["release"]):
+        return f"The target is InfluxDB Cluster {move['release']}, which cannot restore a backup"
+    if too_old:
+        return f"A restore needs 1.5 or later on the server and in the cluster, not {some(too_old)}"
+    return ""
+
+
+def _unavailable_restore(problem: str) -> Finding:
+    remedy = "correct that, or unset influxdb_to_enterprise_influxd_ctl to migrate without a restore"
+    return finding("restore-unavailable", "error", problem, remedy)
 
 
 def _untested_restore(restore: Facts) -> Finding:
@@ -153,29 +215,35 @@ def _untested_restore(restore: Facts) -> Finding:
     return finding("restore-untested", "warning", message, "try it on a test cluster first")
 
 
-def _user_findings(dry_run: Facts, users: Facts) -> list[Finding]:
-    missing = [name for name in dry_run["without_password"] if name not in users.get("created", ())]
+def _user_findings(metadata_check: Facts, users: Facts) -> list[Finding]:
+    """Return a blocker for the users that have neither a given password nor a hash that can be copied."""
+    copied_with_hash = users.get("created", ())
+    missing = [name for name in metadata_check["without_password"] if name not in copied_with_hash]
     if not missing:
         return []
-    why = problem_of(users.get("msg") or "the cluster does not accept them")
-    message = f"The cluster lacks the users {some(missing)}, and their password hashes cannot be copied: {why}"
+    cause = problem_of(users.get("msg") or "the cluster does not accept them")
+    message = f"The cluster lacks the users {some(missing)}, and their password hashes cannot be copied: {cause}"
     remedy = "give their passwords in influxdb_to_enterprise_passwords, or accept to do without these users"
     return [finding("password-missing", "blocker", message, remedy)]
 
 
-def _warnings(move: Migration, dry_run: Facts) -> list[Finding]:
-    """Return the findings about dropped databases and subscriptions, and differing metadata."""
-    found = []
-    dropped = sorted(set(move["note"].get("made", ())).intersection(dry_run["databases"]) - set(databases(move)))
-    if dropped:
-        message = f"An earlier run copied databases that are now dropped or not selected: {some(dropped)}"
-        found.append(finding("database-dropped", "warning", message, "drop them in the cluster if they are unwanted"))
-    subscriptions = [one["name"] for database in move["metadata"]["databases"] for one in database["subscriptions"]]
-    if subscriptions:
-        message = f"Subscriptions are not copied: {some(subscriptions)}"
-        remedy = "create them in the cluster after the migration"
-        found.append(finding("subscriptions", "warning", message, remedy))
-    return found + metadata_findings(dry_run["different"])
+def _dropped_database_findings(move: Migration, metadata_check: Facts) -> list[Finding]:
+    copied_earlier = set(created_databases(move)).intersection(metadata_check["databases"])
+    dropped = sorted(copied_earlier - set(databases(move)))
+    if not dropped:
+        return []
+    message = f"An earlier run copied databases that are now dropped or not selected: {some(dropped)}"
+    return [finding("database-dropped", "warning", message, "drop them in the cluster if they are unwanted")]
+
+
+def _subscription_findings(move: Migration) -> list[Finding]:
+    names = []
+    for database in move["metadata"]["databases"]:
+        names += [subscription["name"] for subscription in database["subscriptions"]]
+    if not names:
+        return []
+    message = f"Subscriptions are not copied: {some(names)}"
+    return [finding("subscriptions", "warning", message, "create them in the cluster after the migration")]
 
 
 def metadata_findings(different: Sequence[str]) -> list[Finding]:
@@ -184,11 +252,3 @@ def metadata_findings(different: Sequence[str]) -> list[Finding]:
         return []
     message = f"The cluster's metadata will differ: {some(different)}"
     return [finding("metadata-differs", "warning", message, "change it manually if needed")]
-
-
-def _not_meta_nodes(cluster: Facts) -> set[str]:
-    """Return the data nodes that were queried as meta nodes: the inventory does not distinguish them."""
-    meta = {member["address"] for member in cluster["members"] if member["kind"] != DATA}
-    reached = sum(node["reached"] for node in cluster["meta_nodes"])
-    unreached = {f"{node['host']}:{node['port']}" for node in cluster["meta_nodes"] if not node["reached"]}
-    return unreached if reached == len(meta) else set()

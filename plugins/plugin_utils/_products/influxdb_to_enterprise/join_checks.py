@@ -2,18 +2,32 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The preflight findings of a join and of its rollback."""
+"""The preflight findings of a join and of its rollback.
+
+A join replaces the server with a data node on the same host, so what would fail it must be found while the server still
+runs: packages, directories, disk space, and names and ports in both directions. A member that cannot be inspected is a
+blocker. A rollback is refused if the saved server is damaged, or if the node has the only readable replica of a shard.
+
+These arguments recur:
+
+join        the record of the join, from influxdb_join_info
+checks      what influxdb_join_info found on the joining host
+config      the data node's settings, from join_config.config_facts()
+peers       what the hosts reported, from join_facts.peers(); an unreachable host is absent
+cluster     the result of influxdb_cluster_info
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from ....module_utils._errors import name_list
 from ....module_utils._evidence import unknown
 from ....module_utils._influxdb.api.metadata import INTERNAL
 from ....module_utils._influxdb.cluster.survival import held_only_by
 from ....module_utils._influxdb.join import record
-from ..._node.checks import finding, of_restart
+from ..._node.checks import finding, of_restart, some
 from ..._node.installation import of_installation
 from ..._records import Facts, Finding
 from ..._report.formatting import size
@@ -25,48 +39,68 @@ from . import migration
 from .join_facts import is_member
 from .migration import Migration
 
+PACKAGE_KINDS = {"dpkg": "deb or tar archive", "rpm": "rpm or tar archive"}
+"""What can be installed on a host, by its package manager. Any other host needs a tar archive."""
+
+REPLICA_PROBLEM_PREFIX = "shard-cop"
+"""Begins the ids shard-copy-lost, shard-copy-single and shard-copies-missing."""
+
+
+class _Disk(NamedTuple):
+    name: str  # a path on the joining host, or another host
+    free: int | None  # bytes; None if unknown
+    needed: int
+
 
 def input_findings(node: InfluxNode, package: Facts, config: Facts) -> list[Finding]:
-    """Return the findings about the installation, the package and the configuration. The other checks depend on these."""
-    found = [*check(node, node["version"], ("service", "process", "package")), *of_restart(node["service"])]
-    if package.get("manager") not in ("archive", node["package"]["manager"]):
-        kinds = {"dpkg": "deb or tar archive", "rpm": "rpm or tar archive"}.get(
-            node["package"]["manager"], "tar archive"
-        )
-        message = f"A join of this server needs the data node as a file: {kinds}"
-        found.append(finding("join-package", "error", message, "set fleet_package to its path or URL"))
+    """Return the findings about the installation, the package and the configuration. The other checks need these."""
+    findings = [*check(node, node["version"], ("service", "process", "package")), *of_restart(node["service"])]
+    manager = node["package"]["manager"]
+    if package.get("manager") not in ("archive", manager):
+        message = f"A join of this server needs the data node as a file: {PACKAGE_KINDS.get(manager, 'tar archive')}"
+        findings.append(finding("join-package", "error", message, "set fleet_package to its path or URL"))
     elif package["manager"] == "archive" and "/usr/bin/influxd" not in package["files"]:
-        found.append(finding("join-package", "error", "The archive has no influxd", "use the data node's archive"))
+        findings.append(finding("join-package", "error", "The archive has no influxd", "use the data node's archive"))
     if node["resume"]:
         message = f"The upgrade to {node['resume']['target']} is unfinished"
-        found.append(finding("swap-unfinished", "error", message, "finish it, or run dbfleet.upgrade.recover"))
+        findings.append(finding("swap-unfinished", "error", message, "finish it, or run dbfleet.upgrade.recover"))
     if "error" in config:
-        found.append(refused("join-config", {"msg": config["error"]}))
-    return found
-
-
-def package_findings(installation: Facts, package: Facts, name: str, rollback: Facts) -> list[Finding]:
-    """Return what prevents the package change, apart from the OSS package `name` itself. rollback: the result of node_package."""
-    others = dict(installation)
-    if "unmet" in installation:
-        own = (f"conflicts with {name} ", f"breaks {name} ")
-        others["unmet"] = [one for one in installation["unmet"] if not f"{one['relation']} ".startswith(own)]
-        others["displaced"] = [one for one in installation["displaced"] if one["name"] != name]
-    findings = list(of_installation(others, package))
-    if "source" not in rollback:
-        findings.append(refused("join-package", rollback, "set fleet_rollback_package"))
+        findings.append(refused("join-config", {"msg": config["error"]}))
     return findings
 
 
-def host_findings(checks: Facts, config: Facts, hosts: Sequence[str], peers: Facts) -> list[Finding]:
-    """Return the findings about directories, disk space and name resolution. checks: of influxdb_join_info; hosts: the others."""
+def package_findings(installation: Facts, package: Facts, oss_name: str, rollback_package: Facts) -> list[Finding]:
+    """Return what prevents the package change, apart from the OSS package itself, which the join removes.
+
+    installation is the result of node_install_info, and rollback_package that of node_package; each failed or not.
+    """
+    without_oss = dict(installation)
+    if "unmet" in installation:
+        without_oss["unmet"] = [unmet for unmet in installation["unmet"] if not _is_conflict_with(oss_name, unmet)]
+        without_oss["displaced"] = [other for other in installation["displaced"] if other["name"] != oss_name]
+    findings = list(of_installation(without_oss, package))
+    if "source" not in rollback_package:
+        findings.append(refused("join-package", rollback_package, "set fleet_rollback_package"))
+    return findings
+
+
+def _is_conflict_with(name: str, unmet: Facts) -> bool:
+    # The spaces keep influxdb from matching influxdb-client, whether or not a version follows the name.
+    relation = f"{unmet['relation']} "
+    return relation.startswith((f"conflicts with {name} ", f"breaks {name} "))
+
+
+def host_findings(checks: Facts, config: Facts, other_hosts: Sequence[str], peers: Facts) -> list[Finding]:
+    """Return the findings about directories, disk space and name resolution. other_hosts are the cluster's."""
+    reached_peers = {host: peers[host] for host in other_hosts if host in peers}
     return [
-        *_storage(checks, {host: peers[host] for host in hosts if host in peers}),
-        *_names(checks, config, hosts, peers),
+        *_check_files(checks),
+        *_check_disk_space(checks, reached_peers),
+        *_check_names(checks, config["hostname"], other_hosts, peers),
     ]
 
 
-def _storage(checks: Facts, peers: Facts) -> Iterator[Finding]:
+def _check_files(checks: Facts) -> Iterator[Finding]:
     if checks["obstacles"]:
         message = f"The server's directories cannot be moved aside: {name_list(checks['obstacles'])}"
         yield finding("join-directories", "error", message, "give each its own directory below the mount point")
@@ -74,33 +108,46 @@ def _storage(checks: Facts, peers: Facts) -> Iterator[Finding]:
         remedy = "remove the packages that depend on it, or repair its installation"
         yield refused("join-package", {"msg": checks["package_obstacle"]}, remedy)
     if checks["missing_files"]:
-        yield finding(
-            "join-config", "error", f"Missing on the host: {name_list(checks['missing_files'])}", "copy it there"
-        )
-    remote = [{"path": host, "free": one["free"], "needed": checks["needed_bytes"]} for host, one in peers.items()]
-    for disk in [*checks["disks"], *remote]:
-        if disk["free"] is not None and disk["free"] < disk["needed"]:
-            message = f"{disk['path']} has {size(disk['free'])} free, and the import needs up to {size(disk['needed'])}"
+        message = f"Missing on the host: {name_list(checks['missing_files'])}"
+        yield finding("join-config", "error", message, "copy it there")
+
+
+def _check_disk_space(checks: Facts, peers: Facts) -> Iterator[Finding]:
+    """Yield a blocker for each disk that is known to be too small. Any peer may receive all of the data."""
+    disks = [_Disk(disk["path"], disk["free"], disk["needed"]) for disk in checks["disks"]]
+    disks += [_Disk(host, peer["free"], checks["needed_bytes"]) for host, peer in peers.items()]
+    for disk in disks:
+        if disk.free is not None and disk.free < disk.needed:
+            message = f"{disk.name} has {size(disk.free)} free, and the import needs up to {size(disk.needed)}"
             yield finding("join-disk-space", "blocker", message, "free disk space")
 
 
-def _names(checks: Facts, config: Facts, hosts: Sequence[str], peers: Facts) -> Iterator[Finding]:
-    name, remedy = config["hostname"], "correct DNS or /etc/hosts, or set influxdb_to_enterprise_hostname"
+def _check_names(checks: Facts, hostname: str, other_hosts: Sequence[str], peers: Facts) -> Iterator[Finding]:
+    """Yield findings unless the server resolves the cluster's names, and every other host resolves the server's."""
+    remedy = "correct DNS or /etc/hosts, or set influxdb_to_enterprise_hostname"
     if checks["unresolved"]:
-        yield finding(
-            "name-unresolved", "error", f"The server cannot resolve {name_list(checks['unresolved'])}", remedy
-        )
-    for host in hosts:
-        addresses = peers.get(host, {}).get("addresses", ())
-        wrong = [one for one in addresses if one in (*checks["foreign_addresses"], "::1") or one.startswith("127.")]
+        message = f"The server cannot resolve {name_list(checks['unresolved'])}"
+        yield finding("name-unresolved", "error", message, remedy)
+    for host in other_hosts:
         if host not in peers:
             message = f"Name resolution and disk space could not be checked on {host}"
             yield finding("peer-unchecked", "blocker", message, "make the host reachable for Ansible")
-        elif not addresses:
-            yield finding("name-unresolved", "error", f"{host} cannot resolve {name}", remedy)
-        elif wrong:
-            message = f"{host} resolves {name} to {name_list(wrong)}, which is not an address of the server"
+            continue
+        addresses = peers[host].get("addresses", ())
+        wrong_addresses = [address for address in addresses if _leads_elsewhere(address, checks)]
+        if not addresses:
+            yield finding("name-unresolved", "error", f"{host} cannot resolve {hostname}", remedy)
+        elif wrong_addresses:
+            message = (
+                f"{host} resolves {hostname} to {name_list(wrong_addresses)}, which is not an address of the server"
+            )
             yield finding("name-mismatch", "blocker", message, remedy)
+
+
+def _leads_elsewhere(address: str, checks: Facts) -> bool:
+    """Return whether another host that connects to this address would not reach the joining host."""
+    is_loopback = address == "::1" or address.startswith("127.")
+    return is_loopback or address in checks["foreign_addresses"]
 
 
 def port_findings(checks: Facts, config: Facts, peers: Facts) -> list[Finding]:
@@ -111,10 +158,12 @@ def port_findings(checks: Facts, config: Facts, peers: Facts) -> list[Finding]:
         message = f"The server cannot connect to {name_list(checks['unreachable'])}"
         findings.append(finding("port-blocked", "blocker", message, remedy))
     resolving = {host: peer for host, peer in peers.items() if peer["addresses"]}  # the others have name-unresolved
-    if blocked := [host for host, peer in resolving.items() if peer["reaches_port"] is False]:
+    blocked = [host for host, peer in resolving.items() if peer["reaches_port"] is False]
+    if blocked:
         message = f"Connections to {config['address']} do not arrive from {name_list(blocked)}"
         findings.append(finding("port-blocked", "blocker", message, remedy))
-    if untested := [host for host, peer in resolving.items() if peer["reaches_port"] is None]:
+    untested = [host for host, peer in resolving.items() if peer["reaches_port"] is None]
+    if untested:
         cause = f"the test with bash and timeout gave no result on {name_list(untested)}"
         findings.append(unknown("port-unchecked", f"whether the members reach {config['address']}", cause, remedy))
     return findings
@@ -130,66 +179,76 @@ def unknown_disk_findings(data_hosts: Sequence[str], peers: Facts) -> list[Findi
     return [unknown("join-disk-unchecked", question, f"df failed on {name_list(hosts)}", remedy)]
 
 
-def cluster_findings(cluster: Facts, config: Facts, data_node: Facts, addition: Facts) -> list[Finding]:
-    """Return how the new node would not fit. data_node: the result of influxdb_info; addition: of add-data in check mode."""
-    found = list(config["peering"])
+def cluster_findings(cluster: Facts, config: Facts, member_info: Facts, add_data_check: Facts) -> list[Finding]:
+    """Return how the new node would not fit into the cluster.
+
+    member_info is the result of influxdb_info for one of its data nodes, and add_data_check that of adding the new node
+    in check mode.
+    """
+    findings = list(config["peering"])
     if is_member(cluster, config["address"]):
         message = f"The cluster already has a member at {config['address']}"
-        found.append(finding("join-config", "error", message, "remove it, or set influxdb_to_enterprise_hostname"))
-    if addition.get("reason") not in (None, "node-not-empty"):
-        found.append(refused("cluster-unchecked", addition))
+        findings.append(finding("join-config", "error", message, "remove it, or set influxdb_to_enterprise_hostname"))
+    # The host still runs the server with its data, so it is expected not to be empty.
+    if add_data_check.get("reason") not in (None, "node-not-empty"):
+        findings.append(refused("cluster-unchecked", add_data_check))
     remedy = "set the cluster's value in influxdb_to_enterprise_config"
     if config["http"]["https"] != inventory.speaks_https(cluster):
-        found.append(finding("join-config", "error", "[http] https-enabled differs from the cluster's", remedy))
-    if config["auth"] != data_node["auth_enabled"]:
+        findings.append(finding("join-config", "error", "[http] https-enabled differs from the cluster's", remedy))
+    if config["auth"] != member_info["auth_enabled"]:
         effect = "require a login" if config["auth"] else "serve all of the cluster's data without a login"
         message = f"[http] auth-enabled differs from the cluster's: only this node would {effect}"
-        found.append(finding("auth-differs", "blocker", message, remedy))
-    return found
+        findings.append(finding("auth-differs", "blocker", message, remedy))
+    return findings
 
 
 def data_findings(move: Migration, metadata: Facts, replication: int, writers: Sequence[str]) -> list[Finding]:
-    """Return the findings about clients and data. metadata: all that the server has."""
-    found = []
+    """Return the blockers about clients and data. metadata is all that the server has, selected or not."""
+    findings = []
     if writers:
         message = f"Clients still write to the server: {name_list(list(writers))}"
-        found.append(finding("clients-writing", "blocker", message, "stop them, or accept that their writes fail"))
-    left = {one["name"] for one in metadata["databases"]} - {INTERNAL, *migration.databases(move)}
-    if left:
-        message = f"These databases are not selected and would no longer be served: {name_list(sorted(left))}"
-        found.append(finding("databases-left", "blocker", message, "add them to influxdb_to_enterprise_databases"))
+        findings.append(finding("clients-writing", "blocker", message, "stop them, or accept that their writes fail"))
+    on_server = {database["name"] for database in metadata["databases"]}
+    unselected = sorted(on_server - {INTERNAL, *migration.databases(move)})
+    if unselected:
+        message = f"These databases are not selected and would no longer be served: {name_list(unselected)}"
+        findings.append(finding("databases-left", "blocker", message, "add them to influxdb_to_enterprise_databases"))
     if int(replication) == 1:
         message = "With a replication factor of 1, a rollback is refused until this node's shards are copied"
-        found.append(finding("single-replica", "blocker", message, "raise influxdb_to_enterprise_replication"))
-    return found
+        findings.append(finding("single-replica", "blocker", message, "raise influxdb_to_enterprise_replication"))
+    return findings
 
 
 def resume_findings(findings: Sequence[Finding], join: Facts, move: Migration, replication: int) -> list[Finding]:
-    """Return the findings of an interrupted join. Missing replicas are expected before its rebalance."""
+    """Return the findings of an interrupted join, which replace those of checks.migration_findings()."""
     if join["phase"] not in (record.REPLACING, record.STARTED):
         message = "A rollback of the join is unfinished"
         return [finding("join-unfinished", "error", message, "run dbfleet.upgrade.recover")]
-    remaining = [one for one in findings if not one["id"].startswith("shard-cop")]
-    return _damaged(join) or [*remaining, *data_findings(move, join["metadata"], replication, [])]
+    if join["damaged"]:
+        return [_damaged_server_finding(join)]
+    # Missing replicas are expected before the join's rebalance.
+    remaining = [earlier for earlier in findings if not earlier["id"].startswith(REPLICA_PROBLEM_PREFIX)]
+    return remaining + data_findings(move, join["metadata"], replication, writers=[])
 
 
 def rollback_findings(join: Facts, cluster: Facts) -> list[Finding]:
     """Return the findings of a rollback. The replicas are compared later, just before the node leaves."""
-    if join["damaged"] or join["phase"] not in (record.STARTED, record.JOINED, record.LEAVING):
-        return _damaged(join)
+    if join["damaged"]:
+        return [_damaged_server_finding(join)]
+    may_be_member = join["phase"] in (record.STARTED, record.JOINED, record.LEAVING)
+    if not may_be_member:
+        return []
     if not cluster.get("members"):
         return [refused("cluster-unchecked", cluster)]
-    last = [shard["id"] for shard in held_only_by(cluster["shards"], join["context"]["address"])]
-    if last:
-        message = f"The node has the only readable replica of these shards: {name_list(last)}"
+    sole_replicas = [shard["id"] for shard in held_only_by(cluster["shards"], join["context"]["address"])]
+    if sole_replicas:
+        message = f"The node has the only readable replica of these shards: {name_list(sole_replicas)}"
         remedy = "start their other owners, or copy them to another data node with influxdb_cluster_shard"
         return [finding("last-copy", "error", message, remedy)]
     message = "Data, users, passwords and continuous queries return to before the join. Later changes stay in the cluster only"
     return [finding("writes-since-join", "warning", message, "export them from the cluster if the server needs them")]
 
 
-def _damaged(join: Facts) -> list[Finding]:
-    if not join["damaged"]:
-        return []
-    message = f"The saved OSS server is missing or changed: {name_list(join['damaged'], 3)}"
-    return [finding("rollback-removed", "error", message, "restore it from your own backup")]
+def _damaged_server_finding(join: Facts) -> Finding:
+    message = f"The saved OSS server is missing or changed: {some(join['damaged'])}"
+    return finding("rollback-removed", "error", message, "restore it from your own backup")

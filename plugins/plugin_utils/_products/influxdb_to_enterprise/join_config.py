@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Derives a data node's configuration from that of the OSS server. Only node_config() returns secrets."""
+"""Derives a data node's configuration from that of the OSS server.
+
+The server's file is edited, so its comments and other settings stay. The join adds what a member needs: a host name,
+a cluster port that other hosts can reach, a directory for hinted handoff, the license, and access to the meta nodes.
+influxdb_to_enterprise_config is applied last, and may override any of these, but not the directories of the data.
+The result is validated together with the service's environment, which outranks the file.
+
+Only node_config() returns secrets. options is the result of steps/join.py's config_options().
+"""
 
 from __future__ import annotations
 
@@ -23,42 +31,62 @@ from ..influxdb.settings import Address, Lookup, settings
 from . import join_peering, service
 
 DIRECTORIES = ("meta_dir", "data_dir", "wal_dir")
+_TOP_LEVEL = ""
+"""The section of the keys that stand before the first section."""
 _HOSTNAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*")
-_KEY = re.compile(r"[\w-]*")
+_BARE_KEY = re.compile(r"[\w-]*")
+
+
+def _calls_coordinator_cluster(cluster_version: str) -> bool:
+    """Return whether the product reads the keys of [coordinator] from [cluster], as InfluxDB Enterprise does."""
+    return not is_open_cluster(cluster_version)
+
+
+def _needs_license(cluster_version: str) -> bool:
+    """Return whether the product needs a license. InfluxDB Cluster is open source, and has none."""
+    return not is_open_cluster(cluster_version)
 
 
 def node_config(file: Facts, node: InfluxNode, options: Facts) -> str:
-    """Return the server's configuration (the result of slurp) with the settings that a data node needs."""
+    """Return the server's configuration (file is the result of slurp) with the settings that a data node needs."""
     text = slurp_text(file, node["config_path"]).removeprefix(MARK)
-    sheet = TomlEditor(text)
+    editor = TomlEditor(text)
     for (section, key), value in _changes(text, node, options).items():
-        if value is None or isinstance(value, Mapping) or not _KEY.fullmatch(section + key):
+        is_plain_value = value is not None and not isinstance(value, Mapping)
+        if not is_plain_value or not _BARE_KEY.fullmatch(section + key):
             raise FleetError(f"influxdb_to_enterprise_config has no usable value for {section}.{key}")
-        sheet.put(section, key, source_text(value))
-    return str(sheet)
+        editor.put(section, key, source_text(value))
+    return str(editor)
 
 
 def _changes(text: str, node: InfluxNode, options: Facts) -> dict[tuple[str, str], Any]:
+    """Return the values to set, by section and key."""
     lookup = _lookup(text, node)
-    bind = Address.of(lookup.text(("", "bind-address"), ":8088"), "bind-address")
-    handoff = posixpath.join(posixpath.dirname(node["settings"]["data_dir"].rstrip("/")), "hh")
+    bind = Address.of(lookup.text((_TOP_LEVEL, "bind-address"), ":8088"), "bind-address")
+    data_parent = posixpath.dirname(node["settings"]["data_dir"].rstrip("/"))
     changes: dict[tuple[str, str], Any] = {
-        ("", "hostname"): options["hostname"],
-        ("", "bind-address"): f":{bind.port}" if _is_loopback(bind) else str(bind),
-        ("hinted-handoff", "dir"): lookup.text(("hinted-handoff", "dir"), handoff),
+        (_TOP_LEVEL, "hostname"): options["hostname"],
+        (_TOP_LEVEL, "bind-address"): f":{bind.port}" if _is_loopback(bind.host) else str(bind),
+        ("hinted-handoff", "dir"): lookup.text(("hinted-handoff", "dir"), posixpath.join(data_parent, "hh")),
     }
-    if not is_open_cluster(options["version"]):  # InfluxDB Enterprise has another name for this section
-        changes |= {("cluster", key): value for key, value in parse(text, "").get("coordinator", {}).items()}
+    if _calls_coordinator_cluster(options["version"]):
+        for key, value in parse(text, "").get("coordinator", {}).items():
+            changes["cluster", key] = value
     if options["license_key"] or options["license_path"]:
-        changes |= {("enterprise", f"license-{kind}"): str(options[f"license_{kind}"]) for kind in ("key", "path")}
+        changes["enterprise", "license-key"] = str(options["license_key"])
+        changes["enterprise", "license-path"] = str(options["license_path"])
     if options["meta_ssl"]:
         changes["meta", "meta-tls-enabled"] = True
     if options["shared_secret"]:
         changes["meta", "meta-auth-enabled"] = True
         changes["meta", "meta-internal-shared-secret"] = options["shared_secret"]
+
     for name, entry in options["config"].items():
-        section, values = (name, entry) if isinstance(entry, Mapping) else ("", {name: entry})
-        changes |= {(section, key): value for key, value in values.items()}
+        if isinstance(entry, Mapping):
+            for key, value in entry.items():
+                changes[name, key] = value
+        else:
+            changes[_TOP_LEVEL, name] = entry
     return changes
 
 
@@ -68,67 +96,94 @@ def config_facts(file: Facts, node: InfluxNode, options: Facts, member: Facts | 
     member has the host, the environment and the slurped file of a data node of the cluster.
     """
     try:
-        old, new = slurp_text(file, node["config_path"]), node_config(file, node, options)
-        lookup, effective = _lookup(new, node), settings(new, node["environment"], node["version"])
-        _validate(lookup, options["version"])
-        if any(effective[part] != node["settings"][part] for part in DIRECTORIES):
-            raise FleetError("influxdb_to_enterprise_config must not change the meta, data or WAL directory")
-        hostname = lookup.text(("", "hostname"), "")
-        before, after = (service.exposure(text, node["environment"], node["version"]) for text in (old, new))
-        return {
-            "hostname": hostname,
-            "address": f"{hostname}:{effective['rpc']['port']}",
-            "http": effective["http"],
-            "auth": lookup.flag(("http", "auth-enabled"), False),
-            "directories": {part: effective[part] for part in DIRECTORIES}
-            | {"handoff_dir": lookup.text(("hinted-handoff", "dir"), "")},
-            "files": list(
-                filter(
-                    None,
-                    [node["config_path"], lookup.text(("enterprise", "license-path"), ""), *join_peering.files(lookup)],
-                )
-            ),
-            "peering": _peering_findings(lookup, member) if member else [],
-            "diff": masked_diff(old, new, "OSS", "data node"),
-            **service.host_change(before, after, (node.get("server") or {}).get("metadata")),
-        }
+        return _describe_data_node(file, node, options, member)
     except FleetError as error:
         return {"error": str(error)}
 
 
-def _peering_findings(lookup: Lookup, member: Facts) -> list[Finding]:
+def _describe_data_node(file: Facts, node: InfluxNode, options: Facts, member: Facts | None) -> dict[str, Any]:
+    old_text = slurp_text(file, node["config_path"])
+    new_text = node_config(file, node, options)
+    lookup = _lookup(new_text, node)
+    effective = settings(new_text, node["environment"], node["version"])
+    _require_one_license(lookup, options["version"])
+    _require_reachable(lookup)
+    if any(effective[name] != node["settings"][name] for name in DIRECTORIES):
+        raise FleetError("influxdb_to_enterprise_config must not change the meta, data or WAL directory")
+
+    hostname = lookup.text((_TOP_LEVEL, "hostname"), "")
+    before = service.exposure(old_text, node["environment"], node["version"])
+    after = service.exposure(new_text, node["environment"], node["version"])
+    directories = {name: effective[name] for name in DIRECTORIES}
+    directories["handoff_dir"] = lookup.text(("hinted-handoff", "dir"), "")
+    server = node.get("server") or {}
+    return {
+        "hostname": hostname,
+        "address": f"{hostname}:{effective['rpc']['port']}",
+        "http": effective["http"],
+        "auth": lookup.flag(("http", "auth-enabled"), False),
+        "directories": directories,
+        "files": _required_files(node, lookup),
+        "peering": _peering_findings(lookup, member),
+        "diff": masked_diff(old_text, new_text, "OSS", "data node"),
+        **service.host_change(before, after, server.get("metadata")),
+    }
+
+
+def _required_files(node: InfluxNode, lookup: Lookup) -> list[str]:
+    """Return the files that must exist on the host for the data node to start."""
+    license_path = lookup.text(("enterprise", "license-path"), "")
+    paths = [node["config_path"], license_path, *join_peering.files(lookup)]
+    return [path for path in paths if path]
+
+
+def _peering_findings(lookup: Lookup, member: Facts | None) -> list[Finding]:
+    """Return a finding unless the new node would talk to the cluster as the member does, if one is given."""
+    if not member:
+        return []
+    host = member["host"]
     if "content" not in member["file"]:
-        message = f"The configuration of the data node {member['host']} cannot be read, so the new node's was not compared with it"
+        message = (
+            f"The configuration of the data node {host} cannot be read, so the new node's was not compared with it"
+        )
         return [finding("peer-unchecked", "blocker", message, "make the host reachable for Ansible, with root")]
-    what = f"The configuration of {member['host']}"
-    document = parse(slurp_text(member["file"], what).removeprefix(MARK), what)
-    missing = "; ".join(join_peering.differences(lookup, Lookup(document, member["environment"], lookup.release)))
-    message = f"To talk to the cluster as {member['host']} does, the new data node needs {missing}"
-    return [finding("join-config", "error", message, "set the variables in parentheses")] if missing else []
+    label = f"The configuration of {host}"
+    text = slurp_text(member["file"], label).removeprefix(MARK)
+    member_lookup = Lookup(parse(text, label), member["environment"], lookup.release)
+    missing = list(join_peering.differences(lookup, member_lookup))
+    if not missing:
+        return []
+    message = f"To talk to the cluster as {host} does, the new data node needs {'; '.join(missing)}"
+    return [finding("join-config", "error", message, "set the variables in parentheses")]
 
 
 def masked_diff(old: str, new: str, old_name: str, new_name: str) -> str:
     """Return a unified diff without secrets."""
-    return "\n".join(
-        difflib.unified_diff(mask(old).splitlines(), mask(new).splitlines(), old_name, new_name, lineterm="")
-    )
+    old_lines = mask(old).splitlines()
+    new_lines = mask(new).splitlines()
+    return "\n".join(difflib.unified_diff(old_lines, new_lines, old_name, new_name, lineterm=""))
 
 
-def _validate(lookup: Lookup, version: str) -> None:
-    licenses = sum(bool(lookup.text(("enterprise", key), "")) for key in ("license-key", "license-path"))
-    if licenses > 1 or not (licenses or is_open_cluster(version)):
-        raise FleetError(
-            "A license key and a license path are both set" if licenses else "InfluxDB Enterprise needs a license",
-            remedy="set either influxdb_to_enterprise_license_key or influxdb_to_enterprise_license_path",
-        )
-    hostname = lookup.text(("", "hostname"), "")
-    if not _HOSTNAME.fullmatch(hostname) or _is_loopback(Address(hostname, 1)):
+def _require_one_license(lookup: Lookup, cluster_version: str) -> None:
+    key = lookup.text(("enterprise", "license-key"), "")
+    path = lookup.text(("enterprise", "license-path"), "")
+    remedy = "set either influxdb_to_enterprise_license_key or influxdb_to_enterprise_license_path"
+    if key and path:
+        raise FleetError("A license key and a license path are both set", remedy=remedy)
+    if not key and not path and _needs_license(cluster_version):
+        raise FleetError("InfluxDB Enterprise needs a license", remedy=remedy)
+
+
+def _require_reachable(lookup: Lookup) -> None:
+    """Require a host name, a cluster port and an API that other hosts can reach."""
+    hostname = lookup.text((_TOP_LEVEL, "hostname"), "")
+    if not _HOSTNAME.fullmatch(hostname) or _is_loopback(hostname):
         raise FleetError(
             f"Other nodes cannot reach the host name {hostname!r}", remedy="set influxdb_to_enterprise_hostname"
         )
-    for section in ("", "http"):
+    for section in (_TOP_LEVEL, "http"):
         bind = Address.of(lookup.text((section, "bind-address"), ":8086"), "bind-address")
-        if _is_loopback(bind):
+        if _is_loopback(bind.host):
             raise FleetError(
                 f"The data node would listen on {bind}, which other hosts cannot reach",
                 remedy="change that bind-address in influxdb_to_enterprise_config, or in the service's environment if it is set there",
@@ -139,5 +194,5 @@ def _lookup(text: str, node: InfluxNode) -> Lookup:
     return Lookup(parse(text, node["config_path"]), node["environment"], release(node["version"]))
 
 
-def _is_loopback(address: Address) -> bool:
-    return address.host in ("localhost", "::1") or address.host.startswith("127.")
+def _is_loopback(host: str) -> bool:
+    return host in ("localhost", "::1") or host.startswith("127.")

@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Shapes the facts and module arguments of a join. `join` is the record that influxdb_join_info returns, {} before it begins."""
+"""Shapes the facts and module arguments of a join.
+
+join is the record that influxdb_join_info returns, {} before the join begins. config has the data node's settings, from
+join_config.config_facts(). cluster is the result of influxdb_cluster_info, and hosts are its inventory hosts.
+"""
 
 from __future__ import annotations
 
@@ -15,59 +19,69 @@ from ..._node.changes import package_facts
 from ..._records import Change, Facts, NodeSummary, Recovery
 from ..influxdb.records import InfluxNode
 from ..influxdb_enterprise import inventory
-from ..influxdb_enterprise.rebalancing import FILLED, endpoints
+from ..influxdb_enterprise.node import DATA
+from ..influxdb_enterprise.rebalancing import DF_BLOCK_BYTES, USABLE_FRACTION, endpoints
 from . import migration
 from .migration import Migration
+
+JOIN_PATH = "influxdb_to_enterprise_join"
 
 TIMED_OUT = "124"
 """The exit code of timeout(1)."""
 
+AVAILABLE_COLUMN = 4
+"""In the line "disk: FILESYSTEM BLOCKS USED AVAILABLE ..." of peers.yml."""
+
 
 def join_node(summary: NodeSummary, join: Facts, package: Facts, hosts: Sequence[str]) -> NodeSummary:
-    """Return fleet_node. Servers that join the same cluster share a name, so that the planner takes one at a time."""
+    """Return fleet_node for a server that joins a cluster, or that has joined it."""
     common: NodeSummary = {
         **summary,
-        "path": "influxdb_to_enterprise_join",
-        "cluster": f"joining-{hosts[0]}",
+        "path": JOIN_PATH,
+        "cluster": f"joining-{hosts[0]}",  # shared by all that join this cluster, so the planner takes one at a time
         "verified": False,
     }
     if not join:
         # Both packages are staged and copied to the backup, and the old one may have to be rebuilt.
-        needed = 4 * int(package.get("size") or 0) + 2 * int(package.get("installed_size") or 0)
+        file_bytes = int(package.get("size") or 0)
+        installed_bytes = int(package.get("installed_size") or 0)
+        needed = 4 * file_bytes + 2 * installed_bytes
         return {**common, "moved": False, "package": package_facts(package), "disk_needed": needed}
     context = join["context"]
+    is_finished = join["phase"] == JOINED
     return {
         **common,
-        "version": context["target" if join["phase"] == JOINED else "source"],
+        "version": context["target"] if is_finished else context["source"],
         "target_version": context["target"],
         "package_manager": context["manager"],
-        "moved": join["phase"] == JOINED,
-        "stages_rollback": join["phase"] == JOINED,
+        "moved": is_finished,
+        "stages_rollback": is_finished,
     }
 
 
 def join_changes(recovery: Recovery, join: Facts) -> Recovery:
     """Return fleet_recovery: the change that recover (unfinished) or rollback (last) undoes."""
-    changes: Recovery = {**recovery, "unfinished": None, "last": None}
-    if join:
-        change: Change = {"id": join["id"], "source": join["context"]["source"], "target": join["context"]["target"]}
-        changes["last" if join["phase"] == JOINED else "unfinished"] = change
-    return changes
+    if not join:
+        return {**recovery, "unfinished": None, "last": None}
+    change: Change = {"id": join["id"], "source": join["context"]["source"], "target": join["context"]["target"]}
+    if join["phase"] == JOINED:
+        return {**recovery, "unfinished": None, "last": change}
+    return {**recovery, "unfinished": change, "last": None}
 
 
 def join_plan(
     node: InfluxNode, config: Facts, move: Migration, staged: Sequence[Facts], timeout: int
 ) -> dict[str, Any]:
     """Return most of the option plan of influxdb_join. staged: the results of node_package, the new package first."""
-    new, *old = ({key: one[key] for key in ("path", "name", "version", "sha256")} for one in staged)
+    new_package, *old_packages = [_package_file(result) for result in staged]
     return {
         **config["directories"],
         "service": node["service"]["name"],
         "group": str(node["service"]["group"]),
         "config_path": node["config_path"],
-        "package": new,
-        "old_packages": old,
-        "ready": probe(config["http"], "", timeout),  # the cluster may be upgraded before a rollback
+        "package": new_package,
+        "old_packages": old_packages,
+        "ready": probe(config["http"], "", timeout),  # any version: the cluster may be upgraded before a rollback
         "rollback_ready": probe(node["settings"]["http"], node["version"], timeout),
         "context": {
             "source": node["version"],
@@ -75,29 +89,47 @@ def join_plan(
             "manager": node["package"]["manager"],
             "api": move["api"],
             "oss_http": node["settings"]["http"],
-            **{key: config[key] for key in ("hostname", "address", "http", "directories")},
+            "hostname": config["hostname"],
+            "address": config["address"],
+            "http": config["http"],
+            "directories": config["directories"],
         },
     }
 
 
+def _package_file(staged: Facts) -> dict[str, Any]:
+    return {key: staged[key] for key in ("path", "name", "version", "sha256")}
+
+
+def base_url(http: Facts) -> str:
+    """Return the URL of a server with these settings of [http], as seen from its own host."""
+    scheme = "https" if http["https"] else "http"
+    return f"{scheme}://{http['address']}"
+
+
 def probe(http: Facts, version: str, timeout: int) -> dict[str, Any]:
     """Return how influxdb_join checks that a server with these settings is up."""
-    url = f"{'https' if http['https'] else 'http'}://{http['address']}/ping"
-    return {"url": url, "version": version, "timeout": timeout} | (
-        {"certificate": http["certificate"]} if http["https"] else {}
-    )
+    options = {"url": f"{base_url(http)}/ping", "version": version, "timeout": timeout}
+    if http["https"]:
+        options["certificate"] = http["certificate"]
+    return options
 
 
 def join_endpoints(cluster: Facts, hosts: Sequence[str], hostvars: Facts, host: str, config: Facts) -> list[Facts]:
     """Return the option data_nodes of the cluster modules, with the joining host last."""
-    others = [one for one in endpoints(cluster, hosts, hostvars) if one["address"] != config["address"]]
-    own = {"address": config["address"], "port": config["http"]["port"], **inventory.addresses([host], hostvars)[0]}
-    return [*others, own]
+    members = endpoints(cluster, hosts, hostvars)
+    others = [member for member in members if member["address"] != config["address"]]
+    joining = {
+        "address": config["address"],
+        "port": config["http"]["port"],
+        "host": inventory.api_host(host, hostvars[host]),
+    }
+    return [*others, joining]
 
 
 def with_data_nodes(move: Migration, nodes: Sequence[Facts], replication: int) -> Migration:
     """Return the migration into the enlarged cluster."""
-    data_nodes = [{"host": one["host"], "port": one["port"]} for one in nodes]
+    data_nodes = [{"host": node["host"], "port": node["port"]} for node in nodes]
     return {**move, "data_nodes": data_nodes, "copies": migration.replication_factor(replication, len(nodes))}
 
 
@@ -107,21 +139,38 @@ def is_member(cluster: Facts, address: str) -> bool:
 
 
 def peers(results: Sequence[Facts]) -> dict[str, dict[str, Any]]:
-    """Parse the output of peers.yml: by reachable host, the joining host's addresses, free (bytes) and reaches_port. None is unknown."""
-    found = {}
+    """Parse the output of peers.yml, and return for each host that ran the whole command:
+
+    addresses     those to which it resolves the joining host's name
+    free          the free bytes in its data directory, or None if unknown
+    reaches_port  whether it reaches the joining host's cluster port, or None if unknown
+    """
+    reports = {}
     for result in results:
-        rows = [line.split() for line in str(result.get("stdout") or "").splitlines() if line.strip()]
-        free = [int(row[4]) * 1024 for row in rows if row[0] == "disk:" and len(row) > 4 and row[4].isdigit()]
-        if ["checked"] in rows:
-            addresses = sorted({row[1] for row in rows if row[0] == "address:"})
-            found[result["item"]] = {"addresses": addresses, "free": free[0] if free else None}
-            found[result["item"]]["reaches_port"] = _reaches_port(rows)
-    return found
+        lines = str(result.get("stdout") or "").splitlines()
+        rows = [line.split() for line in lines if line.strip()]
+        if ["checked"] not in rows:
+            continue
+        reports[result["item"]] = {
+            "addresses": sorted({row[1] for row in rows if row[0] == "address:"}),
+            "free": _free_bytes(rows),
+            "reaches_port": _reaches_port(rows),
+        }
+    return reports
+
+
+def _free_bytes(rows: Sequence[list[str]]) -> int | None:
+    for row in rows:
+        if row[0] != "disk:" or len(row) <= AVAILABLE_COLUMN:
+            continue
+        if row[AVAILABLE_COLUMN].isdigit():  # unlike in the header
+            return int(row[AVAILABLE_COLUMN]) * DF_BLOCK_BYTES
+    return None
 
 
 def _reaches_port(rows: Sequence[list[str]]) -> bool | None:
-    """Return whether a host's connection reached the cluster port of the joining host, or None if the output does not say."""
     text = " ".join(" ".join(row) for row in rows)
+    # Nothing listens on the cluster port yet, so a refused connection shows that the host was reached.
     if ["port:", "open"] in rows or "Connection refused" in text:
         return True
     if ["port:", TIMED_OUT] in rows or "No route to host" in text or "unreachable" in text:
@@ -129,19 +178,28 @@ def _reaches_port(rows: Sequence[list[str]]) -> bool | None:
     return None
 
 
-def free_space(found: Facts, cluster: Facts, hostvars: Facts, host: str, address: str) -> dict[str, int]:
-    """Return the option room of influxdb_cluster_rebalance from peers(); {} unless it is known for every data node."""
-    hosts = {**inventory.members_of(cluster, list(found), hostvars), address: host}
-    members = [member["address"] for member in cluster["members"] if member["kind"] == "data"]
-    free = {one: found.get(hosts.get(one, ""), {}).get("free") for one in members}
-    if None in free.values():
-        return {}
-    return {member: int(size * FILLED) for member, size in free.items()}
+def free_space(reports: Facts, cluster: Facts, hostvars: Facts, host: str, address: str) -> dict[str, int]:
+    """Return the option room of influxdb_cluster_rebalance, or {} unless it is known for every data node.
+
+    reports is the result of peers(). host and address are the joining host's names in the inventory and the cluster.
+    """
+    host_by_address = inventory.members_of(cluster, list(reports), hostvars)
+    host_by_address[address] = host
+    usable_bytes = {}
+    for member in cluster["members"]:
+        if member["kind"] != DATA:
+            continue
+        member_host = host_by_address.get(member["address"])
+        if member_host not in reports or reports[member_host].get("free") is None:
+            return {}
+        usable_bytes[member["address"]] = int(reports[member_host]["free"] * USABLE_FRACTION)
+    return usable_bytes
 
 
 def rebalance_notes(result: Facts) -> list[str]:
     """Return the report's note about replicas that influxdb_cluster_rebalance could not create yet."""
-    shards = {step["shard"] for step in result["left"]}.union(result["without_room"])
+    shards = {step["shard"] for step in result["left"]}
+    shards.update(result["without_room"])
     if not shards:
         return []
     return [f"Below the replication factor: {plural(len(shards), 'shard')}. Run dbfleet.upgrade.influxdb_rebalance."]

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Plans the rollback of a join from the data node as it is today."""
+"""Plans the rollback of a join from the data node as it is today.
+
+The server's configuration is merged from three files: its own (saved), the one that the join installed (joined),
+and the data node's file as it is now (current). What the join changed is undone. What an operator has changed since is
+carried back if the server's version reads it, except for the cluster port and the directories. Any other setting that
+was added or changed is dropped, and reported: as a warning if it belongs to the cluster, and as a blocker otherwise.
+
+The users return to those from before the join. If the server requires a login, they are compared with the cluster's.
+"""
 
 from __future__ import annotations
 
@@ -17,19 +25,27 @@ from ....module_utils._service import rule
 from ..._node.checks import finding
 from ..._records import Facts, Finding
 from ..._toml import MARK, parse, unwrap
-from ..._versions import Release, release
+from ..._versions import Release, dotted, release
 from ..influxdb import keys, restored_users
 from ..influxdb.settings import settings
 from . import service
 from .join_config import masked_diff
 from .join_facts import probe
 
-Path = tuple[str, ...]
+KeyPath = tuple[str, ...]
+"""The sections of a setting, and then its key."""
+
 CLUSTER_SECTIONS = ("hostname", "gossip-frequency", "enterprise", "hinted-handoff", "anti-entropy", "cluster", "meta")
 """What the OSS server does not read in these has no meaning without a cluster."""
-OWN: tuple[Path, ...] = (("bind-address",), *keys.PATHS)
+
+NEVER_CARRIED: tuple[KeyPath, ...] = (("bind-address",), *keys.PATHS)
 """The cluster's port and the data node's directories, which the server must not inherit."""
-NEWEST = ".".join(map(str, keys.LAST)) + ".0"
+
+DATA_NODE_VERSION = f"{dotted(keys.LAST)}.0"
+"""The data node's file is read as by the newest OSS version that the table of keys covers.
+
+The cluster may have been upgraded since the join.
+"""
 
 
 @dataclass
@@ -37,128 +53,204 @@ class Carried:
     """The OSS server's configuration, and the later edits that it lacks."""
 
     text: str
-    left: list[str] = field(default_factory=list)
-    unknown: list[str] = field(default_factory=list)
-
-
-def carry(saved: str, joined: str, current: str, version: str) -> Carried:
-    """Undo in the current file what the join changed, unless it was edited since. saved is the server's file, joined its successor."""
-    if current == joined:
-        return Carried(saved)
-    original, base, document = (
-        parse(text.removeprefix(MARK), "The configuration") for text in (saved, joined, current)
-    )
-    wanted, before, now = (dict(_values(unwrap(one))) for one in (original, base, document))
-    found = Carried("")
-    for path in sorted({*before, *now}):
-        if before.get(path) == now.get(path):
-            continue
-        is_moved = path[0] == "cluster" and "cluster" not in original and ("coordinator", path[-1]) in keys.BY_PLACE
-        target = ("coordinator", path[-1]) if is_moved else path
-        if target not in OWN and _is_read(target, release(version)):
-            wanted = {key: value for key, value in (wanted | {target: now.get(path)}).items() if value is not None}
-        elif path in now:
-            is_left = target in OWN or target[0] in CLUSTER_SECTIONS
-            (found.left if is_left else found.unknown).append(_label(path))
-    found.text = _edited(document, now, wanted, original)
-    return found
-
-
-def _values(table: Facts, path: Path = ()) -> Iterator[tuple[Path, Any]]:
-    """An array of tables is one value."""
-    for key, value in table.items():
-        yield from _values(value, (*path, key)) if isinstance(value, dict) else [((*path, key), value)]
-
-
-def _is_read(path: Path, version: Release) -> bool:
-    row = keys.find((".".join(path[:-1]).lower(), path[-1].lower()))
-    return path[0] in keys.LISTENERS or bool(row and row.read_by(version))
-
-
-def _label(path: Path) -> str:
-    return f"[{'.'.join(path[:-1])}] {path[-1]}" if path[1:] else path[0]
-
-
-def _edited(document: Any, now: dict[Path, Any], wanted: dict[Path, Any], original: Facts) -> str:
-    """An empty [cluster] must go too, because the server reads it as a second [coordinator]."""
-    for path in sorted(path for path in {*now, *wanted} if now.get(path) != wanted.get(path)):
-        table = document
-        for name in path[:-1]:
-            if name not in table:
-                table[name] = {}
-            table = table[name]
-        if path in wanted:
-            table[path[-1]] = wanted[path]
-        else:
-            del table[path[-1]]
-    for name in [name for name in document if unwrap(document[name]) == {} and name not in original]:
-        del document[name]
-    text = str(document.as_string())
-    if dict(_values(unwrap(parse(text, "The configuration")))) != wanted:
-        raise FleetError("The configuration cannot be converted", remedy="write each section once, as a plain table")
-    return text
+    cluster_settings: list[str] = field(default_factory=list)
+    unread_settings: list[str] = field(default_factory=list)  # by the server's version
 
 
 def plan(join: Facts, texts: Mapping[str, str], options: Facts) -> tuple[str, dict[str, Any]]:
-    """Return the server's configuration, and the result of influxdb_join_rollback. texts has saved, joined and current."""
-    context, environment = join["context"], options["environment"]
-    carried = carry(texts["saved"], texts["joined"], texts["current"], context["source"])
-    carried.unknown += [
-        keys.variable(place)
-        for place, row in keys.BY_PLACE.items()
-        if environment.get(keys.variable(place)) and row.since > release(context["source"])
-    ]
-    sides = ((texts["current"], environment, NEWEST), (carried.text, environment, context["source"]))
-    (before, after), (http, oss_http) = (
-        [service.exposure(*one) for one in sides],
-        [settings(*one)["http"] for one in sides],
-    )
+    """Return the server's configuration, and the result of influxdb_join_rollback.
+
+    texts has the files saved, joined and current. options are those of the module.
+    """
+    context = join["context"]
+    oss_version = context["source"]
+    environment = options["environment"]
+    carried = carry(texts["saved"], texts["joined"], texts["current"], oss_version)
+    carried.unread_settings += _variables_of_later_versions(environment, oss_version)
+
+    before = service.exposure(texts["current"], environment, DATA_NODE_VERSION)
+    after = service.exposure(carried.text, environment, oss_version)
+    http = settings(texts["current"], environment, DATA_NODE_VERSION)["http"]
+    oss_http = settings(carried.text, environment, oss_version)["http"]
     change = service.host_change(before, after)
-    findings = [*change["findings"], *_setting_findings(carried, context["source"])]
-    if after["anonymous"][QUERY] == rule.REFUSED:
+
+    findings = [*change["findings"], *_setting_findings(carried, oss_version)]
+    will_require_login = after["anonymous"][QUERY] == rule.REFUSED
+    if will_require_login:
         findings += _user_findings(join["metadata"], options["users"], options["username"])
-    return carried.text, {
+    result = {
         "findings": findings,
         "announced": change["announced"],
         "config_diff": masked_diff(texts["current"], carried.text, "data node", "OSS"),
         "rollback": {
             "ready": probe(http, "", join["timeout"]),
-            "rollback_ready": probe(oss_http, context["source"], join["timeout"]),
+            "rollback_ready": probe(oss_http, oss_version, join["timeout"]),
             "context": {"http": http, "oss_http": oss_http, "api": {**context["api"], "ssl": oss_http["https"]}},
         },
     }
+    return carried.text, result
+
+
+# The configuration
+
+
+def carry(saved: str, joined: str, current: str, version: str) -> Carried:
+    """Undo in the current file what the join changed, unless it was edited since. version is the server's."""
+    if current == joined:
+        return Carried(saved)
+    saved_document = _parse(saved)
+    joined_values = _values(_parse(joined))
+    current_document = _parse(current)
+    current_values = _values(current_document)
+
+    wanted_values = _values(saved_document)
+    cluster_settings = []
+    unread_settings = []
+    for path in sorted({*joined_values, *current_values}):
+        if joined_values.get(path) == current_values.get(path):
+            continue
+        oss_path = _oss_path(path, saved_document)
+        is_carried = oss_path not in NEVER_CARRIED and _is_read(oss_path, release(version))
+        was_removed = path not in current_values
+        if is_carried and was_removed:
+            wanted_values.pop(oss_path, None)
+        elif is_carried:
+            wanted_values[oss_path] = current_values[path]
+        elif was_removed:
+            continue
+        elif oss_path in NEVER_CARRIED or oss_path[0] in CLUSTER_SECTIONS:
+            cluster_settings.append(_label(path))
+        else:
+            unread_settings.append(_label(path))
+
+    text = _edit(current_document, current_values, wanted_values, saved_document)
+    return Carried(text, cluster_settings, unread_settings)
+
+
+def _parse(text: str) -> Any:
+    return parse(text.removeprefix(MARK), "The configuration")
+
+
+def _values(document: Any) -> dict[KeyPath, Any]:
+    """Return every value of a TOML document by its path. An array of tables is one value."""
+    return dict(_walk(unwrap(document), ()))
+
+
+def _walk(table: Facts, sections: KeyPath) -> Iterator[tuple[KeyPath, Any]]:
+    for key, value in table.items():
+        path = (*sections, key)
+        if isinstance(value, dict):
+            yield from _walk(value, path)
+        else:
+            yield path, value
+
+
+def _oss_path(path: KeyPath, saved_document: Facts) -> KeyPath:
+    """Return where the server's file has a setting of the data node."""
+    # [cluster] of InfluxDB Enterprise is the server's [coordinator], unless the server's own file has a [cluster].
+    coordinator_path = ("coordinator", path[-1])
+    if path[0] == "cluster" and "cluster" not in saved_document and coordinator_path in keys.BY_PLACE:
+        return coordinator_path
+    return path
+
+
+def _is_read(path: KeyPath, version: Release) -> bool:
+    """Return whether a version of the server reads a setting."""
+    if path[0] in keys.LISTENERS:
+        return True
+    *sections, key = path
+    row = keys.find((".".join(sections).lower(), key.lower()))
+    return bool(row and row.read_by(version))
+
+
+def _label(path: KeyPath) -> str:
+    *sections, key = path
+    return f"[{'.'.join(sections)}] {key}" if sections else key
+
+
+def _edit(document: Any, values: dict[KeyPath, Any], wanted: dict[KeyPath, Any], saved_document: Facts) -> str:
+    """Change a document from its values to the wanted ones, and return its text. Raises FleetError if that fails."""
+    for path in sorted({*values, *wanted}):
+        if values.get(path) == wanted.get(path):
+            continue
+        *sections, key = path
+        table = document
+        for section in sections:
+            if section not in table:
+                table[section] = {}
+            table = table[section]
+        if path in wanted:
+            table[key] = wanted[path]
+        else:
+            del table[key]
+
+    # An empty [cluster] must go too, because the server reads it as a second [coordinator].
+    for section in list(document):
+        if unwrap(document[section]) == {} and section not in saved_document:
+            del document[section]
+
+    text = str(document.as_string())
+    if _values(parse(text, "The configuration")) != wanted:
+        raise FleetError("The configuration cannot be converted", remedy="write each section once, as a plain table")
+    return text
+
+
+def _variables_of_later_versions(environment: Mapping[str, str], version: str) -> list[str]:
+    """Return the service's environment variables whose settings this version does not have yet."""
+    names = []
+    for place, row in keys.BY_PLACE.items():
+        name = keys.variable(place)
+        if environment.get(name) and row.since > release(version):
+            names.append(name)
+    return names
 
 
 def _setting_findings(carried: Carried, version: str) -> Iterator[Finding]:
-    if carried.unknown:
-        message = f"InfluxDB {version} does not read these settings: {name_list(carried.unknown)}"
+    if carried.unread_settings:
+        message = f"InfluxDB {version} does not read these settings: {name_list(carried.unread_settings)}"
         yield finding("config-rollback", "blocker", message, "remove them, or add config-rollback to fleet_accept")
-    if carried.left:
-        message = (
-            f"Set since the join, and not carried back because they belong to the cluster: {name_list(carried.left)}"
-        )
+    if carried.cluster_settings:
+        names = name_list(carried.cluster_settings)
+        message = f"Set since the join, and not carried back because they belong to the cluster: {names}"
         yield finding("settings-left", "warning", message, "check that the server does not need them")
 
 
-def _user_findings(saved: Facts, users: list[Facts] | None, username: str) -> Iterator[Finding]:
-    """The server gets the users from before the join. users are the cluster's, or None if no data node responds."""
+# The users
+
+
+def _user_findings(saved: Facts, cluster_users: list[Facts] | None, username: str) -> Iterator[Finding]:
+    """Yield the findings about returning to the users in the saved metadata.
+
+    cluster_users is None if no data node responds. username is the administrator that the rollback creates on a server
+    without users.
+    """
     if saved["users"]:
         yield from restored_users.missing_administrator(saved)
     elif not username:
         remedy = "set influxdb_admin_user and influxdb_admin_password to create one"
         yield from restored_users.missing_administrator(saved, remedy)
-    if users is None:
+
+    if cluster_users is None:
         question = "whether the rollback gives back rights that were revoked since the join"
         remedy = "start a data node, or review the server's users after the rollback"
         yield unknown("users-unchecked", question, "no data node lists its users", remedy)
         return
-    yield from restored_users.wider_access(saved, {"users": users})
-    known = {user["name"] for user in saved["users"]} or {username}
-    databases = {one["name"] for one in saved["databases"]}
-    if lost := [
-        user["name"]
-        for user in users
-        if user["name"] not in known and (user["admin"] or databases & set(user["grants"]))
-    ]:
+    yield from restored_users.wider_access(saved, {"users": cluster_users})
+    if lost := _users_only_in_cluster(saved, cluster_users, username):
         message = f"These users exist only in the cluster, and cannot log in to the server: {name_list(lost)}"
         yield finding("users-since-join", "warning", message, "create them on the server after the rollback")
+
+
+def _users_only_in_cluster(saved: Facts, cluster_users: list[Facts], username: str) -> list[str]:
+    """Return the users who have access to the server's databases in the cluster, but will not exist on the server."""
+    server_users = {user["name"] for user in saved["users"]}
+    if not server_users:
+        server_users = {username}
+    databases = {database["name"] for database in saved["databases"]}
+    names = []
+    for user in cluster_users:
+        if user["name"] in server_users:
+            continue
+        if user["admin"] or databases.intersection(user["grants"]):
+            names.append(user["name"])
+    return names

@@ -18,9 +18,11 @@ from ..._node.changes import read_note
 from ..._records import Facts
 from ..influxdb.records import InfluxNode
 from ..influxdb_enterprise.inventory import data_nodes, members_of, speaks_https
-from ..influxdb_enterprise.node import DATA
+from ..influxdb_enterprise.node import DATA, members_of_kind
 
 UNLISTED = "clients that only the server's point counters show"
+"""Stands in a list of writers for those that cannot be named."""
+
 MAX_DEFAULT_REPLICAS = 3
 """The highest default replication factor. More replicas slow down writes."""
 
@@ -43,20 +45,26 @@ class Migration(TypedDict):
 
 def _cluster_version(cluster: Facts) -> str:
     """Return the cluster's version, or an empty string if it is mixed or unknown."""
-    return str(next(iter(cluster["versions"]))) if len(cluster.get("versions") or ()) == 1 else ""
+    versions = list(cluster.get("versions") or ())
+    return str(versions[0]) if len(versions) == 1 else ""
 
 
 def _selected(metadata: Facts, patterns: Sequence[str]) -> dict[str, Any]:
-    """Return the databases that match a pattern (all if there is none), and the users with privileges on them."""
-    databases = [
-        database
-        for database in metadata["databases"]
-        if database["name"] != INTERNAL
-        and (not patterns or any(fnmatchcase(database["name"], one) for one in patterns))
-    ]
-    names = {database["name"] for database in databases}
-    users = [user for user in metadata["users"] if not patterns or user["admin"] or names.intersection(user["grants"])]
-    return {"databases": databases, "users": users}
+    """Return the databases that match a pattern, the administrators, and the users with privileges on those databases.
+
+    Without patterns, return all databases and all users. _internal is never selected.
+    """
+    candidates = [database for database in metadata["databases"] if database["name"] != INTERNAL]
+    if not patterns:
+        return {"databases": candidates, "users": list(metadata["users"])}
+    matching = [database for database in candidates if _matches(database["name"], patterns)]
+    names = {database["name"] for database in matching}
+    users = [user for user in metadata["users"] if user["admin"] or names.intersection(user["grants"])]
+    return {"databases": matching, "users": users}
+
+
+def _matches(name: str, patterns: Sequence[str]) -> bool:
+    return any(fnmatchcase(name, pattern) for pattern in patterns)
 
 
 def describe_migration(
@@ -65,39 +73,51 @@ def describe_migration(
     cluster: Facts,
     hosts: Sequence[str],
     hostvars: Mapping[str, Facts],
-    note: Facts,
+    state_file: Facts,
     options: Facts,
 ) -> Migration:
     """Return the facts of a migration.
 
-    node is the fact influxdb_node, api its endpoint. cluster is the result of influxdb_cluster_info, failed or
-    not, note that of slurp for the state file. options are databases (patterns) and replication.
+    node is the fact influxdb_node, api its endpoint. cluster is the result of influxdb_cluster_info, failed or not, and
+    state_file that of slurp. options are databases (patterns) and replication.
     """
-    members = cluster.get("members") or ()
-    data = [member for member in members if member["kind"] == DATA]
-    server = node["server"] or {"metadata": {"databases": [], "users": []}}
-    metadata = _selected(server["metadata"], options["databases"])
-    sizes: Counter[str] = Counter()
-    for shard in (node.get("shards") or {}).get("shards", ()):
-        sizes[shard["database"]] += shard["bytes"] + shard["wal_bytes"]
+    if node["server"]:
+        metadata = _selected(node["server"]["metadata"], options["databases"])
+        error = None
+    else:
+        metadata = {"databases": [], "users": []}
+        error = node["config_error"] or node["api"]["message"]
+    state = read_note(state_file)
+    is_stopped = bool(state.get("stopping")) and not node["server"] and not node["config_error"]
+    host_by_address = members_of(cluster, hosts, hostvars)
     return {
         "api": dict(api),
-        "error": None if node["server"] else node["config_error"] or node["api"]["message"],
-        "note": read_note(note),
-        "stopped": bool(read_note(note).get("stopping")) and not node["server"] and not node["config_error"],
+        "error": error,
+        "note": state,
+        "stopped": is_stopped,
         "metadata": metadata,
         "release": _cluster_version(cluster),
         "data_nodes": data_nodes(cluster, hosts, hostvars),
-        "data_hosts": [host for address, host in members_of(cluster, hosts, hostvars).items() if address],
+        "data_hosts": [host for address, host in host_by_address.items() if address],
         "ssl": speaks_https(cluster),
-        "copies": replication_factor(options["replication"], len(data)),
-        "backup_bytes": {one["name"]: sizes[one["name"]] for one in metadata["databases"] if one["name"] in sizes},
+        "copies": replication_factor(options["replication"], len(members_of_kind(cluster, DATA))),
+        "backup_bytes": _backup_bytes(node, metadata),
     }
 
 
-def replication_factor(requested: int, data_nodes_count: int) -> int:
-    """Return the requested factor, or one replica per data node up to a limit."""
-    return int(requested) or min(MAX_DEFAULT_REPLICAS, data_nodes_count)
+def _backup_bytes(node: InfluxNode, metadata: Facts) -> dict[str, int]:
+    """Return the size of the shards and their WAL, for each database in the metadata that has shards."""
+    shard_info = node.get("shards") or {}
+    sizes: Counter[str] = Counter()
+    for shard in shard_info.get("shards", ()):
+        sizes[shard["database"]] += shard["bytes"] + shard["wal_bytes"]
+    names = [database["name"] for database in metadata["databases"]]
+    return {name: sizes[name] for name in names if name in sizes}
+
+
+def replication_factor(requested: int, data_node_count: int) -> int:
+    """Return the requested factor. For 0, return one replica per data node up to a limit."""
+    return int(requested) or min(MAX_DEFAULT_REPLICAS, data_node_count)
 
 
 def with_metadata(move: Migration, metadata: Facts, patterns: Sequence[str]) -> Migration:
@@ -107,15 +127,17 @@ def with_metadata(move: Migration, metadata: Facts, patterns: Sequence[str]) -> 
 
 def added_metadata(move: Migration, metadata: Facts, patterns: Sequence[str]) -> list[str]:
     """Return the selected databases, users and continuous queries that the server did not have when the run began."""
+    now = _object_labels(_selected(metadata, patterns))
+    before = _object_labels(move["metadata"])
+    return sorted(now - before)
 
-    def names(found: Facts) -> set[str]:
-        return {
-            *(f"database {one['name']}" for one in found["databases"]),
-            *(f"user {one['name']}" for one in found["users"]),
-            *(f"continuous query {query['name']}" for one in found["databases"] for query in one["continuous_queries"]),
-        }
 
-    return sorted(names(_selected(metadata, patterns)) - names(move["metadata"]))
+def _object_labels(metadata: Facts) -> set[str]:
+    labels = {f"user {user['name']}" for user in metadata["users"]}
+    for database in metadata["databases"]:
+        labels.add(f"database {database['name']}")
+        labels.update(f"continuous query {query['name']}" for query in database["continuous_queries"])
+    return labels
 
 
 def databases(move: Migration) -> list[str]:
@@ -123,56 +145,81 @@ def databases(move: Migration) -> list[str]:
     return [str(database["name"]) for database in move["metadata"]["databases"]]
 
 
-def state_content(move: Migration, dry_run: Facts) -> dict[str, Any]:
+def created_databases(move: Migration) -> Sequence[str]:
+    """Return the databases that runs of this migration have created in the cluster, according to the state file."""
+    return move["note"].get("made", ())
+
+
+def state_content(move: Migration, metadata_check: Facts) -> dict[str, Any]:
     """Return the state file's content, with the databases that this migration creates.
 
-    dry_run is the result of influxdb_metadata in check mode.
+    metadata_check is the result of influxdb_metadata in check mode.
     """
-    new = [name for name in databases(move) if name not in dry_run["databases"]]
-    return {**move["note"], "made": sorted({*move["note"].get("made", ()), *new})}
+    to_create = [name for name in databases(move) if name not in metadata_check["databases"]]
+    return {**move["note"], "made": sorted({*created_databases(move), *to_create})}
 
 
-def missing_writers(old: Facts, new: Facts) -> list[str]:
+def missing_writers(server: Facts, cluster: Facts) -> list[str]:
     """Return who writes to the server and not to the cluster, by the results of influxdb_writers_info for both."""
-    in_cluster = {writer["address"] for writer in new["writers"]}
-    clients = [
-        f"{writer['address']}{f' ({user})' if (user := writer['user']) else ''}"
-        for writer in old["writers"]
-        if writer["address"] not in in_cluster
-    ]
-    if old.get("http_points") and not old["writers"] and not (new["writers"] or new.get("http_points")):
+    cluster_addresses = {writer["address"] for writer in cluster["writers"]}
+    clients = [_writer_label(writer) for writer in server["writers"] if writer["address"] not in cluster_addresses]
+
+    has_only_unlisted_writers = server.get("http_points") and not server["writers"]
+    cluster_gets_writes = cluster["writers"] or cluster.get("http_points")
+    if has_only_unlisted_writers and not cluster_gets_writes:
         clients.append(UNLISTED)
-    return clients + [
-        f"{name} clients" for name in old["inputs"] if old["inputs"][name] and not new["inputs"].get(name)
-    ]
+
+    for input_name, points in server["inputs"].items():
+        if points and not cluster["inputs"].get(input_name):
+            clients.append(f"{input_name} clients")
+    return clients
 
 
-def writers(found: Facts, earlier: Facts | None = None) -> list[str]:
-    """Return who writes to a server, by the result of influxdb_writers_info. An earlier result reveals writes between the two."""
-    named = missing_writers(found, {"writers": [], "inputs": {}})
-    has_changed = earlier and earlier["total_points"] != found["total_points"]
-    return named or ([UNLISTED] if has_changed else [])
+def _writer_label(writer: Facts) -> str:
+    if writer["user"]:
+        return f"{writer['address']} ({writer['user']})"
+    return str(writer["address"])
+
+
+def writers(current: Facts, earlier: Facts | None = None) -> list[str]:
+    """Return who writes to a server, by a result of influxdb_writers_info. An earlier one reveals writes in between."""
+    idle_cluster: Facts = {"writers": [], "inputs": {}}
+    clients = missing_writers(current, idle_cluster)
+    if clients:
+        return clients
+    if earlier and earlier["total_points"] != current["total_points"]:
+        return [UNLISTED]
+    return []
 
 
 def transfer_summary(transfer: Facts) -> str:
     """Summarize the result of influxdb_transfer."""
-    copied = f"{plural(transfer['stored_values'], 'value')} of {plural(transfer['progress']['shards_total'], 'shard')} copied"
-    others = {"expired_values": "expired", "conflicting_values": "in conflict", "refused_values": "not transferable"}
-    counts = [f"{transfer[key]} {label}" for key, label in others.items() if transfer[key]]
-    counts += [f"{plural(transfer['shards_as_files'], 'shard')} as files"] if transfer.get("shards_as_files") else []
-    counts += [f"no files could be sent ({transfer['files_obstacle']})"] if transfer.get("files_obstacle") else []
-    return ", ".join([copied if transfer["changed"] else "nothing new to copy", *counts])
+    if transfer["changed"]:
+        values = plural(transfer["stored_values"], "value")
+        shards = plural(transfer["progress"]["shards_total"], "shard")
+        parts = [f"{values} of {shards} copied"]
+    else:
+        parts = ["nothing new to copy"]
+    labels = {"expired_values": "expired", "conflicting_values": "in conflict", "refused_values": "not transferable"}
+    parts += [f"{transfer[key]} {label}" for key, label in labels.items() if transfer[key]]
+    if transfer.get("shards_as_files"):
+        parts.append(f"{plural(transfer['shards_as_files'], 'shard')} as files")
+    if transfer.get("files_obstacle"):
+        parts.append(f"no files could be sent ({transfer['files_obstacle']})")
+    return ", ".join(parts)
 
 
 def comparison_failure(result: Facts, accept: Any) -> str:
     """Return why a result of influxdb_compare fails, with the remedy for each kind of difference."""
+    problem = objection(result["comparison"], accept)
+    if not result["comparison"]["differences"]:
+        return problem
     remedies = {
-        "missing": "check that no client writes to the server alone, and run again to copy the missing values",
-        "different": "add values-different to fleet_accept to keep the cluster's values, "
+        "missing_values": "check that no client writes to the server alone, and run again to copy the missing values",
+        "different_values": "add values-different to fleet_accept to keep the cluster's values, "
         "or set influxdb_to_enterprise_conflicts=overwrite to use the server's",
-        "extra": "delete the extra values in the cluster, or add values-extra to fleet_accept",
-        "unsent": f"review {result['unsent_dir']} and add values-unsent to fleet_accept",
+        "extra_values": "delete the extra values in the cluster, or add values-extra to fleet_accept",
+        "unsent_values": f"review {result['unsent_dir']} and add values-unsent to fleet_accept",
     }
-    advice = "; ".join(text for kind, text in remedies.items() if result[f"{kind}_values"])
-    found = objection(result["comparison"], accept)
-    return f"{found} What to do: {advice}." if result["comparison"]["differences"] else found
+    advice = "; ".join(remedy for count, remedy in remedies.items() if result[count])
+    return f"{problem} What to do: {advice}."

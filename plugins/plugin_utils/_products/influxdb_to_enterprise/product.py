@@ -10,14 +10,16 @@ from collections.abc import Iterator
 
 from ..._node.product import Product
 from ..._records import Facts
+from .join_facts import JOIN_PATH
 from .scope import ToEnterprise
 from .steps import copy, detection, join, preflight, rollback
 
 
 def footprint(facts: Facts) -> Iterator[str]:
+    """Yield what a migration does on the server's host and in the cluster, for the plan."""
     yield "Starts a detached process that transfers and compares the data"
     yield "Creates the databases, policies, users, grants and continuous queries in the cluster"
-    if facts["fleet_node"].get("path") == "influxdb_to_enterprise_join":
+    if facts["fleet_node"].get("path") == JOIN_PATH:
         yield "Removes the OSS package, replaces the configuration, and moves the directories to DIRECTORY.dbfleet-oss"
     else:
         yield "Stops and disables the service, if influxdb_to_enterprise_finish is set"

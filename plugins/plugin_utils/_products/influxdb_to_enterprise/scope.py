@@ -75,13 +75,14 @@ class ToEnterprise(ProductScope):
 
     @property
     def server(self) -> InfluxNode:
+        """The record of the OSS server, which the role influxdb has detected."""
         return cast(InfluxNode, self.variables["influxdb_node"])
 
     @property
     def source(self) -> Facts:
         """The directories that the transfer and the comparison read."""
-        found = self.join["source"] if self.join else self.server["settings"]
-        return {name: found[name] for name in ("meta_dir", "data_dir", "wal_dir")}
+        directories = self.join["source"] if self.join else self.server["settings"]  # a join moves them aside
+        return {name: directories[name] for name in ("meta_dir", "data_dir", "wal_dir")}
 
     @property
     def state_file(self) -> str:
@@ -107,7 +108,8 @@ class ToEnterprise(ProductScope):
 
     @property
     def server_address(self) -> Facts:
-        return {key: self.move["api"][key] for key in ("host", "port")}
+        api = self.move["api"]
+        return {"host": api["host"], "port": api["port"]}
 
     @property
     def server_options(self) -> Facts:
@@ -133,7 +135,9 @@ class ToEnterprise(ProductScope):
     def data_options(self) -> Facts:
         """The connection options of a module that queries data nodes."""
         return {
-            **{key: self.target[key] for key in ("validate_certs", "username", "timeout")},
+            "validate_certs": self.target["validate_certs"],
+            "username": self.target["username"],
+            "timeout": self.target["timeout"],
             "ssl": self.move.get("ssl", False),
             "ca_path": self.target["ca_path"] or None,
             "password": self.secret("admin_password"),
@@ -143,11 +147,13 @@ class ToEnterprise(ProductScope):
     def meta_options(self) -> Facts:
         """The connection options of a module that queries meta nodes."""
         options = {**self.data_options, **login(self.data_options), "ssl": self.ssl}
-        shared_secret = self.secret("shared_secret")
-        return {**options, "password": None, "shared_secret": shared_secret} if shared_secret else options
+        if shared_secret := self.secret("shared_secret"):
+            options["password"] = None
+            options["shared_secret"] = shared_secret
+        return options
 
     def set_join(self, record: Result) -> None:
-        """Once a join has begun, its record on the host outranks the variables."""
+        """Store the record of the join. Once a join has begun, its record on the host outranks the variables."""
         self.join = record
         if record:
             self.data_node = record["context"]
@@ -155,4 +161,4 @@ class ToEnterprise(ProductScope):
 
 def login(options: Facts) -> Facts:
     """Return the user name and the password of connection options. An empty one is omitted."""
-    return {key: options[key] or None for key in ("username", "password")}
+    return {"username": options["username"] or None, "password": options["password"] or None}

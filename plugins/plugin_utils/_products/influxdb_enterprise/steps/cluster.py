@@ -20,7 +20,7 @@ from ..node import DATA, META, addresses, endpoints, member_in, uses_https
 from ..peers import peer_findings
 from ..scope import ClusterNode
 
-POLL_INTERVAL = 2
+POLL_SECONDS = 2
 POLLS_PER_PROGRESS_LINE = 5
 
 
@@ -28,21 +28,31 @@ def _connection(db: ClusterNode) -> Facts:
     return {"validate_certs": db.validate_certs, "ca_path": db.ca_path or None, **db.login}
 
 
-def query_cluster(db: ClusterNode, candidates: Sequence[Any] = (), **options: Any) -> Result:
-    """Store and return the members and shards, or the error. candidates are further hosts that may be meta nodes."""
+def query_cluster(db: ClusterNode, candidates: Sequence[Any] = (), **overrides: Any) -> Result:
+    """Store and return the members and shards, or the error.
+
+    candidates are further hosts that may be meta nodes. overrides are options of influxdb_cluster_info.
+    """
     members = [*db.members, *candidates]
-    login = {"password": None, "shared_secret": db.shared_secret} if db.shared_secret else {}
+    options = dict(_connection(db))
+    if db.shared_secret:  # it replaces the password only for the meta nodes
+        options["password"] = None
+        options["shared_secret"] = db.shared_secret
+    options["data_nodes"] = endpoints(members)
+    options["license"] = True
+    options.update(overrides)
     db.cluster_info = db.api_client.attempt(
         "influxdb_cluster_info",
         meta_nodes=addresses(members, META),
         ssl=uses_https(members, META),
         data_password=db.admin_password or None,
-        **{**_connection(db), **login, "data_nodes": endpoints(members), "license": True, **options},
+        **options,
     )
     return db.cluster_info
 
 
 def _query_handoff(db: ClusterNode, stall_timeout: int, **options: Any) -> Result:
+    """Return the hinted handoff queues of all data nodes, or the error."""
     data_nodes = addresses(db.members, DATA)
     return db.api_client.attempt(
         "influxdb_hinted_handoff_info",
@@ -56,9 +66,11 @@ def _query_handoff(db: ClusterNode, stall_timeout: int, **options: Any) -> Resul
 
 def health_findings(db: ClusterNode, target: str) -> list[Finding]:
     """Return the findings about restarting the node, given the last query of the cluster."""
-    fleet, cluster = db.fleet, db.cluster_info
+    fleet = db.fleet
+    cluster = db.cluster_info
     # Queues cannot drain while a member is down.
-    handoff = _query_handoff(db, db.settle_limit if checks.all_members_up(cluster) else 0, looks=1)
+    stall_timeout = db.settle_limit if checks.all_members_up(cluster) else 0
+    handoff = _query_handoff(db, stall_timeout, looks=1)
     return [
         *checks.preflight(db.node, target, cluster, handoff, db.members, fleet.packages["new"], fleet.direction),
         *peer_findings(db.node, cluster, db.peers, fleet.target_version, fleet.direction, db.backup),
@@ -76,21 +88,31 @@ def membership_findings(db: ClusterNode) -> list[Finding]:
 
 
 def wait_until_settled(db: ClusterNode, version: str) -> None:
-    """Wait until the cluster is healthy and the node runs a version. Without a version, a leader is enough."""
+    """Wait until the cluster is healthy and the node runs a version. Without a version, a leader is enough.
+
+    Raises FleetError with the last problem once the pauses would exceed influxdb_enterprise_settle_limit.
+    """
     polls = 0
-    while problem := checks.not_settled(query_cluster(db, license=False, patience=0), db.node, version):
+    while True:
+        cluster = query_cluster(db, license=False, patience=0)
+        problem = checks.not_settled(cluster, db.node, version)
+        if not problem:
+            return
         polls += 1
-        if polls * POLL_INTERVAL > db.settle_limit:
+        if polls * POLL_SECONDS > db.settle_limit:
             raise FleetError(problem)
         if polls % POLLS_PER_PROGRESS_LINE == 0:
             console.show(f"{db.host.name}  waiting for the cluster: {problem}")
-        time.sleep(POLL_INTERVAL)
+        time.sleep(POLL_SECONDS)
 
 
 def wait_for_version(db: ClusterNode) -> None:
+    """Wait until the cluster reports the node's old version in a rollback, and its new version otherwise."""
     wait_until_settled(db, db.fleet.serving or db.fleet.plan_node["to"])
 
 
 def wait_for_handoff(db: ClusterNode) -> None:
-    handoff = _query_handoff(db, db.handoff_limit, node_id=member_in(db.cluster_info, db.node)["id"])
+    """Wait until the other data nodes have delivered the writes that they queued for this one, or fail."""
+    member = member_in(db.cluster_info, db.node)
+    handoff = _query_handoff(db, db.handoff_limit, node_id=member["id"])
     fail_on(checks.not_drained(handoff))

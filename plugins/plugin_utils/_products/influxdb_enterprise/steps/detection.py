@@ -30,39 +30,54 @@ from ..peers import candidates, peers
 from ..scope import ClusterNode
 from .cluster import query_cluster
 
+PACKAGES = {META: "influxdb-meta", DATA: "influxdb-data"}
+SERVICES = {META: "influxdb-meta", DATA: "influxdb"}
+
 
 def inspect_node(db: ClusterNode) -> None:
+    """Find out which kind of node the host has, and record its package, service and settings."""
     fleet = db.fleet
     db.reset()
-    meta, data = (
-        {"package": db.package or package, "program": BINARIES[kind], "service": db.service or service}
-        for kind, package, service in ((META, "influxdb-meta", "influxdb-meta"), (DATA, "influxdb-data", "influxdb"))
-    )
-    found = db.host.call(
+    result = db.host.call(
         "node_info",
-        **meta,
-        others=[data],
+        **_installation_names(db, META),
+        others=[_installation_names(db, DATA)],
         environment_prefix="INFLUXDB_",
         files=list(CONFIGURATIONS.values()),
         state_dir=fleet.state_dir,
         wait=fleet.swap_timeout,
     )
-    info = cast(EnterpriseNode, kind_of(found, db.instance, fleet.state_dir))
+    info = cast(EnterpriseNode, kind_of(result, db.instance, fleet.state_dir))
     path = db.config_path or config_path(info)
-    if "content" not in (config := found["files"].get(path, {})):
+    config = result["files"].get(path, {})
+    if "content" not in config:  # node_info was asked only for the packaged paths
         config = db.host.read(path)
-    node = configured(info, config, path, db.address, {})
-    db.node = in_cluster(node, {}, [db.host.name, db.address])
-    fleet.unprotected_conffiles = found["node"]["unprotected_conffiles"]
+    node = configured(info, config, path, db.address, drain_marker={})
+    db.node = in_cluster(node, cluster={}, names=[db.host.name, db.address])
+    fleet.unprotected_conffiles = result["node"]["unprotected_conffiles"]
+
+
+def _installation_names(db: ClusterNode, kind: str) -> dict[str, str]:
+    """Return the options with which node_info looks for one kind of node."""
+    return {
+        "package": db.package or PACKAGES[kind],
+        "program": BINARIES[kind],
+        "service": db.service or SERVICES[kind],
+    }
 
 
 def inspect_cluster(db: ClusterNode) -> None:
-    """The data nodes of the run are not named in these queries: which of them have finished this step is a matter of timing."""
+    """Find the peers and the node's membership, and describe the node for the planner."""
     fleet = db.fleet
-    if outside := candidates(db.inventory, db.host.hostvars, db.hosts, db.meta_port):
-        db.peers = peers(query_cluster(db, outside, data_nodes=[]), db.nodes, outside)
-    cluster = query_cluster(db, data_nodes=endpoints(cast(list[EnterpriseNode], db.peers)))
+    # Neither query names the data nodes of the run: which of them have finished this step is a matter of timing.
+    possible_peers = candidates(db.inventory, db.host.hostvars, db.hosts, db.meta_port)
+    if possible_peers:
+        cluster = query_cluster(db, possible_peers, data_nodes=[])
+        db.peers = peers(cluster, db.nodes, possible_peers)
+    peer_endpoints = endpoints(cast(list[EnterpriseNode], db.peers))
+    cluster = query_cluster(db, data_nodes=peer_endpoints)
     db.node = in_cluster(db.node, cluster, [db.host.name, db.address])
+
     state = node_state(db.node, CLUSTER_PATHS, running_version(db.node))
     if state["running"] and not db.node["resume"]:
         db.node = {**db.node, "version": state["running"]}
@@ -70,4 +85,4 @@ def inspect_cluster(db: ClusterNode) -> None:
     fleet.node = summary(db.node, fleet.packages["new"], fleet.cluster, fleet.rank, fleet.direction)
     record_state(fleet, state)
     if fleet.direction == "status":  # which has no preflight
-        compare_edited_config(db, f"influxdb_{db.node['kind']}")
+        compare_edited_config(db, db.observer)

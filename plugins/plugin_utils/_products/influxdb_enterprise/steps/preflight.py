@@ -29,6 +29,7 @@ from .traffic import query_balancers
 
 
 def check_instances(db: ClusterNode) -> None:
+    """Check the inventory entries of a host that has both a meta node and a data node."""
     fleet = db.fleet
     fleet.findings += instance_findings(
         db.node, db.inventory, db.host.hostvars, fleet.target_version, fleet.direction, db.instance
@@ -36,58 +37,104 @@ def check_instances(db: ClusterNode) -> None:
 
 
 def preflight(db: ClusterNode) -> None:
-    compare_edited_config(db, f"influxdb_{db.node['kind']}")
-    fleet, node = db.fleet, db.node
-    upgrades, rolls_back = fleet.direction == "upgrade", fleet.direction == "rollback"
-    has_upgrade = upgrades and ("revision" in fleet.node or not runs(node, fleet.target_version))
-    if upgrades or rolls_back:  # recovery must not depend on the health of other nodes
-        joint = []
-        if rolls_back:
-            joint = checks.joint_rollback_findings(node)
-        fleet.findings = [*health_findings(db, fleet.target_version), *joint, *fleet.findings]
+    """Run the checks that apply to the run's direction."""
+    compare_edited_config(db, db.observer)
+    if db.fleet.direction == "upgrade":
+        _upgrade_preflight(db)
+    elif db.fleet.direction == "rollback":
+        _rollback_preflight(db)
+    elif db.is_data_node:  # recovery must not depend on the health of other nodes
+        _inspect_shards(db)
+
+
+def _upgrade_preflight(db: ClusterNode) -> None:
+    fleet = db.fleet
+    needs_upgrade = "revision" in fleet.node or not runs(db.node, fleet.target_version)
+    begins_upgrade = needs_upgrade and not db.node["resume"]
+
+    fleet.findings = [*health_findings(db, fleet.target_version), *fleet.findings]
     if db.is_data_node:
-        options = {**db.directories, "state_dir": fleet.state_dir, "process": node["service"].get("pid")}
-        db.shard_info = db.host.attempt("influxdb_shard_info", **options)
-        fleet.findings += index_findings(node, db.shard_info, fleet.target_version, fleet.direction)
-    if has_upgrade or rolls_back:
-        fleet.findings = [*membership_findings(db), *fleet.findings]
-        fleet.findings += balancer_findings(query_balancers(db), db.nodes[1:])
-    if (has_upgrade or rolls_back) and db.is_data_node:
-        fleet.findings += checks.remote_read_findings(db.cluster_info)
-        fleet.findings += checks.deletion_findings(node, db.cluster_info)
-    if has_upgrade and db.is_data_node and not node["resume"]:
+        _inspect_shards(db)
+    if needs_upgrade:
+        _check_restart(db)
+    if begins_upgrade and db.is_data_node:
         fleet.findings += checks.shard_list_findings(db.shard_info, db.cluster_info)
-        fleet.findings += elsewhere_findings(cast(InfluxNode, {**node, "shards": db.shard_info}))
-    if upgrades and db.is_data_node and can_inspect(fleet.findings):
+        fleet.findings += elsewhere_findings(cast(InfluxNode, {**db.node, "shards": db.shard_info}))
+    if db.is_data_node and can_inspect(fleet.findings):
         _check_unverified_change(db)
-    if has_upgrade and not node["resume"]:
+    if begins_upgrade:
         _check_upgrade(db)
-    elif rolls_back and db.is_data_node and not node["resume"] and (last := fleet.recovery.get("last")):
-        check_clients(db, last["source"])
-    if rolls_back and fleet.node.get("stages_rollback") and not node["resume"] and can_inspect(fleet.findings):
+
+
+def _rollback_preflight(db: ClusterNode) -> None:
+    fleet = db.fleet
+    joint_findings = checks.joint_rollback_findings(db.node)
+    fleet.findings = [*health_findings(db, fleet.target_version), *joint_findings, *fleet.findings]
+    if db.is_data_node:
+        _inspect_shards(db)
+    _check_restart(db)
+    if db.node["resume"]:
+        return
+
+    last_change = fleet.recovery.get("last")
+    if db.is_data_node and last_change:
+        check_clients(db, last_change["source"])
+    if fleet.node.get("stages_rollback") and can_inspect(fleet.findings):
         _preview_rollback(db)
 
 
+def _inspect_shards(db: ClusterNode) -> None:
+    """Store the list of a data node's shards on disk, and check their indexes."""
+    fleet = db.fleet
+    db.shard_info = db.host.attempt(
+        "influxdb_shard_info", **db.directories, state_dir=fleet.state_dir, process=db.node["service"].get("pid")
+    )
+    fleet.findings += index_findings(db.node, db.shard_info, fleet.target_version, fleet.direction)
+
+
+def _check_restart(db: ClusterNode) -> None:
+    """Check that the node finds its cluster after a restart, and what clients notice meanwhile."""
+    fleet = db.fleet
+    fleet.findings = [*membership_findings(db), *fleet.findings]
+    other_nodes = db.nodes[1:]
+    fleet.findings += balancer_findings(query_balancers(db), other_nodes)
+    if db.is_data_node:
+        fleet.findings += checks.remote_read_findings(db.cluster_info)
+        fleet.findings += checks.deletion_findings(db.node, db.cluster_info)
+
+
 def _preview_rollback(db: ClusterNode) -> None:
-    change, node = db.fleet.recovery["last"], db.node
-    if change and (path := preview.old_package(db, change, node["package"]["name"], node["service"]["name"])):
+    """In check mode, which stages nothing, check that the old version reads the settings with the same effect."""
+    change = db.fleet.recovery["last"]
+    if not change:
+        return
+    path = preview.old_package(db, change, db.node["package"]["name"], db.node["service"]["name"])
+    if path:
         predict_service(db, {"version": change["source"], "path": path})
 
 
 def _check_unverified_change(db: ClusterNode) -> None:
-    if (change := unverified_change(db.node)) and started_uniform(db.nodes) and checks.is_uniform(db.cluster_info):
+    """Compare the data of a change that an earlier run left unverified, if all data nodes have one version."""
+    change = unverified_change(db.node)
+    if change and started_uniform(db.nodes) and checks.is_uniform(db.cluster_info):
         db.unverified = change
         data.compare_earlier_change(db)
 
 
 def _check_upgrade(db: ClusterNode) -> None:
-    fleet, node = db.fleet, db.node
+    """Check the packages, the TLS files, the backup, the data and the clients, before an upgrade that has not begun."""
+    fleet = db.fleet
+    node = db.node
     rollback_package = packages.find_rollback_package(fleet, node["package"]["name"], node["version"])
     fleet.findings += rollback_package_findings(rollback_package)
+
     tls_files = [db.host.stat(path, follow=True) for path in node["settings"]["tls_limits"]]
     fleet.findings += checks.tls_file_findings(node, fleet.target_version, {"results": tls_files})
-    if options := full_backup_options(db, f"{fleet.state_dir}/backup"):
-        fleet.findings += checks.backup_findings(db.host.dry_run.attempt("influxdb_cluster_backup", **options))
+
+    if backup_options := full_backup_options(db, f"{fleet.state_dir}/backup"):
+        backup_check = db.host.dry_run.attempt("influxdb_cluster_backup", **backup_options)
+        fleet.findings += checks.backup_findings(backup_check)
+
     packages.check_installation(
         fleet,
         fleet.packages["new"],

@@ -13,9 +13,14 @@ from ...._steps.scope import Fact, Role, Scope, Setting, flag, raw, text
 from .. import rebalancing
 from ..inventory import addresses, hosts_of
 
+MOST_LISTED_SHARDS = 10
+
 
 class Rebalance(Scope):
-    """Its playbook loads neither the engine nor the role influxdb_enterprise, so their variables need defaults here."""
+    """A node of a cluster that is rebalanced.
+
+    The playbook loads neither the engine nor the role influxdb_enterprise, so their variables need defaults here.
+    """
 
     prefix = "influxdb_rebalance_"
 
@@ -47,18 +52,21 @@ class Rebalance(Scope):
 
     @property
     def connection(self) -> Facts:
+        """The connection options for the meta nodes. A shared secret replaces the password."""
+        password = "" if self.shared_secret else self.admin_password
         return {
             "ssl": self.ssl,
             "validate_certs": self.validate_certs,
             "ca_path": self.ca_path or None,
             "username": self.admin_user or None,
-            "password": None if self.shared_secret else self.admin_password or None,
+            "password": password or None,
             "shared_secret": self.shared_secret or None,
             "timeout": self.timeout,
         }
 
 
-def _run(db: Rebalance, host: Host) -> None:
+def _rebalance(db: Rebalance, host: Host) -> None:
+    """Run the module and store its result. With a dry-run host, the module only plans."""
     db.result = host.via(db.delegate).call(
         "influxdb_cluster_rebalance",
         meta_nodes=rebalancing.meta_nodes(db.cluster_info),
@@ -77,6 +85,7 @@ def _run(db: Rebalance, host: Host) -> None:
 
 
 def plan(db: Rebalance) -> None:
+    """Plan the rebalance on the cluster's first host, without changing anything."""
     db.reset()
     if db.host.name != db.hosts[0]:
         return
@@ -84,19 +93,21 @@ def plan(db: Rebalance) -> None:
     db.cluster_info = db.host.via(db.delegate).call(
         "influxdb_cluster_info", meta_nodes=addresses(db.hosts, db.host.hostvars), **db.connection, shards=False
     )
-    _run(db, db.host if db.host.check_mode else db.host.dry_run)  # in check mode, the plan counts as the change
+    host = db.host if db.host.check_mode else db.host.dry_run  # in check mode, the plan counts as the change
+    _rebalance(db, host)
     db.summary = rebalancing.planned(db.result)
 
 
 def apply(db: Rebalance) -> None:
-    _run(db, db.host)
+    _rebalance(db, db.host)
     db.summary = rebalancing.outcome(db.result)
 
 
 def require_disk_space(db: Rebalance) -> None:
     if shards := db.result["without_room"]:
+        listed = ", ".join(str(shard) for shard in shards[:MOST_LISTED_SHARDS])
         raise FleetError(
-            f"No data node has disk space for more replicas of these shards: {', '.join(map(str, shards[:10]))}",
+            f"No data node has disk space for more replicas of these shards: {listed}",
             remedy="add a data node or larger disks, or lower the replication factor",
         )
 

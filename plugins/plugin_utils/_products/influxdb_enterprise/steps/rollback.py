@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Stages a requested rollback, and returns a node to its old version."""
+"""Stages a requested rollback, and returns a node to its old version.
+
+Usually one node rolls back at a time. In a joint rollback, the old version cannot read what the new one writes, so all
+nodes stop first, and start the new version again if any of them fails to stop. If the metadata is restored too, the
+data nodes wait for the meta nodes, and then move aside the shards that the restored metadata does not list.
+"""
 
 from __future__ import annotations
 
@@ -21,11 +26,13 @@ from .upgrade import swap_options
 
 
 def stage_old_version(db: ClusterNode) -> None:
+    """Locate the rollback package, and check that it reads the current settings with the same effect."""
     packages.locate_rollback_package(db.fleet, db.node["package"]["name"], db.node["service"]["name"])
     predict_service(db, db.fleet.old_package)
 
 
 def prepare_rollback(db: ClusterNode) -> None:
+    """Locate the rollback package, save the baselines, and set the conditions of the following tasks."""
     fleet = db.fleet
     fleet.serving = fleet.plan_node["from"]
     packages.locate_rollback_package(fleet, db.node["package"]["name"])
@@ -43,11 +50,13 @@ def prepare_rollback(db: ClusterNode) -> None:
 
 
 def stop(db: ClusterNode) -> None:
-    fleet, service = db.fleet, db.node["service"]["name"]
+    """Stop the service for a joint rollback, and keep it stopped."""
+    fleet = db.fleet
+    service = db.node["service"]
     require_together(fleet, "package manager idle")
-    outage.begin(fleet, is_exact=db.node["service"].get("active", True), ends_with_swap=True)
-    db.host.call("node_hold", state="stopped", service=service, state_dir=fleet.state_dir, binary=fleet.binary)
-    db.fleet.steps += ["stopped"]
+    outage.begin(fleet, is_exact=service.get("active", True), ends_with_swap=True)
+    db.host.call("node_hold", state="stopped", service=service["name"], state_dir=fleet.state_dir, binary=fleet.binary)
+    fleet.steps += ["stopped"]
 
 
 def require_all_stopped(db: ClusterNode) -> None:
@@ -55,15 +64,17 @@ def require_all_stopped(db: ClusterNode) -> None:
 
 
 def restart_new_version(db: ClusterNode) -> None:
+    """Start the node again because not all nodes have stopped, and repeat that failure."""
     db.host.call("node_hold", state="released", state_dir=db.fleet.state_dir)
     db.host.call("ansible.builtin.service", name=db.node["service"]["name"], state="started")
     outage.end(db.fleet)
-    raise FleetError(f"{reason(db.variables['ansible_failed_result'])} {db.fleet.plan_node['to']} was started again")
+    failure = reason(db.variables["ansible_failed_result"])
+    raise FleetError(f"{failure} {db.fleet.plan_node['to']} was started again")
 
 
 def find_unknown_shards(db: ClusterNode) -> None:
-    """The meta nodes run the old version on the old metadata. Shards that it does not list are moved aside."""
-    wait_until_settled(db, "")
+    """Wait for the meta nodes to serve the old metadata, and list the shards that restore() must move aside."""
+    wait_until_settled(db, version="")
     on_disk = db.host.call("influxdb_shard_info", **db.directories, state_dir=db.fleet.state_dir)
     db.unknown_shards = unknown_shards(db.node, on_disk, db.cluster_info)
 

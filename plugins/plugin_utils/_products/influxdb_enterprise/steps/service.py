@@ -14,7 +14,7 @@ from ..checks import may_be_mixed
 from ..scope import ClusterNode
 
 
-def _run(db: ClusterNode, host: Host, **options: Any) -> Result:
+def _call_node_service(db: ClusterNode, host: Host, **options: Any) -> Result:
     if options["state"] == "compared" and db.is_data_node:
         options["mixed_versions"] = may_be_mixed(db.cluster_info)
     return host.call("node_service", product=db.observer, **db.service_names, **db.local_options, **options)
@@ -22,7 +22,8 @@ def _run(db: ClusterNode, host: Host, **options: Any) -> Result:
 
 def predict_service(db: ClusterNode, staged: Facts) -> None:
     """Check that a staged package reads the settings with the same effect."""
-    forecast = _run(db, db.host, state="predicted", target={"version": staged["version"], "package": staged["path"]})
+    target = {"version": staged["version"], "package": staged["path"]}
+    forecast = _call_node_service(db, db.host, state="predicted", target=target)
     db.fleet.findings += forecast["findings"]
     db.announced = forecast["announced"]
 
@@ -30,7 +31,7 @@ def predict_service(db: ClusterNode, staged: Facts) -> None:
 def observe_service(db: ClusterNode, state: str, **options: Any) -> None:
     """Record or compare the service of the planned change."""
     fleet = db.fleet
-    fleet.service = _run(
+    fleet.service = _call_node_service(
         db,
         db.host,
         state=state,
@@ -42,8 +43,7 @@ def observe_service(db: ClusterNode, state: str, **options: Any) -> None:
     )
 
 
-def preview_comparison(db: ClusterNode, change: str) -> Result:
+def preview_comparison(db: ClusterNode, change_id: str) -> Result:
     """Return the comparison of the service with the baseline of a change, and leave that change unverified."""
-    return _run(
-        db, db.host.dry_run, state="compared", backup_dir=db.fleet.backup_dir_of(change), accept=db.fleet.accept
-    )
+    backup_dir = db.fleet.backup_dir_of(change_id)
+    return _call_node_service(db, db.host.dry_run, state="compared", backup_dir=backup_dir, accept=db.fleet.accept)

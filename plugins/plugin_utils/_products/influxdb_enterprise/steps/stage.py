@@ -20,6 +20,7 @@ from .service import predict_service
 
 
 def stage_packages(db: ClusterNode) -> None:
+    """Stage both packages. Unless the upgrade is resumed, also predict how the new version changes the service."""
     data.save_earlier_verdict(db)
     packages.stage_packages(db.fleet, db.node["package"]["name"], db.node["version"])
     if not db.node["resume"]:
@@ -27,27 +28,37 @@ def stage_packages(db: ClusterNode) -> None:
 
 
 def full_backup_options(db: ClusterNode, directory: str) -> Facts:
-    """Return the options of influxdb_cluster_backup, or {} unless a full backup is requested and this is the meta leader."""
-    if db.backup != "full" or not db.node["leads"]:
+    """Return the options of influxdb_cluster_backup, or {} unless this node takes a full backup."""
+    if not db.takes_full_backup:
         return {}
+    influxd_ctl = None
+    if db.fleet.binary:  # an archive install has it beside the server
+        influxd_ctl = f"{posixpath.dirname(db.fleet.binary)}/influxd-ctl"
     return {
         **db.api,
         "host": host_of(db.node["member"]),
         "validate_certs": db.validate_certs,
         "dest": f"{directory}/data",
-        "program": db.fleet.binary and f"{posixpath.dirname(db.fleet.binary)}/influxd-ctl",
+        "program": influxd_ctl,
     }
 
 
 def back_up_files(db: ClusterNode) -> None:
-    """Queries on mixed versions can be incomplete, so a resumed run keeps the earlier baseline."""
-    fleet, is_fresh = db.fleet, not db.node["resume"]
-    fleet.back_up_files(files_of_service(db.node), fleet.run.id if is_fresh and started_uniform(db.nodes) else None)
-    db.full_backup = full_backup_options(db, fleet.backup_dir) if is_fresh else {}
+    """Copy the service's files into the backup, and decide whether the next task backs up the cluster's data."""
+    fleet = db.fleet
+    is_resumed = bool(db.node["resume"])
+    # Queries on mixed versions can be incomplete, so a resumed run keeps the earlier copies and their baseline.
+    keeps_earlier_backup = is_resumed or not started_uniform(db.nodes)
+    attempt = None if keeps_earlier_backup else fleet.run.id
+    fleet.back_up_files(files_of_service(db.node), attempt)
+    if is_resumed:
+        db.full_backup = {}
+    else:
+        db.full_backup = full_backup_options(db, fleet.backup_dir)
 
 
 def save_baseline(db: ClusterNode) -> None:
-    """Save a baseline of the data unless there is one. A node that has already restarted needs that to be accepted."""
+    """Save a baseline of the data unless there is one. For a resumed change, a new baseline must be accepted."""
     fleet = db.fleet
     path = f"{fleet.backup_dir}/fingerprint.json"
     if db.host.stat(path)["stat"]["exists"]:
@@ -55,9 +66,8 @@ def save_baseline(db: ClusterNode) -> None:
         return
     if db.node["resume"]:
         remedy = "restore the file, or add baseline-unchecked to fleet_accept to continue from the current data"
-        gap = unknown(
-            "baseline-unchecked", "whether the interrupted change kept the data", f"{path} is missing", remedy
-        )
+        question = "whether the interrupted change kept the data"
+        gap = unknown("baseline-unchecked", question, f"{path} is missing", remedy)
         fleet.findings += [gap]
         require_no_blockers(fleet, [gap])
     data.save_baseline(db)

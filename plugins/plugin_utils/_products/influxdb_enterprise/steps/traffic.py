@@ -4,8 +4,12 @@
 
 """Drains a data node in its load balancers, and returns it to them.
 
-A marker on the node lists the balancers and the change for which it was drained. Only _enable_if_same() ends a drain, and it first
-compares the service with the baseline of that change. A node that was not drained, as in a joint rollback, has no such protection.
+A marker on the node lists the balancers and the change for which it was drained. It is written before the drain and
+removed after it has ended, so the next run can undo an interrupted drain. The node's key out is that list of balancers.
+A server that an operator disabled is left alone.
+
+Only _enable_if_same() ends a drain, and it first compares the service with the baseline of that change. A node that was
+not drained, as in a joint rollback, has no such protection.
 """
 
 from __future__ import annotations
@@ -23,75 +27,86 @@ from ...._node.gates import require_no_blockers
 from ...._records import Facts, Result
 from ...._steps.errors import ModuleError, reason
 from ...._steps.host import Host
-from ..balancers import balancer_findings, balancer_names, drained_in, with_drain_list
+from ..balancers import balancer_findings, balancer_name, balancer_names, drained_in, with_drain_list
 from ..scope import ClusterNode
 from .service import preview_comparison
 
 
 def _request_state(db: ClusterNode, client: Host, balancers: Sequence[Facts], state: str) -> list[Result]:
     """Return the result of each load balancer, failed or not, with its name as item."""
-    results = [
-        client.attempt(
+    results = []
+    for balancer in balancers:
+        result = client.attempt(
             "haproxy_server",
-            url=one["stats_url"],
-            username=one.get("stats_user"),
-            password=one.get("stats_password"),
-            validate_certs=one.get("validate_certs"),
-            ca_path=one.get("ca_path"),
-            backend=one["backend"],
+            url=balancer["stats_url"],
+            username=balancer.get("stats_user"),
+            password=balancer.get("stats_password"),
+            validate_certs=balancer.get("validate_certs"),
+            ca_path=balancer.get("ca_path"),
+            backend=balancer["backend"],
             server=[db.server] if db.server else [db.address, db.host.name],
             state=state,
             wait=db.settle_limit,
         )
-        for one in balancers
-    ]
-    return [{**result, "item": name} for result, name in zip(results, balancer_names(balancers), strict=True)]
+        results.append({**result, "item": balancer_name(balancer)})
+    return results
 
 
 def query_balancers(db: ClusterNode) -> list[Result]:
+    """Return the result of a drain in check mode, for each of the node's load balancers."""
     return _request_state(db, db.api_client.dry_run, db.own_balancers, "drain")
 
 
 def _set_state(db: ClusterNode, state: str) -> None:
-    """Change the node's server in every load balancer of its drain list, even if one of them fails."""
-    for result in _request_state(db, db.api_client, drained_in(db.own_balancers, db.node), state):
+    """Change the node's server in every load balancer of its drain list, and only then raise the first failure."""
+    balancers = drained_in(db.own_balancers, db.node)
+    results = _request_state(db, db.api_client, balancers, state)
+    for result in results:
         if result.get("failed"):
             raise ModuleError(result)
 
 
-def _drains(db: ClusterNode) -> bool:
-    """If all nodes change at once, none can take over the requests."""
-    is_drained = db.fleet.direction == "recover" or (db.fleet.failure and db.node["out"])
-    return bool(db.own_balancers) and not (db.changes_at_once or is_drained)
+def _should_drain(db: ClusterNode) -> bool:
+    if not db.own_balancers:
+        return False
+    if db.changes_at_once:  # no node can take over the requests
+        return False
+    # In a recovery, and in an automatic rollback of a drained node, the drain of the upgrade still applies.
+    if db.fleet.direction == "recover":
+        return False
+    if db.fleet.failure and db.node["out"]:
+        return False
+    return True
 
 
 def drain(db: ClusterNode) -> None:
-    """A server that an operator disabled is left alone. The marker is written first, so the next run can undo an interrupted drain."""
-    if db.node["out"]:
+    """Drain the node before its change. In an automatic rollback, a failure to do so is ignored."""
+    if db.node["out"]:  # the node is already out of rotation
         outage.begin(db.fleet, is_exact=False)
-    if not _drains(db):
+    if not _should_drain(db):
         return
     try:
-        _drain(db)
+        _mark_and_drain(db)
     except FleetError:
         if not db.fleet.failure:  # a balancer must not keep a failed version in place
             raise
 
 
-def _drain(db: ClusterNode) -> None:
+def _mark_and_drain(db: ClusterNode) -> None:
     results = query_balancers(db)
     require_no_blockers(db.fleet, balancer_findings(results))
     db.node = with_drain_list(db.node, results)
-    if db.node["out"]:
-        db.fleet.record_open(
-            "influxdb_enterprise", {"balancers": db.node["out"], "change": db.fleet.plan_node["backup_id"]}
-        )
-        outage.begin(db.fleet)
-        _set_state(db, "drain")
-        console.show(f"{db.host.name}  drained in {plural(len(db.node['out']), 'load balancer')}")
+    if not db.node["out"]:
+        return
+    marker = {"balancers": db.node["out"], "change": db.fleet.plan_node["backup_id"]}
+    db.fleet.record_open("influxdb_enterprise", marker)
+    outage.begin(db.fleet)
+    _set_state(db, "drain")
+    console.show(f"{db.host.name}  drained in {plural(len(db.node['out']), 'load balancer')}")
 
 
 def _enable(db: ClusterNode) -> None:
+    """Enable the node in the balancers of its drain list, and remove the marker."""
     configured = balancer_names(db.own_balancers)
     for balancer in db.node["out"]:
         if balancer not in configured:
@@ -104,11 +119,14 @@ def _enable(db: ClusterNode) -> None:
     db.node = {**db.node, "out": []}
 
 
-def _enable_if_same(db: ClusterNode, change: str) -> None:
-    """Return the node to its balancers if it gives the service that it gave before a change. Otherwise fail."""
+def _enable_if_same(db: ClusterNode, change_id: str) -> None:
+    """Return the node to its balancers if it gives the service that it gave before a change. Otherwise fail.
+
+    Without a change id or a baseline, the node returns only if a partial verification is accepted.
+    """
     comparison: Result = {}
-    if change:
-        comparison = preview_comparison(db, change)
+    if change_id:
+        comparison = preview_comparison(db, change_id)
     if comparison.get("objection"):
         db.fleet.service = comparison
         raise FleetError(comparison["objection"])
@@ -124,8 +142,10 @@ def _enable_if_same(db: ClusterNode, change: str) -> None:
 def _earlier_change(db: ClusterNode) -> str:
     """Return the id of the change for which an earlier run drained the node, or an empty string."""
     marker = open_entry(db.node, "influxdb_enterprise")
+    if marker.get("change"):
+        return str(marker["change"])
     # Up to 0.3.0 the marker had no id. Such a run is usually repeated with the same target.
-    return str(marker.get("change") or db.fleet.plan_node.get("backup_id") or "")
+    return str(db.fleet.plan_node.get("backup_id") or "")
 
 
 def undo_drain(db: ClusterNode) -> None:
@@ -136,8 +156,9 @@ def undo_drain(db: ClusterNode) -> None:
 def undrain_unchanged(db: ClusterNode) -> None:
     """Repeat the failure of a change. If node_swap did not begin, return the node to its balancers first."""
     failure = db.variables["ansible_failed_result"]
-    has_begun = "outcome" in failure or failure.get("finished") is False  # a swap that has timed out continues
-    if db.node["out"] and _drains(db) and not db.node["resume"] and not has_begun:
+    has_swap_begun = "outcome" in failure or failure.get("finished") is False  # a swap that has timed out continues
+    is_unchanged = not db.node["resume"] and not has_swap_begun
+    if db.node["out"] and _should_drain(db) and is_unchanged:
         try:
             _enable_if_same(db, db.fleet.plan_node["backup_id"])
         except FleetError as error:
@@ -147,5 +168,6 @@ def undrain_unchanged(db: ClusterNode) -> None:
 
 def return_to_balancers(db: ClusterNode) -> None:
     """End the drain of a node that has rejoined its cluster."""
-    entry = db.fleet.plan_node
-    _enable_if_same(db, entry["backup_id"] if entry["state"] == "upgrade" else _earlier_change(db))
+    planned = db.fleet.plan_node
+    change_id = planned["backup_id"] if planned["state"] == "upgrade" else _earlier_change(db)
+    _enable_if_same(db, change_id)

@@ -20,27 +20,34 @@ from .service import observe_service
 
 
 def require_healthy_cluster(db: ClusterNode) -> None:
-    """In a large cluster, preflight may have been hours ago."""
+    """Repeat the checks of the cluster just before the restart. In a large one, preflight may have been hours ago."""
     query_cluster(db)
-    require_no_blockers(db.fleet, [*membership_findings(db), *health_findings(db, db.fleet.plan_node["to"])])
+    findings = membership_findings(db) + health_findings(db, db.fleet.plan_node["to"])
+    require_no_blockers(db.fleet, findings)
 
 
 def record_backup(db: ClusterNode) -> None:
-    fleet, dumped = db.fleet, db.variables["__influxdb_enterprise_backup"]
+    """Save the baseline of the service unless the upgrade is resumed, and report the backup that staging took."""
+    fleet = db.fleet
+    cluster_backup = db.variables["__influxdb_enterprise_backup"]
     if not db.node["resume"]:
         observe_service(db, "recorded")
-    if unconfirmed := dumped.get("unconfirmed"):
+    if unconfirmed := cluster_backup.get("unconfirmed"):
         cause = f"the meta nodes report no sizes, and the backup has no points of the shards {some(unconfirmed)}"
         fleet.findings += [not_checked("whether the backup has every shard", cause)]
-    kind = "full" if db.backup == "full" and db.node["leads"] else "metadata"
-    snapshot = db.data_check.get("snapshot", {}) if db.uses_snapshot else {}
-    fleet.record_backup(kind, dumped.get("bytes", 0), snapshot=snapshot)
+    kind = "full" if db.takes_full_backup else "metadata"
+    snapshot = {}
+    if db.uses_snapshot:
+        snapshot = db.data_check.get("snapshot", {})
+    fleet.record_backup(kind, cluster_backup.get("bytes", 0), snapshot=snapshot)
     fleet.phase_detail = "configuration and metadata copied; the cluster is healthy"
 
 
 def swap_options(db: ClusterNode) -> Facts:
     """Return the options of node_swap that an upgrade and its rollback share."""
-    node, old, new = db.node, db.fleet.plan_node["from"], db.fleet.plan_node["to"]
+    node = db.node
+    old = db.fleet.plan_node["from"]
+    new = db.fleet.plan_node["to"]
     return {
         "service": node["service"]["name"],
         "preserve": [node["config_path"]],
@@ -66,18 +73,22 @@ def swap(db: ClusterNode) -> None:
 
 
 def _disable_rollback(db: ClusterNode) -> None:
-    db.fleet.safe_state = (
+    """Make a later failure report the node's state instead of rolling back."""
+    state = (
         f"The node stays on {db.fleet.plan_node['to']} and no further node is changed. Fix the cause and run again to resume,"
-        f" or run the playbook dbfleet.upgrade.rollback.{' Until then, the node stays drained.' if db.node['out'] else ''}"
+        " or run the playbook dbfleet.upgrade.rollback."
     )
+    if db.node["out"]:
+        state += " Until then, the node stays drained."
+    db.fleet.safe_state = state
 
 
 def require_new_version(db: ClusterNode) -> None:
-    """No automatic rollback follows from here on: another restart would not help a cluster that waits for something."""
+    """Require that the swap has succeeded, and disable the automatic rollback from here on."""
     require_swapped(db.fleet.swap)
-    _disable_rollback(db)
+    _disable_rollback(db)  # another restart would not help a cluster that waits for something
 
 
 def record_downtime(db: ClusterNode) -> None:
-    _disable_rollback(db)  # the node is no longer drained
+    _disable_rollback(db)  # renews the text, because the node is no longer drained
     db.fleet.phase_detail = f"{db.fleet.plan_node['to']} serves, down for {outage.describe(db.fleet)}"

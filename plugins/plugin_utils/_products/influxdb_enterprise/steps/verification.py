@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Verifies a node. The last data node of a change runs the verification of every data node."""
+"""Verifies a node after its change.
+
+A meta node has no data: the cluster must still have the members that it had before. Queries can be incomplete while
+data nodes run different versions, so their data is verified only once all report one version. The last data node of a
+change then compares every data node of the run with its own baseline, and the replicas with each other. Until then, a
+data node is checked only for its version and its service.
+"""
 
 from __future__ import annotations
 
@@ -23,11 +29,12 @@ from .service import observe_service
 
 
 class VerifiedNode(ClusterNode):
-    """The data node that a task of compare.yml is delegated to. All settings and other facts are those of the verifying host."""
+    """The data node that a task of compare.yml is delegated to. Settings and other facts are the verifying host's."""
 
     @property
     def facts(self) -> Facts:
-        return self.host.hostvars[self.variables["influxdb_enterprise_change"]["host"]]
+        host = self.variables["influxdb_enterprise_change"]["host"]
+        return self.host.hostvars[host]
 
     @property
     def node(self) -> Any:
@@ -35,17 +42,23 @@ class VerifiedNode(ClusterNode):
 
     @property
     def backup_dir(self) -> str:
-        return f"{self.node['state_dir']}/backup/{self.variables['influxdb_enterprise_change']['id']}"
+        change_id = self.variables["influxdb_enterprise_change"]["id"]
+        return f"{self.node['state_dir']}/backup/{change_id}"
 
 
 def check_version(db: ClusterNode) -> None:
-    """One response may show an outdated version, so a problem leads to a wait. During recovery, other nodes may still be down."""
+    """Decide whether the node has rejoined. If not, the next tasks wait: one response may show an outdated version."""
     problem = not_settled(query_cluster(db), db.node, db.fleet.plan_node["to"])
-    db.has_rejoined = not db.node["out"] and (db.fleet.direction == "recover" or not problem)
+    if db.node["out"]:  # those tasks also end the drain
+        db.has_rejoined = False
+    elif db.fleet.direction == "recover":  # other nodes may still be down
+        db.has_rejoined = True
+    else:
+        db.has_rejoined = not problem
 
 
 def select_data_nodes(db: ClusterNode) -> None:
-    """A meta node has no data: it must know the same members as before."""
+    """Compare a meta node's list of members. On the last data node to change, select the data nodes to verify."""
     db.changes_to_verify = []
     if not db.is_data_node:
         db.fleet.fingerprint = compare_members(db.node, db.cluster_info)
@@ -57,37 +70,58 @@ def select_data_nodes(db: ClusterNode) -> None:
 
 
 def compare_data_node(db: ClusterNode) -> None:
-    """Its task stores the facts on the verified node, so it must set none but that node's comparison."""
+    """Compare a data node with its baseline."""
     verified = VerifiedNode(db.host)
+    # The task stores its facts on the verified node, so this step must set no other fact.
     db.fleet.fingerprint = data.compare(verified, verified.backup_dir)
 
 
 def mark_data_node(db: ClusterNode) -> None:
+    """Mark a data node's change as verified, unless its comparison has found differences."""
     verified = VerifiedNode(db.host)
     data.mark_verified(verified, verified.backup_dir, verified.facts["fleet_fingerprint"])
 
 
-def _compare_replicas(db: ClusterNode) -> None:
-    """Each node's own comparison cannot show the writes that it missed while it was down. A resumed run starts at its saved baseline."""
+def _start_of_changes(db: ClusterNode) -> float:
+    """Return the Unix time from which a node may have missed writes. In a resumed run, that is before the run began."""
     fleet = db.fleet
-    staged = db.host.stat(f"{fleet.backup_dir}/fingerprint.json")["stat"].get("mtime", time.time())
-    earlier = (change["since"] for node in db.nodes for change in node["state"]["unproved"])
-    since = min(map(float, (fleet.run.info["started"], staged, *earlier)))
-    if "msg" in (result := query_cluster(db, compare_since=since, accept=fleet.accept)):
+    baseline = db.host.stat(f"{fleet.backup_dir}/fingerprint.json")["stat"]
+    times = [fleet.run.info["started"], baseline.get("mtime", time.time())]
+    for node in db.nodes:
+        times += [change["since"] for change in node["state"]["unproved"]]
+    return min(float(seconds) for seconds in times)
+
+
+def _compare_replicas(db: ClusterNode) -> None:
+    """Require that the replicas agree. A node's own comparison cannot show the writes that it missed while down."""
+    fleet = db.fleet
+    result = query_cluster(db, compare_since=_start_of_changes(db), accept=fleet.accept)
+    if "msg" in result:
         fleet.fingerprint = result.get("comparison", {})
         raise FleetError(result["msg"])
-    owners = [owner for shard in result.get("shards", ()) for owner in shard["owners"]]
-    if owners and not any(owner["modified"] for owner in owners):
+
+    replicas = []
+    for shard in result.get("shards", ()):
+        replicas += shard["owners"]
+    if replicas and not any(replica["modified"] for replica in replicas):
+        question = "whether each replica has the points that were written with old timestamps"
         cause = "the meta nodes do not report when a shard was modified"
-        fleet.findings += [
-            not_checked("whether each replica has the points that were written with old timestamps", cause)
-        ]
+        fleet.findings += [not_checked(question, cause)]
+
+
+def _has_any_node_lost_data(db: ClusterNode) -> bool:
+    for host in db.hosts:
+        comparison = db.host.hostvars[host].get("fleet_fingerprint", {})
+        if comparison.get("differences"):
+            return True
+    return False
 
 
 def compare_replicas_and_service(db: ClusterNode) -> None:
+    """Compare the replicas if that is due, then the service, and fail if this data node's own data differs."""
     fleet = db.fleet
-    has_loss = any(db.host.hostvars[name].get("fleet_fingerprint", {}).get("differences") for name in db.hosts)
-    if db.is_data_node and fleet.direction != "recover" and is_uniform(db.cluster_info) and not has_loss:
+    are_replicas_comparable = db.is_data_node and fleet.direction != "recover" and is_uniform(db.cluster_info)
+    if are_replicas_comparable and not _has_any_node_lost_data(db):
         _compare_replicas(db)
     # A run that ends before this comparison has passed is resumed. A loss of data has a record of its own.
     observe_service(db, "compared")
@@ -97,10 +131,16 @@ def compare_replicas_and_service(db: ClusterNode) -> None:
 
 
 def finish_verification(db: ClusterNode) -> None:
+    """Require the same service, enable the automatic rollback again, and summarize the comparisons."""
     fleet = db.fleet
     if fleet.plan_node["state"] == "nothing":
         data.save_earlier_verdict(db)
     fail_on(fleet.service.get("objection"))
     fleet.safe_state = ""
-    sentences = (one.get("sentence") for one in (fleet.fingerprint, db.cluster_info.get("comparison", {})))
-    fleet.phase_detail = "; ".join(filter(None, [f"{fleet.plan_node['to']} serves", *sentences]))
+
+    details = [f"{fleet.plan_node['to']} serves"]
+    replica_comparison = db.cluster_info.get("comparison", {})
+    for comparison in (fleet.fingerprint, replica_comparison):
+        if comparison.get("sentence"):
+            details.append(comparison["sentence"])
+    fleet.phase_detail = "; ".join(details)

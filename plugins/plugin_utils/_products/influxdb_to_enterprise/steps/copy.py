@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Copies a running server into the cluster, compares the two, and retires the server. A join saves and compares the same way."""
+"""Copies a running server into the cluster, compares the two, and retires the server.
+
+The operator must act twice, and a run ends successfully with fleet_waiting until then: clients must first write to both
+sides, and later to the cluster alone. The server is stopped only if no client writes to it and the comparison has
+passed. Its last writes are then copied from its files and compared again; if that fails, it is started again. The
+server's data is never removed.
+
+A join saves its state, transfers and compares with the same steps.
+"""
 
 from __future__ import annotations
 
@@ -21,6 +29,7 @@ def _write_state(db: ToEnterprise, **changes: bool) -> None:
 
 
 def save_state(db: ToEnterprise) -> None:
+    """Record the databases that the migration is about to create, so that a later run knows them as its own."""
     db.move = {**db.move, "note": migration.state_content(db.move, db.metadata_check)}
     _write_state(db)
 
@@ -45,31 +54,37 @@ def restore_database(db: ToEnterprise) -> None:
 
 
 def prepare_cluster(db: ToEnterprise) -> None:
+    """Create the users and the databases, and check that the data can be copied."""
     modules.create_users_and_metadata(db)
-    planned = db.host.dry_run.call("influxdb_transfer", **modules.job_options(db), conflicts=db.conflicts)
-    databases, shards = len(db.move["metadata"]["databases"]), planned["progress"]["shards_total"]
-    db.fleet.staged_detail = f"databases: {databases}, shards: {shards}"
+    planned = db.host.dry_run.call("influxdb_transfer", **modules.transfer_options(db))
+    database_count = len(db.move["metadata"]["databases"])
+    shard_count = planned["progress"]["shards_total"]
+    db.fleet.staged_detail = f"databases: {database_count}, shards: {shard_count}"
 
 
 def transfer(db: ToEnterprise) -> None:
     """Send what was written since the last transfer."""
-    result = db.host.call("influxdb_transfer", **modules.job_options(db), conflicts=db.conflicts)
+    result = db.host.call("influxdb_transfer", **modules.transfer_options(db))
     db.transfer_summary = migration.transfer_summary(result)
 
 
 def await_dual_writes(db: ToEnterprise) -> None:
+    """Wait for the server's clients to write to the cluster too. If some still do not, leave that to the operator."""
     db.watched = modules.watch_server(db, db.watch)
-    for retries in range(db.wait // max(db.watch, 1), -1, -1):
+    retries = db.wait // max(db.watch, 1)  # each attempt watches the cluster for db.watch seconds
+    for retries_left in reversed(range(retries + 1)):
         in_cluster = db.cluster_client.call(
             "influxdb_writers_info", data_nodes=db.move["data_nodes"], seconds=db.watch, **db.data_options
         )
         missing = ", ".join(migration.missing_writers(db.watched, in_cluster))
-        if not missing or not retries:
+        if not missing or not retries_left:
             break
-        console.show(f"{db.host.name}  waiting up to {retries * db.watch} s for writes to the cluster: {missing}")
+        console.show(f"{db.host.name}  waiting up to {retries_left * db.watch} s for writes to the cluster: {missing}")
     db.fleet.phase_detail = db.transfer_summary
-    advice = "Have these clients write to the cluster too, and keep writing to the server"
-    db.fleet.waiting = f"{advice}: {missing}" if missing else ""
+    if missing:
+        db.fleet.waiting = f"Have these clients write to the cluster too, and keep writing to the server: {missing}"
+    else:
+        db.fleet.waiting = ""
 
 
 def create_queries(db: ToEnterprise) -> None:
@@ -77,16 +92,20 @@ def create_queries(db: ToEnterprise) -> None:
 
 
 def _compare_values(db: ToEnterprise) -> Result:
-    """Sizes and modification times of the replicas show which shards are unchanged since they were verified."""
+    # Sizes and modification times of the replicas show which shards are unchanged since they were verified.
     modules.query_cluster(db)
-    options = {**modules.job_options(db), "method": "values" if db.compare == "values" else db.transfer}
+    options = dict(modules.job_options(db))
+    if db.compare == "values":
+        options["method"] = "values"
     return db.host.call("influxdb_compare", **options, shards=db.cluster_info.get("shards", []))
 
 
 def compare(db: ToEnterprise) -> None:
-    fleet, result = db.fleet, _compare_values(db)
+    """Compare the server's data with every data node, and fail on a difference or a gap that is not accepted."""
+    fleet = db.fleet
+    result = _compare_values(db)
     if result["behind"]:  # the server received writes after the last transfer
-        db.host.call("influxdb_transfer", **modules.job_options(db), conflicts=db.conflicts)
+        db.host.call("influxdb_transfer", **modules.transfer_options(db))
         result = _compare_values(db)
     fleet.fingerprint = result["comparison"]
     fleet.phase_detail = f"{fleet.fingerprint['sentence']} on every data node ({len(db.move['data_nodes'])})"
@@ -95,6 +114,7 @@ def compare(db: ToEnterprise) -> None:
 
 
 def await_switch(db: ToEnterprise) -> None:
+    """End the run with the request to take the clients off the server."""
     db.fleet.waiting = (
         f"Data in the cluster: {summary(db.fleet.fingerprint)}. "
         "Take the clients off the server, and run again with -e influxdb_to_enterprise_finish=true"
@@ -103,7 +123,10 @@ def await_switch(db: ToEnterprise) -> None:
 
 
 def require_idle(db: ToEnterprise) -> None:
-    if clients := migration.writers(modules.watch_server(db, db.watch), db.watched):
+    """Require that no client has written to the server since it was last watched, and that the comparison passed."""
+    activity = modules.watch_server(db, db.watch)
+    clients = migration.writers(activity, earlier=db.watched)
+    if clients:
         raise FleetError(
             f"The server was not stopped, because clients write to it: {', '.join(clients)}",
             remedy="switch them to the cluster and run again",
@@ -112,11 +135,15 @@ def require_idle(db: ToEnterprise) -> None:
 
 
 def record_stop(db: ToEnterprise) -> None:
+    """Record that the server is stopped on purpose, so that the next run continues if this one is interrupted."""
     _write_state(db, stopping=True)
 
 
 def require_same_metadata(db: ToEnterprise) -> None:
-    if added := migration.added_metadata(db.move, modules.stored_metadata(db), db.databases):
+    """Require that the stopped server has no database, user or continuous query that this run has not copied."""
+    final_metadata = modules.stored_metadata(db)
+    added = migration.added_metadata(db.move, final_metadata, db.databases)
+    if added:
         raise FleetError(f"Created on the server during this run: {', '.join(added)}", remedy="run again")
 
 
@@ -125,6 +152,7 @@ def apply_write_limits(db: ToEnterprise) -> None:
 
 
 def restart_server(db: ToEnterprise) -> None:
+    """Start the server again after its final verification has failed, and repeat that failure."""
     db.host.call("ansible.builtin.service", name=db.server["service"]["name"], state="started")
     _write_state(db, stopping=False)
     error = db.variables["ansible_failed_result"].get("msg", "")
@@ -132,6 +160,7 @@ def restart_server(db: ToEnterprise) -> None:
 
 
 def retire_server(db: ToEnterprise) -> None:
+    """Disable the stopped server, and record that the migration is complete."""
     name = db.server["service"]["name"]
     db.host.call("ansible.builtin.service", name=name, enabled=False)
     _write_state(db, moved=True, stopping=False)

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from .....module_utils._errors import FleetError
+from ...._records import Facts, Result
 from ...influxdb.scope import InfluxDB
 from ...influxdb_enterprise.inventory import hosts_of
 from ..join_facts import is_member, join_changes, join_node
@@ -16,32 +17,28 @@ from . import modules
 
 
 def detect(db: ToEnterprise) -> None:
-    fleet, hostvars = db.fleet, db.host.hostvars
+    """Query the cluster, read how far the migration has got, and set the phases that remain."""
+    fleet = db.fleet
+    hostvars = db.host.hostvars
     db.reset()
     db.accepted = fleet.accept
     db.hosts = hosts_of(db.variables["groups"].get("influxdb_enterprise", []), hostvars, db.cluster)
-    first = hostvars[db.hosts[0]]
-    db.target = {
-        "delegate": first.get("influxdb_enterprise_delegate", "localhost"),
-        "validate_certs": first.get("influxdb_enterprise_validate_certs", True),
-        "ca_path": first.get("influxdb_enterprise_ca_path", ""),
-        "username": first.get("influxdb_enterprise_admin_user", ""),
-        "timeout": first.get("influxdb_enterprise_timeout", 30),
-        "method": first.get("influxdb_rebalance_method", "auto"),
-    }
+    db.target = _connection_settings(hostvars[db.hosts[0]])
     modules.query_cluster(db)
-    state = db.host.slurp(db.state_file)
+    state_file = db.host.slurp(db.state_file)
     if db.server["state"]["join"] is not None:
         modules.read_join(db)
     db.joins = db.method == "join" or bool(db.join)
 
-    api = db.data_node["api"] if db.join else InfluxDB(db.host).api if db.server["settings"] else {}
+    api = _server_api(db)
     options = {"databases": db.databases, "replication": db.replication}
-    db.move = move = describe_migration(db.server, api, db.cluster_info, db.hosts, hostvars, state, options)
-    moved = move["note"].get("moved", False)
-    fleet.node = {**fleet.node, "package": None, "disk_needed": 0, "target_version": move["release"], "moved": moved}
-    if db.join or move["stopped"] or moved:  # the standalone server is gone on purpose
+    move = describe_migration(db.server, api, db.cluster_info, db.hosts, hostvars, state_file, options)
+    db.move = move
+    is_moved = move["note"].get("moved", False)
+    fleet.node = {**fleet.node, "package": None, "disk_needed": 0, "target_version": move["release"], "moved": is_moved}
+    if db.join or move["stopped"] or is_moved:  # the standalone server is gone on purpose
         fleet.state = {}
+
     if db.joins:
         fleet.phases = ["upgrade", "copy", "compare", "finish"]
         fleet.node = join_node(fleet.node, db.join, fleet.packages["new"], db.hosts)
@@ -55,9 +52,36 @@ def detect(db: ToEnterprise) -> None:
         fleet.phases = ["copy", "compare", "finish"]
 
 
+def _connection_settings(variables: Facts) -> Result:
+    """Return the connection settings among the variables of a host of the cluster, without the secrets."""
+    return {
+        "delegate": variables.get("influxdb_enterprise_delegate", "localhost"),
+        "validate_certs": variables.get("influxdb_enterprise_validate_certs", True),
+        "ca_path": variables.get("influxdb_enterprise_ca_path", ""),
+        "username": variables.get("influxdb_enterprise_admin_user", ""),
+        "timeout": variables.get("influxdb_enterprise_timeout", 30),
+        "method": variables.get("influxdb_rebalance_method", "auto"),
+    }
+
+
+def _server_api(db: ToEnterprise) -> Facts:
+    """Return the OSS server's endpoint, or {} if its configuration is unusable."""
+    if db.join:  # the host may now have the data node's configuration
+        return db.data_node["api"]
+    if db.server["settings"]:
+        return InfluxDB(db.host).api
+    return {}
+
+
 def verify(db: ToEnterprise) -> None:
-    """Runs when there is nothing to migrate or roll back."""
+    """Require that the cluster runs one version, and that a joined host is a running member.
+
+    This runs when there is nothing to migrate or roll back.
+    """
     if not db.move["release"]:
         raise FleetError(db.cluster_info.get("msg", "The cluster members do not run one version"))
-    if db.join and not (is_member(db.cluster_info, db.data_node["address"]) and db.server["service"]["active"]):
-        raise FleetError(f"The data node {db.data_node['address']} is stopped or no longer a member of the cluster")
+    if not db.join:
+        return
+    address = db.data_node["address"]
+    if not is_member(db.cluster_info, address) or not db.server["service"]["active"]:
+        raise FleetError(f"The data node {address} is stopped or no longer a member of the cluster")

@@ -2,11 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The module calls that several steps share. Preflight runs them in check mode, and turns their failures into findings."""
+"""The module calls that several steps share. Preflight runs them in check mode, and turns failures into findings."""
 
 from __future__ import annotations
-
-from typing import Any
 
 from ...._records import Facts, Result
 from ...influxdb_enterprise.inventory import addresses
@@ -18,16 +16,19 @@ from ..scope import ToEnterprise, login
 
 
 def query_cluster(db: ToEnterprise) -> None:
-    """The inventory does not distinguish meta nodes from data nodes, so all are queried. Callers handle a failure."""
+    """Store the cluster's members and shards, or the error. Callers handle a failure."""
+    # The inventory does not distinguish meta nodes from data nodes, so all are queried.
     nodes = addresses(db.hosts, db.host.hostvars)
     db.cluster_info = db.cluster_client.attempt("influxdb_cluster_info", meta_nodes=nodes, **db.meta_options)
 
 
 def read_join(db: ToEnterprise) -> None:
-    db.set_join(db.host.call("influxdb_join_info", state_dir=db.fleet.state_dir)["join"])
+    """Store the host's record of the join, which is {} if none has begun."""
+    result = db.host.call("influxdb_join_info", state_dir=db.fleet.state_dir)
+    db.set_join(result["join"])
 
 
-def stored_metadata(db: ToEnterprise) -> Any:
+def stored_metadata(db: ToEnterprise) -> Facts:
     """Return the metadata of a stopped server."""
     return db.host.call("influxdb_metastore_info", path=f"{db.source['meta_dir']}/meta.db")["metadata"]
 
@@ -39,7 +40,7 @@ def watch_server(db: ToEnterprise, seconds: int) -> Result:
 
 
 def metadata_options(db: ToEnterprise, queries: bool = False, limits: bool = False) -> Facts:
-    """Return the options of influxdb_metadata."""
+    """Return the options of influxdb_metadata. The flags also create the continuous queries and the write limits."""
     return {
         **db.move["data_nodes"][0],
         **db.data_options,
@@ -52,21 +53,25 @@ def metadata_options(db: ToEnterprise, queries: bool = False, limits: bool = Fal
 
 
 def user_options(db: ToEnterprise) -> Facts:
-    """Return the options of influxdb_cluster_users. It runs on the server's host, so that no hash passes through the controller."""
+    """Return the options of influxdb_cluster_users, for the users without a given password.
+
+    The module runs on the server's host, so that no hash passes through the controller.
+    """
     return {
         **db.meta_options,
         "meta_nodes": addresses(db.hosts, db.host.hostvars),
         "ca_path": db.ca_path or None,
         "meta_dir": db.source["meta_dir"],
-        "users": [one["name"] for one in db.move["metadata"]["users"] if one["name"] not in db.passwords],
+        "users": [user["name"] for user in db.move["metadata"]["users"] if user["name"] not in db.passwords],
     }
 
 
 def create_metadata(db: ToEnterprise, queries: bool = False, limits: bool = False) -> Result:
-    """Create what the cluster lacks. Differences that preflight could not see, as in a restored database, become a warning."""
+    """Create what the cluster lacks, and warn of differences that preflight missed, as in a restored database."""
     result = db.cluster_client.call("influxdb_metadata", **metadata_options(db, queries, limits))
     reported = db.metadata_check.get("different", [])
-    if unreported := [sentence for sentence in result.get("different", ()) if sentence not in reported]:
+    unreported = [sentence for sentence in result.get("different", ()) if sentence not in reported]
+    if unreported:
         db.fleet.findings += metadata_findings(unreported)
         db.metadata_check = {**db.metadata_check, "different": [*reported, *unreported]}
     return result
@@ -95,6 +100,11 @@ def job_options(db: ToEnterprise) -> Facts:
         "state_dir": db.fleet.state_dir,
         "reconnect_timeout": db.fleet.reconnect_timeout,
     }
+
+
+def transfer_options(db: ToEnterprise) -> Facts:
+    """Return the options of influxdb_transfer."""
+    return {**job_options(db), "conflicts": db.conflicts}
 
 
 def endpoints(db: ToEnterprise) -> Result:

@@ -24,7 +24,9 @@ from .rollback import check_rollback
 
 
 def preflight(db: ToEnterprise) -> None:
-    fleet, is_moved = db.fleet, db.fleet.node["moved"]
+    """Run the checks that apply to the run's direction, and decide whether the tasks that check a join follow."""
+    fleet = db.fleet
+    is_moved = fleet.node["moved"]
     if fleet.direction == "upgrade" and not is_moved:
         _check_migration(db)
         db.checks_join = db.joins and not db.join and can_inspect(fleet.findings)
@@ -32,62 +34,78 @@ def preflight(db: ToEnterprise) -> None:
             compare_edited_config(InfluxDB(db.host))
         if db.join:
             fleet.findings = join_checks.resume_findings(fleet.findings, db.join, db.move, db.replication)
-    elif db.join and (fleet.direction == "rollback" or (fleet.direction == "recover" and not is_moved)):
+        return
+
+    # Only a join can be undone, and a recovery leaves a finished one alone.
+    is_undone = fleet.direction == "rollback" or (fleet.direction == "recover" and not is_moved)
+    if db.join and is_undone:
         check_rollback(db)
 
 
 def _check_migration(db: ToEnterprise) -> None:
-    move, dry_run = db.move, db.host.dry_run
+    """Run the migration's modules in check mode, as far as the server and the cluster respond."""
+    move = db.move
     is_serving = db.server["server"] is not None and not db.join
     if move["data_nodes"]:
         db.metadata_check = db.cluster_client.dry_run.attempt("influxdb_metadata", **modules.metadata_options(db))
+
     users: Facts = {}
     if db.metadata_check.get("without_password") or db.metadata_check.get("namesakes"):
-        users = dry_run.attempt(
-            "influxdb_cluster_users", **modules.user_options(db)
-        )  # if it fails, passwords are needed
+        # If the hashes cannot be copied, passwords are needed.
+        users = db.host.dry_run.attempt("influxdb_cluster_users", **modules.user_options(db))
     db.copies_users = bool(users.get("created"))
+
     observed = _observe_services(db) if is_serving else None
     restore = _check_restore(db) if db.influxd_ctl else None
     transfer: Facts = {}
     if move["data_nodes"] and is_serving:
-        transfer = dry_run.attempt("influxdb_transfer", **modules.job_options(db), conflicts=db.conflicts)
-    down = []
+        transfer = db.host.dry_run.attempt("influxdb_transfer", **modules.transfer_options(db))
+    may_be_down = []
     if db.join:  # an interrupted join may have left its data node stopped
-        down.append(db.data_node["address"])
+        may_be_down.append(db.data_node["address"])
+
     db.fleet.findings = migration_findings(
-        move, db.cluster_info, db.metadata_check, users, down, observed, restore, {**transfer, "joins": db.joins}
+        move, db.cluster_info, db.metadata_check, users, may_be_down, observed, restore, {**transfer, "joins": db.joins}
     )
     if is_serving:
         db.fleet.findings += directory_findings(db.server)
 
 
 def _observe_services(db: ToEnterprise) -> Facts:
+    """Query the service of the server and of every data node, for the comparisons of service.py."""
     query = {"gather": ["service"], "databases": db.move["metadata"]["databases"]}
+    server = db.server_client.attempt("influxdb_info", **db.server_address, **db.server_options, **query)
+    data_nodes = []
+    for endpoint in db.move["data_nodes"]:
+        data_nodes.append(db.cluster_client.attempt("influxdb_info", **endpoint, **db.data_options, **query))
     user = db.target["username"]
+    has_same_login = login(db.server_options) == login(db.data_options)
     return {
-        "server": db.server_client.attempt("influxdb_info", **db.server_address, **db.server_options, **query),
-        "data_nodes": [
-            db.cluster_client.attempt("influxdb_info", **one, **db.data_options, **query)
-            for one in db.move["data_nodes"]
-        ],
+        "server": server,
+        "data_nodes": data_nodes,
         "user": user,
-        "shared_login": user if login(db.server_options) == login(db.data_options) else "",
+        "shared_login": user if has_same_login else "",
         "joins": db.joins,
     }
 
 
 def _check_restore(db: ToEnterprise) -> Facts:
     """Select the databases that the cluster lacks, and check whether influxd-ctl can restore them."""
-    fleet, sizes = db.fleet, db.move["backup_bytes"]
-    missing = [name for name in sizes if name not in db.metadata_check.get("databases", sizes)]
-    checked: Facts = {}
+    fleet = db.fleet
+    backup_bytes = db.move["backup_bytes"]
+    missing = []
+    if "databases" in db.metadata_check:  # otherwise that check has failed, and has a finding of its own
+        missing = [name for name in backup_bytes if name not in db.metadata_check["databases"]]
+
+    dry_run: Facts = {}
     if missing:
         # Cleanup empties the stage directory, and no run uses the backup of another.
-        directory, meta_node = f"{fleet.stage_dir}/restore/{fleet.run.id}", meta_nodes(db.cluster_info)[0]
+        directory = f"{fleet.stage_dir}/restore/{fleet.run.id}"
+        meta_node = meta_nodes(db.cluster_info)[0]
         db.restore = {"databases": missing, "directory": directory, "binary": db.binary, "meta_node": meta_node}
-        fleet.node = {**fleet.node, "disk_needed": max(sizes[name] for name in missing)}
-        checked = db.host.dry_run.attempt(
+        # Each backup is removed before the next is taken.
+        fleet.node = {**fleet.node, "disk_needed": max(backup_bytes[name] for name in missing)}
+        dry_run = db.host.dry_run.attempt(
             "influxdb_cluster_restore",
             backup=directory,
             database=missing[0],
@@ -99,80 +117,115 @@ def _check_restore(db: ToEnterprise) -> Facts:
             ca_path=db.ca_path or None,
             **login(db.data_options),
         )
-    return {"databases": missing, "version": fleet.node["version"], "joins": db.joins, "dry_run": checked}
+    return {"databases": missing, "version": fleet.node["version"], "joins": db.joins, "dry_run": dry_run}
 
 
 def read_member_config(db: ToEnterprise) -> Facts:
-    """Return the environment and the configuration of the data node to which the task is delegated. They hold secrets."""
-    service = db.host.hostvars[db.move["data_hosts"][0]].get("influxdb_enterprise_service") or "influxdb"
-    options = {"package": "influxdb-data", "program": "influxd", "service": service, "environment_prefix": "INFLUXDB_"}
-    node = db.host.attempt("node_info", **options).get("node")
+    """Return the environment and the configuration of the data node that the task is delegated to, with secrets."""
+    host = db.move["data_hosts"][0]
+    service = db.host.hostvars[host].get("influxdb_enterprise_service") or "influxdb"
+    result = db.host.attempt(
+        "node_info", package="influxdb-data", program="influxd", service=service, environment_prefix="INFLUXDB_"
+    )
+    node = result.get("node")
     if not node:
         return {}
     return {"member": {"environment": node["environment"], "file": db.host.slurp(config_path(node))}}
 
 
 def derive_data_node(db: ToEnterprise) -> None:
-    member = {
-        "host": next(iter(db.move["data_hosts"]), "outside the inventory"),
-        **db.variables["__influxdb_to_enterprise_member"].get("member", {"environment": {}, "file": {}}),
-    }
+    """Derive the data node's settings, check them and the package, and decide whether preflight can continue."""
+    data_hosts = db.move["data_hosts"]
+    host = data_hosts[0] if data_hosts else "outside the inventory"
+    unread: Facts = {"environment": {}, "file": {}}
+    member_config = db.variables["__influxdb_to_enterprise_member"].get("member", unread)
+    member = {"host": host, **member_config}
     db.data_node = config_facts(join.server_config(db), db.server, join.config_options(db), member)
     db.fleet.findings += join_checks.input_findings(db.server, db.fleet.packages["new"], db.data_node)
     db.checks_join = can_inspect(db.fleet.findings)
 
 
 def check_join(db: ToEnterprise) -> None:
-    fleet, server, data_node, peers = db.fleet, db.server, db.data_node, join.peer_results(db)
-    new, old = fleet.packages["new"], fleet.packages["old"]
-    installation = db.host.attempt(
-        "node_install_info",
-        **{key: new[key] for key in ("name", "arch", "relations", "files")},
-        version=new["package_version"],
-        binary=db.archive_binary or None,
-        replaced=[server["config_path"]],
-        directories=server["directories"],
-    )
-    installed = {"name": server["package"]["name"], "version": server["version"], "binary": fleet.binary}
-    displaced = [one for one in installation.get("displaced", ()) if one["name"] != installed["name"]]
-    db.replaced_packages = [{**old, **installed}, *displaced]
+    """Inspect the packages, the host, the cluster and the server's clients, and add the findings of a join."""
+    fleet = db.fleet
+    server = db.server
+    data_node = db.data_node
+    peers = join.peer_results(db)
+    oss_name = server["package"]["name"]
+    installed = {"name": oss_name, "version": server["version"], "binary": fleet.binary}
+
+    installation = _inspect_installation(db)
+    displaced = [package for package in installation.get("displaced", ()) if package["name"] != oss_name]
+    db.replaced_packages = [{**fleet.packages["old"], **installed}, *displaced]
     host_checks = _check_host(db, peers)
-    if "path" not in old:
-        old = db.host.dry_run.attempt("node_package", **installed, dest=fleet.stage_dir, sources=["cache", "installed"])
-    member = db.cluster_client.call("influxdb_info", **db.move["data_nodes"][0], **db.data_options, gather=["version"])
-    addition = db.cluster_client.dry_run.attempt(
-        "influxdb_cluster_member", **modules.member_options(db, "present", force=True, accept=[])
-    )
+    rollback_package = _find_rollback_package(db, installed)
+
+    endpoint = db.move["data_nodes"][0]
+    member_info = db.cluster_client.call("influxdb_info", **endpoint, **db.data_options, gather=["version"])
+    add_data_options = modules.member_options(db, "present", force=True, accept=[])
+    add_data_check = db.cluster_client.dry_run.attempt("influxdb_cluster_member", **add_data_options)
     db.watched = modules.watch_server(db, db.watch)
 
-    others = [name for name in db.hosts if name != db.host.name]
+    other_hosts = [name for name in db.hosts if name != db.host.name]
+    # The comparison with the cluster may already have reported the same change of the service.
+    service_findings = [change for change in data_node["findings"] if not fleet.has_finding(change["id"])]
     fleet.config = {"diff": data_node["diff"]}
     fleet.findings += [
-        *(one for one in data_node["findings"] if not fleet.has_finding(one["id"])),
-        *join_checks.host_findings(host_checks, data_node, others, peers),
+        *service_findings,
+        *join_checks.host_findings(host_checks, data_node, other_hosts, peers),
         *join_checks.port_findings(host_checks, data_node, peers),
         *join_checks.unknown_disk_findings(db.move["data_hosts"], peers),
-        *join_checks.package_findings(installation, new, server["package"]["name"], old),
-        *join_checks.cluster_findings(db.cluster_info, data_node, member, addition),
+        *join_checks.package_findings(installation, fleet.packages["new"], oss_name, rollback_package),
+        *join_checks.cluster_findings(db.cluster_info, data_node, member_info, add_data_check),
         *join_checks.data_findings(db.move, server["server"]["metadata"], db.replication, writers(db.watched)),
     ]
 
 
+def _inspect_installation(db: ToEnterprise) -> Facts:
+    """Return what installing the data node's package would do, or the error."""
+    package = db.fleet.packages["new"]
+    return db.host.attempt(
+        "node_install_info",
+        name=package["name"],
+        arch=package["arch"],
+        relations=package["relations"],
+        files=package["files"],
+        version=package["package_version"],
+        binary=db.archive_binary or None,
+        replaced=[db.server["config_path"]],
+        directories=db.server["directories"],
+    )
+
+
+def _find_rollback_package(db: ToEnterprise, installed: Facts) -> Facts:
+    """Return the OSS package that the operator has given, or else the result of a search on the host."""
+    given_package = db.fleet.packages["old"]
+    if "path" in given_package:
+        return given_package
+    return db.host.dry_run.attempt("node_package", **installed, dest=db.fleet.stage_dir, sources=["cache", "installed"])
+
+
 def _check_host(db: ToEnterprise, peers: Facts) -> Facts:
     """Check the directories, the packages, the disk space, and the names and ports of the cluster's nodes."""
-    names = (re.sub(r":\d+$", "", one["address"]).strip("[]") for one in (*db.cluster_info["members"], db.data_node))
+    member_addresses = [member["address"] for member in db.cluster_info["members"]]
+    names = [_without_port(address) for address in (*member_addresses, db.data_node["address"])]
     packages = []
-    if not db.fleet.binary:
+    if not db.fleet.binary:  # an archive install has no package to remove
         packages = [package["name"] for package in db.replaced_packages]
-    addresses = [address for peer in peers.values() for address in peer["addresses"]]
+    resolved_addresses = []
+    for peer in peers.values():
+        resolved_addresses += peer["addresses"]
     check = {
         **db.data_node["directories"],
         "files": db.data_node["files"],
         "binary": db.archive_binary,
         "packages": packages,
         "names": list(dict.fromkeys(names)),
-        "endpoints": [member["address"] for member in db.cluster_info["members"]],
-        "addresses": list(dict.fromkeys(addresses)),
+        "endpoints": member_addresses,
+        "addresses": list(dict.fromkeys(resolved_addresses)),
     }
-    checks: Facts = db.host.call("influxdb_join_info", state_dir=db.fleet.state_dir, check=check)["checks"]
-    return checks
+    return db.host.call("influxdb_join_info", state_dir=db.fleet.state_dir, check=check)["checks"]
+
+
+def _without_port(address: str) -> str:
+    return re.sub(r":\d+$", "", address).strip("[]")

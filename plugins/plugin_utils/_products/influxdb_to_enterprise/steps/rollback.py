@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Removes a joined host from the cluster, and restores its OSS server."""
+"""Removes a joined host from the cluster, and restores its OSS server.
+
+The data node leaves only if the other nodes have every value that it has, unless the operator accepts otherwise. The
+one exception is an automatic rollback of a node that cannot be read. If the removal is refused or fails, the data node
+is started again. It is removed while it is stopped, so its files stay.
+
+The restored server has the data from before the join, which is compared with its own files. Later writes stay in the
+cluster. The rollback is marked as verified only if the data and the service have both passed.
+"""
 
 from __future__ import annotations
 
@@ -27,56 +35,79 @@ UNREAD = (
 
 def _carry_back_config(db: ToEnterprise, host: Host, users: list[Facts] | None = None) -> Result:
     """Read the progress of the join, and derive the server's configuration from the data node's."""
-    options = {"state_dir": db.fleet.state_dir, "environment": db.server["environment"], "username": db.server_user}
-    result = host.call("influxdb_join_rollback", **options, users=users)
+    result = host.call(
+        "influxdb_join_rollback",
+        state_dir=db.fleet.state_dir,
+        environment=db.server["environment"],
+        username=db.server_user,
+        users=users,
+    )
     db.set_join(result["join"])
     return result
 
 
+def _cluster_users(db: ToEnterprise) -> list[Facts] | None:
+    """Return the users that the first responding data node lists, or None if none responds."""
+    for endpoint in db.move["data_nodes"]:
+        info = db.cluster_client.attempt("influxdb_info", **endpoint, **db.data_options)
+        if "metadata" in info:
+            return info["metadata"]["users"]
+    return None
+
+
 def check_rollback(db: ToEnterprise) -> None:
-    """The rollback of an unfinished join returns to the service that clients knew, so it needs no acceptance."""
-    fleet, is_finished = db.fleet, db.fleet.node["moved"]
-    nodes = db.move["data_nodes"] if is_finished else ()
-    responses = (db.cluster_client.attempt("influxdb_info", **one, **db.data_options) for one in nodes)
-    users = next((one["metadata"]["users"] for one in responses if "metadata" in one), None)
+    """Set the findings of a rollback, and the diff of the configuration."""
+    fleet = db.fleet
+    is_finished = fleet.node["moved"]
+    users = _cluster_users(db) if is_finished else None
     carried = _carry_back_config(db, db.host.dry_run, users)
     fleet.config = {"diff": carried["config_diff"]}
-    fleet.findings = rollback_findings(db.join, db.cluster_info) + (carried["findings"] if is_finished else [])
+    findings = rollback_findings(db.join, db.cluster_info)
+    # The rollback of an unfinished join returns to the service that clients knew, so it needs no acceptance.
+    if is_finished:
+        findings += carried["findings"]
+    fleet.findings = findings
 
 
 def test_server_start(db: ToEnterprise) -> None:
-    config, unit = _carry_back_config(db, db.host)["config"], db.server["service"]
-    started = db.host.call(
+    """Stage the server's configuration, and require that a test server of the old version starts with it."""
+    staged_config = _carry_back_config(db, db.host)["config"]
+    service = db.server["service"]
+    result = db.host.call(
         "influxdb_rehearsal",
         package=db.join["package"],
         program=db.binary,
-        staged_config=config,
-        service=unit["name"],
-        user=unit["user"],
-        environment_files=unit["environment_files"],
+        staged_config=staged_config,
+        service=service["name"],
+        user=service["user"],
+        environment_files=service["environment_files"],
     )
-    if not started["starts"]:
+    if not result["starts"]:
         raise FleetError(
-            f"InfluxDB {db.data_node['source']} does not start with the settings made since the join: {started['problem']}",
+            f"InfluxDB {db.data_node['source']} does not start with the settings made since the join: {result['problem']}",
             remedy="correct them on the data node and run again",
         )
 
 
 def prepare_rollback(db: ToEnterprise) -> None:
-    """After an unfinished join, or if the data node is down, the server is compared with its own baseline."""
+    """Prepare the server's configuration, and record the service of a data node whose join had finished.
+
+    After an unfinished join, or if that service cannot be recorded, the server is later compared with its own baseline.
+    """
     carried = _carry_back_config(db, db.host)
     db.fleet.untouched = not db.join
-    if not db.join:
+    if not db.join:  # it failed before it changed anything
         outage.end(db.fleet, 0.0)
-    elif db.join.get("phase") != JOINED:
+        return
+    if db.join.get("phase") != JOINED:
         outage.begin(db.fleet)
-    if db.join.get("phase") == JOINED:
-        baseline = {"target": {"config": carried.get("config")}, "announced": carried["announced"]}
-        try:
-            observe_service(db, "recorded", is_server=False, **baseline)
-        except ModuleError as error:
-            if error.facts.get("reason") == "unreachable":
-                outage.begin(db.fleet, is_exact=False)
+        return
+    target = {"config": carried.get("config")}
+    try:
+        observe_service(db, "recorded", is_server=False, target=target, announced=carried["announced"])
+    except ModuleError as error:
+        if error.facts.get("reason") == "unreachable":
+            outage.begin(db.fleet, is_exact=False)
 
 
 def require_quorum(db: ToEnterprise) -> None:
@@ -87,59 +118,74 @@ def require_quorum(db: ToEnterprise) -> None:
 
 
 def _start_data_node(db: ToEnterprise) -> None:
+    """Try to start the data node. A failure is ignored."""
     db.host.attempt("influxdb_join", state="data_node", state_dir=db.fleet.state_dir)
 
 
 def compare_replicas(db: ToEnterprise) -> None:
-    """An automatic rollback also removes a node that cannot be read, provided that each of its shards has a readable replica."""
+    """Require that the other nodes have every value of this one."""
     if is_member(db.cluster_info, db.data_node["address"]):
         _start_data_node(db)  # so that its replicas can be read
-    waived = [one for one in db.fleet.accept if one in ("replica-differs", ACCEPT_PARTIAL)]
+    accepted = [id_ for id_ in db.fleet.accept if id_ in ("replica-differs", ACCEPT_PARTIAL)]
     db.notes = []
     try:
-        _check_removal(db, waived)
+        _check_removal(db, accepted)
     except ModuleError:
-        if not db.fleet.failure or ACCEPT_PARTIAL in waived:
+        is_automatic = bool(db.fleet.failure)
+        if not is_automatic or ACCEPT_PARTIAL in accepted:
             raise
-        _check_removal(db, [*waived, ACCEPT_PARTIAL])
+        # An automatic rollback also removes a node that cannot be read, if each of its shards has a readable replica.
+        _check_removal(db, [*accepted, ACCEPT_PARTIAL])
         db.notes = [UNREAD]
 
 
-def _check_removal(db: ToEnterprise, waived: list[str]) -> None:
-    options = modules.member_options(db, "absent", force=ACCEPT_PARTIAL in waived, accept=waived)
+def _check_removal(db: ToEnterprise, accepted: list[str]) -> None:
+    """Run the removal in check mode. Raises ModuleError if the module refuses it."""
+    options = modules.member_options(db, "absent", force=ACCEPT_PARTIAL in accepted, accept=accepted)
     db.cluster_client.dry_run.call("influxdb_cluster_member", **options)
 
 
 def remove_data_node(db: ToEnterprise) -> None:
-    """remove-data wipes a running node, including its hinted handoff queues. A stopped node keeps its files."""
+    """Stop the data node, and remove it from the cluster while nothing can start it."""
     outage.begin(db.fleet)
+    # remove-data wipes a running node, including its hinted handoff queues. A stopped node keeps its files.
     db.host.call("influxdb_join", state="stopped", state_dir=db.fleet.state_dir)
+    # The stopped node cannot be read. The previous step has compared its replicas.
     options = modules.member_options(db, "absent", force=True, accept=[ACCEPT_PARTIAL])
-    held = {"state_dir": db.fleet.state_dir, "binary": db.fleet.binary}
-    db.host.call("node_hold", state="stopped", service=db.server["service"]["name"], **held)
+    hold_options = {"state_dir": db.fleet.state_dir, "binary": db.fleet.binary}
+    db.host.call("node_hold", state="stopped", service=db.server["service"]["name"], **hold_options)
     try:
         db.cluster_client.call("influxdb_cluster_member", **options)
     finally:
-        db.host.call("node_hold", state="released", **held)
+        db.host.call("node_hold", state="released", **hold_options)
 
 
 def keep_data_node(db: ToEnterprise) -> None:
+    """Start the data node again after its removal has failed, and repeat that failure."""
     _start_data_node(db)
     if db.join.get("phase") == JOINED:
         outage.end(db.fleet)
-    raise FleetError(f"The host is still a data node. {db.variables['ansible_failed_result'].get('msg', '')}".strip())
+    error = db.variables["ansible_failed_result"].get("msg", "")
+    raise FleetError(f"The host is still a data node. {error}".strip())
 
 
 def restore_server(db: ToEnterprise) -> None:
-    administrator = {"username": db.server_user, "password": db.server_password} if db.server_user else {}
+    """Restore the OSS server's package, configuration and directories, and start it."""
+    administrator = {}
+    if db.server_user:
+        administrator = {"username": db.server_user, "password": db.server_password}
     restored = db.host.call("influxdb_join", state="standalone", state_dir=db.fleet.state_dir, **administrator)
     db.rollback_downtime = restored["seconds"]
     outage.end(db.fleet, restored["seconds"])
 
 
 def verify_restored_data(db: ToEnterprise) -> None:
-    fleet, api, http = db.fleet, db.data_node["api"], db.data_node["oss_http"]
-    fleet.fingerprint = db.host.call(
+    """Compare the restored files with what the server returns, and store the result for the engine to judge."""
+    fleet = db.fleet
+    api = db.data_node["api"]
+    http = db.data_node["oss_http"]
+    directories = db.data_node["directories"]
+    result = db.host.call(
         "influxdb_compare",
         data_nodes=[{"host": api["host"] if api["ssl"] else http["host"]}],
         port=http["port"],
@@ -148,14 +194,18 @@ def verify_restored_data(db: ToEnterprise) -> None:
         ca_path=db.ca_path or None,
         **login(db.server_options),
         accept=[*fleet.accept, "values-extra"],  # these are the clients' writes during the comparison
-        **{name: db.data_node["directories"][name] for name in ("meta_dir", "data_dir", "wal_dir")},
+        meta_dir=directories["meta_dir"],
+        data_dir=directories["data_dir"],
+        wal_dir=directories["wal_dir"],
         state_dir=fleet.backup_dir_of(db.join["id"]),
         reconnect_timeout=fleet.reconnect_timeout,
-    )["comparison"]
+    )
+    fleet.fingerprint = result["comparison"]
     fleet.swap = {"outcome": "rolled_back", "downtime": db.rollback_downtime, "notes": db.notes}
 
 
 def verify_restored_service(db: ToEnterprise) -> None:
+    """Compare the server's service, and mark the rollback as verified if the data and the service have passed."""
     fleet = db.fleet
     observe_service(db, "compared", is_server=True, restarted=True)
     if not objection(fleet.fingerprint, fleet.accept) and not fleet.service["objection"]:
