@@ -4,23 +4,36 @@
 
 """Parses and checks the configuration of InfluxDB 0.7 and 0.8, and derives one that keeps clients out.
 
-Omitted settings are empty, 0 or false (configuration/configuration.go in v0.7.3 and v0.8.3). No port has a default.
+The file is read as the server reads it (configuration/configuration.go in v0.7.3 and v0.8.3): keys ignore their case,
+and omitted settings are empty, 0 or false. No port has a default. A setting of the wrong type raises FleetError, but
+only the settings that are used here are checked.
+
+The derived configuration is parsed again, and is refused unless the API and the inputs are its only changed settings.
 """
 
 from __future__ import annotations
 
 import posixpath
 from collections.abc import Iterator, Mapping, MutableMapping
-from typing import Any
+from typing import Any, NamedTuple
 
 from ....module_utils._errors import FleetError
 from ..._node.checks import finding
 from ..._records import Finding
 from ..._toml import TomlEditor, parse, source_text, unwrap
 
-_KINDS = {bool: "true or false", int: "a whole number", str: "text in quotes", list: "a list", dict: "a section"}
+_TYPE_NAMES = {bool: "true or false", int: "a whole number", str: "text in quotes", list: "a list", dict: "a section"}
 _PLUGINS = ("graphite", "udp", "udp_servers")
-_PATHS = {"storage_dir": "[storage] dir", "raft_dir": "[raft] dir", "wal_dir": "[wal] dir"}
+"""The input plugins of the versions that a migration runs. collectd came later; see inputs.py."""
+_DIRECTORY_LABELS = {"storage_dir": "[storage] dir", "raft_dir": "[raft] dir", "wal_dir": "[wal] dir"}
+_HIGHEST_PORT = 65535
+_UNNAMED = "The configuration"
+"""Stands for the path in errors about a text."""
+
+
+class _Port(NamedTuple):
+    setting: str
+    number: int
 
 
 class _Table:
@@ -50,32 +63,32 @@ class _Table:
     def texts(self, key: str) -> list[str]:
         values: list[Any] = self._get(key, list)
         if not all(isinstance(value, str) for value in values):
-            raise _wrong_type(self._where(key), "a list of strings")
+            raise self._wrong_type(key, "a list of strings")
         return values
 
     def table(self, key: str) -> _Table:
-        return _Table(f"{self.name}.{key}".lstrip("."), self._get(key, dict))
+        name = f"{self.name}.{key}" if self.name else key
+        return _Table(name, self._get(key, dict))
 
     def tables(self, key: str) -> list[_Table]:
         """Return the sections of a name that may be there once, as [NAME], or many times, as [[NAME]]."""
         if not isinstance(self._values.get(key), list):
             return [self.table(key)]
+        # Each entry is read as if it were the only [NAME], which also checks its type.
         return [_Table(self.name, {key: entry}).table(key) for entry in self._values[key]]
 
     def _get(self, key: str, kind: type) -> Any:
+        """Return a value of this type. An omitted one is the type's empty value."""
         value = self._values.get(key, kind())
-        if not isinstance(value, kind) or (kind is int and isinstance(value, bool)):
-            raise _wrong_type(self._where(key), _KINDS[kind])
+        is_flag_for_number = kind is int and isinstance(value, bool)  # in Python, a bool is an int
+        if not isinstance(value, kind) or is_flag_for_number:
+            raise self._wrong_type(key, _TYPE_NAMES[kind])
         return value
 
-    def _where(self, key: str) -> str:
-        return f"[{self.name}] {key}" if self.name else key
-
-
-def _wrong_type(where: str, expected: str) -> FleetError:
-    return FleetError(
-        f"{where} is not {expected}", None, "correct it; InfluxDB does not start with it", reason="configuration"
-    )
+    def _wrong_type(self, key: str, expected: str) -> FleetError:
+        label = f"[{self.name}] {key}" if self.name else key
+        remedy = "correct it; InfluxDB does not start with it"
+        return FleetError(f"{label} is not {expected}", remedy=remedy, reason="configuration")
 
 
 def _read(text: str, path: str) -> _Table:
@@ -83,34 +96,35 @@ def _read(text: str, path: str) -> _Table:
 
 
 def settings(text: str, path: str) -> dict[str, Any]:
-    """Return the effective settings. text is its configuration file, path names it in errors.
+    """Return the effective settings of a configuration file. path names it in errors.
 
-    api: port; ssl_port and ssl_cert, both None unless there is a certificate, which HTTPS needs, and
-    ssl_port None where the system chooses the port; bind_address, where "" means every address, as 0.0.0.0 does.
-    ports: raft, protobuf and admin. A port is None where none is set.
-    storage_dir, raft_dir, wal_dir, log_file: as written, "" where not set; relative paths start at the server's working directory.
-    data_dir: the common parent of db and raft, None for any other layout.
-    max_open_shards: 0 for no limit.
-    log_level: debug, info, warn or error; any other word is debug for the server.
-    seed_servers: HOST:PORT of raft; hostname: "" for the machine's host name.
-    listeners: the input plugins that are enabled, of graphite, udp and udp_servers.
-    sharding: replication_factor (replicas), short_term and long_term, each with duration (such as 7d) and split (shards for each
-    duration), and split_random, the expressions of both; None where the file has no such section, as in 0.8.
+    api              port, ssl_port, ssl_cert and bind_address. HTTPS needs a certificate, so ssl_port and ssl_cert are
+                     None without one; ssl_port is also None where the system chooses the port. A bind_address of ""
+                     means every address, as 0.0.0.0 does.
+    ports            raft, protobuf and admin. Any port is None where none is set.
+    storage_dir, raft_dir, wal_dir, log_file
+                     as written, "" where not set. Relative paths start at the server's working directory.
+    data_dir         the common parent of db and raft, None for any other layout.
+    max_open_shards  0 for no limit.
+    log_level        debug, info, warn or error; any other word is debug for the server.
+    seed_servers     HOST:PORT of raft.
+    hostname         "" for the machine's host name.
+    listeners        the input plugins that are enabled, of graphite, udp and udp_servers.
+    sharding         see _sharding(); None where the file has no such section, as in 0.8.
 
     Raises FleetError if the server would not start with it.
     """
     file = _read(text, path)
     level = file.table("logging").text("level")
-    storage_dir, raft_dir = file.table("storage").text("dir"), file.table("raft").text("dir")
+    storage_dir = file.table("storage").text("dir")
+    raft_dir = file.table("raft").text("dir")
     return {
         "path": path,
         "api": _api(file),
         "storage_dir": storage_dir,
         "raft_dir": raft_dir,
         "data_dir": _data_dir(storage_dir, raft_dir),
-        "max_open_shards": max(
-            0, file.table("storage").number("max-open-shards") or file.table("leveldb").number("max-open-shards")
-        ),
+        "max_open_shards": _max_open_shards(file),
         "wal_dir": file.table("wal").text("dir"),
         "log_file": file.table("logging").text("file"),
         "log_level": level if level in ("info", "warn", "error") else "debug",
@@ -137,32 +151,56 @@ def _api(file: _Table) -> dict[str, Any]:
     }
 
 
+def _max_open_shards(file: _Table) -> int:
+    limit = file.table("storage").number("max-open-shards")
+    if not limit:
+        limit = file.table("leveldb").number("max-open-shards")
+    return max(0, limit)
+
+
 def _listeners(file: _Table) -> list[str]:
     plugins = file.table("input_plugins")
-    return [name for name in _PLUGINS if any(table.flag("enabled") for table in plugins.tables(name))]
+    enabled = []
+    for name in _PLUGINS:
+        if any(table.flag("enabled") for table in plugins.tables(name)):
+            enabled.append(name)
+    return enabled
 
 
 def inputs(text: str, path: str) -> list[dict[str, Any]]:
-    """Return the input plugins that have a port and a database, enabled or not. default_address is the server's bind-address."""
+    """Return the input plugins that have a port and a database, enabled or not.
+
+    address is the plugin's own, and default_address the server's bind-address.
+    """
     file = _read(text, path)
     plugins = file.table("input_plugins")
-    return [
-        {
-            "plugin": name,
-            "enabled": table.flag("enabled"),
-            "port": table.number("port"),
-            "udp": name != "graphite" or table.flag("udp_enabled"),
-            "address": table.text("address"),
-            "default_address": file.text("bind-address"),
-        }
-        for name in (*_PLUGINS, "collectd")
-        for table in plugins.tables(name)
-        if table.port("port") and table.text("database")
-    ]
+    usable_inputs = []
+    for name in (*_PLUGINS, "collectd"):
+        for table in plugins.tables(name):
+            if not table.port("port") or not table.text("database"):
+                continue
+            usable_inputs.append(
+                {
+                    "plugin": name,
+                    "enabled": table.flag("enabled"),
+                    "port": table.number("port"),
+                    "udp": name != "graphite" or table.flag("udp_enabled"),
+                    "address": table.text("address"),
+                    "default_address": file.text("bind-address"),
+                }
+            )
+    return usable_inputs
 
 
 def _sharding(table: _Table) -> dict[str, Any]:
-    short, long = table.table("short-term"), table.table("long-term")
+    """Return 0.7's [sharding], with its defaults.
+
+    replication_factor     the number of replicas.
+    short_term, long_term  each with duration (such as 7d) and split (the number of shards for each duration).
+    split_random           the expressions of both.
+    """
+    short = table.table("short-term")
+    long = table.table("long-term")
     return {
         "replication_factor": table.number("replication-factor") or 1,
         "short_term": {"duration": short.text("duration") or "7d", "split": short.number("split") or 1},
@@ -176,9 +214,11 @@ DEFAULT_SHARDING = _sharding(_Table("sharding", {}))
 
 
 def _data_dir(storage_dir: str, raft_dir: str) -> str | None:
-    directory = posixpath.dirname(posixpath.normpath(storage_dir))
-    wanted = [posixpath.join(directory, name) for name in ("db", "raft")]
-    return directory if [posixpath.normpath(path) for path in (storage_dir, raft_dir)] == wanted else None
+    """Return DIRECTORY if these are DIRECTORY/db and DIRECTORY/raft, or else None."""
+    directory, name = posixpath.split(posixpath.normpath(storage_dir))
+    if name == "db" and posixpath.normpath(raft_dir) == posixpath.join(directory, "raft"):
+        return directory
+    return None
 
 
 def check_settings(settings: Mapping[str, Any]) -> list[Finding]:
@@ -188,12 +228,15 @@ def check_settings(settings: Mapping[str, Any]) -> list[Finding]:
 
 def _check_paths(settings: Mapping[str, Any]) -> Iterator[Finding]:
     remedy = "stop InfluxDB, move its data to DATA/db and DATA/raft, configure their absolute paths, and start it again"
-    relative = [f"{where} is {settings[key]!r}" for key, where in _PATHS.items() if not settings[key].startswith("/")]
+    relative = []
+    for key, label in _DIRECTORY_LABELS.items():
+        if not settings[key].startswith("/"):
+            relative.append(f"{label} is {settings[key]!r}")
     if relative:
         yield finding("layout", "error", f"In {settings['path']}, {', '.join(relative)}: not an absolute path", remedy)
     elif settings["data_dir"] is None:
-        found = f"[storage] dir is {settings['storage_dir']}, [raft] dir is {settings['raft_dir']}"
-        yield finding("layout", "error", f"In {settings['path']}, {found}: not db and raft in one directory", remedy)
+        layout = f"[storage] dir is {settings['storage_dir']}, [raft] dir is {settings['raft_dir']}"
+        yield finding("layout", "error", f"In {settings['path']}, {layout}: not db and raft in one directory", remedy)
 
 
 def _check_log(settings: Mapping[str, Any]) -> Iterator[Finding]:
@@ -219,76 +262,84 @@ def _check_api(settings: Mapping[str, Any]) -> Iterator[Finding]:
 
 
 def _check_sharding(settings: Mapping[str, Any]) -> Iterator[Finding]:
-    spread = (settings["sharding"] or DEFAULT_SHARDING)["split_random"]
-    if spread:
-        message = (
-            f"Series that match {' or '.join(spread)} are spread over several shards at random, which 0.8 cannot do"
-        )
+    sharding = settings["sharding"] or DEFAULT_SHARDING
+    if sharding["split_random"]:
+        expressions = " or ".join(sharding["split_random"])
+        message = f"Series that match {expressions} are spread over several shards at random, which 0.8 cannot do"
         remedy = "check that a single server can handle the writes to each of these series"
         yield finding("split-random", "warning", message, remedy)
 
 
 def quiet(text: str, port: int) -> str:
-    """Return the configuration with the API on another port, and without HTTPS and input plugins. Comments are preserved.
+    """Return the configuration with the API on another port, and without HTTPS and input plugins. Comments stay.
 
-    A write before the shard spaces exist creates a space "default", whose points become invisible once newer spaces shadow it. The
-    raft and protobuf ports stay, because cluster members need them. Raises FleetError for an invalid or used port.
+    A write before the shard spaces exist creates a space "default", whose points become invisible once newer spaces
+    shadow it. The raft and protobuf ports stay, because cluster members need them.
+    Raises FleetError for an invalid or used port.
     """
-    what = "The configuration"
-    before, file, sheet = settings(text, what), _read(text, what), TomlEditor(text)
-    _refuse_port(file, port)
-    sheet.put("api", "port", str(port))
-    for key, off in (("ssl-port", "0"), ("ssl-cert", '""')):
-        if key in file.table("api"):
-            sheet.put("api", key, off)
-    result = _without_listeners(str(sheet))
-    api = {**before["api"], "port": port, "ssl_port": None, "ssl_cert": None}
-    if settings(result, what) != {**before, "api": api, "listeners": []}:
+    before = settings(text, _UNNAMED)
+    file = _read(text, _UNNAMED)
+    editor = TomlEditor(text)
+    _require_free_port(file, port)
+
+    editor.put("api", "port", str(port))
+    if "ssl-port" in file.table("api"):
+        editor.put("api", "ssl-port", "0")
+    if "ssl-cert" in file.table("api"):
+        editor.put("api", "ssl-cert", '""')
+    quiet_text = _without_listeners(str(editor))
+
+    expected_api = {**before["api"], "port": port, "ssl_port": None, "ssl_cert": None}
+    expected = {**before, "api": expected_api, "listeners": []}
+    if settings(quiet_text, _UNNAMED) != expected:
         raise FleetError(
             "The configuration cannot be changed to keep clients out",
             "a file that sets each key once",
             "check whether [api] has one key in two spellings, such as port and Port",
             reason="configuration",
         )
-    return result
+    return quiet_text
 
 
-def _refuse_port(file: _Table, port: int) -> None:
-    names = [where for where, other in _other_ports(file) if other == port]
-    if names or not 0 < port < 65536:
-        raise FleetError(
-            f"{port} is the port of {', '.join(names)}" if names else f"{port} is not a valid port",
-            "a port from 1 to 65535 that nothing else uses",
-            "choose another one",
-            reason="port",
-        )
+def _require_free_port(file: _Table, port: int) -> None:
+    used_by = [other.setting for other in _other_ports(file) if other.number == port]
+    if used_by:
+        problem = f"{port} is the port of {', '.join(used_by)}"
+    elif not 0 < port <= _HIGHEST_PORT:
+        problem = f"{port} is not a valid port"
+    else:
+        return
+    raise FleetError(problem, "a port from 1 to 65535 that nothing else uses", "choose another one", reason="port")
 
 
-def _other_ports(file: _Table) -> Iterator[tuple[str, int]]:
-    """Yield every configured port except the API's. Clients may also send to a disabled one."""
+def _other_ports(file: _Table) -> Iterator[_Port]:
+    """Yield the configured ports except the API's plain one. Clients may also send to a disabled one."""
     plugins = file.table("input_plugins")
-    tables = [file.table("admin"), file.table("raft"), *(one for name in _PLUGINS for one in plugins.tables(name))]
-    yield from ((f"[{table.name}] port", table.number("port")) for table in tables)
-    yield "[cluster] protobuf_port", file.table("cluster").number("protobuf_port")
-    yield "[api] ssl-port", file.table("api").number("ssl-port")
+    tables = [file.table("admin"), file.table("raft")]
+    for name in _PLUGINS:
+        tables += plugins.tables(name)
+    for table in tables:
+        yield _Port(f"[{table.name}] port", table.number("port"))
+    yield _Port("[cluster] protobuf_port", file.table("cluster").number("protobuf_port"))
+    yield _Port("[api] ssl-port", file.table("api").number("ssl-port"))
 
 
 def _without_listeners(text: str) -> str:
-    document = parse(text, "The configuration")
-    for section, plugins in document.items():
-        if section.lower() == "input_plugins":
-            _disable(plugins)
+    document = parse(text, _UNNAMED)
+    for name, section in document.items():
+        if name.lower() == "input_plugins":
+            _disable(section)
     return source_text(document)
 
 
-def _disable(item: Any) -> None:
-    """Set enabled to false in a section, and in all below it."""
-    if isinstance(item, list):
-        for entry in item:
+def _disable(value: Any) -> None:
+    """Set enabled to false in a section, and in all below it. Any other TOML value is left alone."""
+    if isinstance(value, list):
+        for entry in value:
             _disable(entry)
-    elif isinstance(item, MutableMapping):
-        for key in list(item):
+    elif isinstance(value, MutableMapping):
+        for key in list(value):
             if key.lower() == "enabled":
-                item[key] = False
+                value[key] = False
             else:
-                _disable(item[key])
+                _disable(value[key])

@@ -4,7 +4,9 @@
 
 """Finds the input ports that two versions of InfluxDB 0.7 or 0.8 open differently with one configuration.
 
-The version numbers are from server/server.go and configuration/configuration.go of each tag.
+The ports are predicted from the configuration alone; no socket is inspected. The rule of the service comparison decides
+which differences are blockers. The version numbers are from server/server.go and configuration/configuration.go of
+each tag.
 """
 
 from __future__ import annotations
@@ -18,31 +20,52 @@ from ..._records import Facts, Finding
 from ..._versions import Release, release
 
 UDP_SERVERS_SINCE = (0, 7, 1)
+"""Earlier versions ignore the plugin udp_servers."""
+
 UDP_ENABLED_SINCE = (0, 8)
 """From UDP_SERVERS_SINCE until this version, a UDP input runs even if it is not enabled."""
+
 COLLECTD_SINCE = (0, 8, 4)
+"""Earlier versions ignore the plugin collectd."""
+
 ADDRESS_SINCE = (0, 8, 5)
 """From this version on, Graphite and collectd have an address of their own."""
 
 
 def check_inputs(inputs: Sequence[Facts], running: str, other: str) -> list[Finding]:
-    """Return the blockers for the ports that open, close or move when the other version runs. inputs: see config.inputs()."""
-    before, after = ({"listeners": _listeners(inputs, release(version))} for version in (running, other))
+    """Return the blockers for the ports that open, close or move if the other version runs. inputs: config.inputs()."""
+    before = {"listeners": _listeners(inputs, release(running))}
+    after = {"listeners": _listeners(inputs, release(other))}
     return cast("list[Finding]", rule.blockers(rule.differences(before, after)))
 
 
 def _listeners(inputs: Sequence[Facts], version: Release) -> dict[str, str]:
-    found = {}
-    for one in (one for one in inputs if _runs(one, version)):
-        has_address = version >= ADDRESS_SINCE and one["plugin"] in ("graphite", "collectd")
-        address = (has_address and one["address"]) or one["default_address"] or "0.0.0.0"
-        for protocol in ["TCP"] * (one["plugin"] == "graphite") + ["UDP"] * one["udp"]:
-            found[name_of(protocol, one["port"])] = address
-    return found
+    """Return the address of each port that a version opens for the inputs, by the port's name."""
+    listeners = {}
+    for input_ in inputs:
+        if not _runs(input_, version):
+            continue
+        address = _bind_address(input_, version)
+        if input_["plugin"] == "graphite":
+            listeners[name_of("TCP", input_["port"])] = address
+        if input_["udp"]:
+            listeners[name_of("UDP", input_["port"])] = address
+    return listeners
 
 
-def _runs(one: Facts, version: Release) -> bool:
-    if one["plugin"].startswith("udp") and UDP_SERVERS_SINCE <= version < UDP_ENABLED_SINCE:
+def _bind_address(input_: Facts, version: Release) -> str:
+    reads_own_address = version >= ADDRESS_SINCE and input_["plugin"] in ("graphite", "collectd")
+    if reads_own_address and input_["address"]:
+        return input_["address"]
+    return input_["default_address"] or "0.0.0.0"
+
+
+def _runs(input_: Facts, version: Release) -> bool:
+    plugin = input_["plugin"]
+    if plugin == "udp_servers" and version < UDP_SERVERS_SINCE:
+        return False
+    if plugin == "collectd" and version < COLLECTD_SINCE:
+        return False
+    if plugin in ("udp", "udp_servers") and UDP_SERVERS_SINCE <= version < UDP_ENABLED_SINCE:
         return True
-    since = {"udp_servers": UDP_SERVERS_SINCE, "collectd": COLLECTD_SINCE}.get(one["plugin"], ())
-    return bool(one["enabled"]) and version >= since
+    return bool(input_["enabled"])

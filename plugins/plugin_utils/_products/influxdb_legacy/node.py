@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Builds the record of an InfluxDB 0.7 or 0.8 node from module results, and derives module arguments from it."""
+"""Builds the record of an InfluxDB 0.7 or 0.8 node from module results, and derives module arguments from it.
+
+configured() builds the record from the host and its configuration, and add_server_info() adds the server's response.
+A failure of either is stored in the record, so that preflight can report it. A change is unfinished (resume) while the
+role's marker exists or its swap has not ended, and the node's version then stays the source version.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +17,7 @@ from typing import Any
 from ....module_utils._errors import FleetError
 from ....module_utils._release import canonical
 from ..._node.changes import open_entry, package_facts, recovery, swap_id, unfinished
-from ..._records import Facts, Node, NodeInfo, NodeSummary, Recovery
+from ..._records import Change, Facts, Node, NodeInfo, NodeSummary, Recovery
 from ..._toml import slurp_text
 from ..._versions import parse, same
 from .config import inputs, quiet, settings
@@ -22,6 +27,12 @@ SWAP_ID = swap_id(*PATHS)
 MIGRATES = "influxdb_legacy"
 """The path that migrates data. The other one only changes the version."""
 TEMPORARY = "# Temporary file of dbfleet.upgrade, which keeps clients out. Do not edit it.\n"
+"""The first line of the configuration that keeps clients out."""
+
+DEFAULT_API_PORT = 8086
+
+SHARD_DB_V2_SINCE = (0, 8)
+"""From this version on, shards are in shard_db_v2 and belong to shard spaces. Those of 0.7 must be migrated."""
 
 
 class LegacyNode(Node):
@@ -39,7 +50,10 @@ class LegacyNode(Node):
 
 
 def configured(info: NodeInfo, config: Facts, path: str, note: Facts, hosts: Sequence[str]) -> LegacyNode:
-    """Return node_info's result with the effective settings and any unfinished upgrade. config and note are slurp results."""
+    """Return node_info's result with the effective settings and any unfinished upgrade.
+
+    config is the slurped configuration. note is a slurped marker, or {} for the one in the node's state.
+    """
     resume = unfinished(info, SWAP_ID)
     if marker := open_entry(info, "influxdb_legacy", note):
         resume = {"id": marker["id"], "source": marker["source"], "target": marker["target"]}
@@ -54,17 +68,26 @@ def configured(info: NodeInfo, config: Facts, path: str, note: Facts, hosts: Seq
         "hosts": list(hosts),
         "installed": installed,
         "version": resume["source"] if resume else installed,
-        "may_have_served": not resume
-        or (same(installed, resume["source"]) and (info["service"]["active"] or not unfinished(info, SWAP_ID))),
+        "may_have_served": _may_have_served(info, installed, resume),
         "server": None,
         "api": {"reason": None, "message": None},
     }
     try:
-        node["inputs"] = inputs(slurp_text(config, path), path)
-        node["settings"] = settings(slurp_text(config, path), path)
+        text = slurp_text(config, path)
+        node["inputs"] = inputs(text, path)
+        node["settings"] = settings(text, path)
     except FleetError as error:
         node["config_error"] = str(error)
     return node
+
+
+def _may_have_served(info: NodeInfo, installed: str, resume: Change | None) -> bool:
+    """Return whether the source version is installed, and no swap has stopped it."""
+    if not resume:
+        return True
+    if not same(installed, resume["source"]):
+        return False
+    return info["service"]["active"] or not unfinished(info, SWAP_ID)
 
 
 def add_server_info(node: LegacyNode, result: Facts) -> LegacyNode:
@@ -72,30 +95,44 @@ def add_server_info(node: LegacyNode, result: Facts) -> LegacyNode:
     if "version" not in result or "metadata" not in result:
         return {**node, "server": None, "api": {"reason": result.get("reason"), "message": result.get("msg")}}
     version = node["version"] if node["resume"] else result["version"]
-    parts = {part: result[part] for part in ("version", "metadata", "shards", "storage")}
-    return {**node, "version": version, "server": parts}
+    server = {key: result[key] for key in ("version", "metadata", "shards", "storage")}
+    return {**node, "version": version, "server": server}
 
 
 def quiet_config(config: Facts, path: str, port: int) -> str:
     """Return the configuration that keeps clients out. config is a slurp result."""
-    return TEMPORARY + quiet(slurp_text(config, path).replace(TEMPORARY, ""), port)
+    text = slurp_text(config, path).replace(TEMPORARY, "")  # an interrupted run may have placed the temporary file
+    return TEMPORARY + quiet(text, port)
 
 
 def address(config: Facts, path: str, host: str) -> dict[str, Any]:
     """Return the API's address as seen from the node. host overrides bind-address.
 
-    HTTPS is used only if plain HTTP is disabled. certificate is then the server's own, if its path is absolute. The configuration
-    that keeps clients out adds temporary.
+    HTTPS is used only if plain HTTP is disabled. certificate is then the server's own, if its path is absolute. For the
+    configuration that keeps clients out, the address also has the key temporary.
     """
     text = slurp_text(config, path)
-    found = settings(text, path)["api"]
-    bound = found["bind_address"].strip("[]")
-    own = "127.0.0.1" if bound in ("", "0.0.0.0", "::") else bound
-    ssl = found["port"] is None and found["ssl_port"] is not None
-    certificate = found["ssl_cert"] if ssl and found["ssl_cert"].startswith("/") else ""
-    port = found["ssl_port" if ssl else "port"] or 8086
-    api = {"host": host.strip("[]") or own, "port": port, "ssl": ssl, "certificate": certificate}
-    return {**api, "temporary": True} if TEMPORARY in text else api
+    api = settings(text, path)["api"]
+    uses_https = api["port"] is None and api["ssl_port"] is not None
+    port = api["ssl_port"] if uses_https else api["port"]
+    certificate = ""
+    if uses_https and api["ssl_cert"].startswith("/"):
+        certificate = api["ssl_cert"]
+    endpoint = {
+        "host": host.strip("[]") or _local_host(api["bind_address"]),
+        "port": port or DEFAULT_API_PORT,
+        "ssl": uses_https,
+        "certificate": certificate,
+    }
+    if TEMPORARY in text:
+        endpoint["temporary"] = True
+    return endpoint
+
+
+def _local_host(bind_address: str) -> str:
+    """Return the address at which the node itself reaches a server with this bind-address."""
+    bound = bind_address.strip("[]")
+    return "127.0.0.1" if bound in ("", "0.0.0.0", "::") else bound
 
 
 def ready(api: Facts, version: str, timeout: int, ca_path: str) -> dict[str, Any]:
@@ -103,37 +140,64 @@ def ready(api: Facts, version: str, timeout: int, ca_path: str) -> dict[str, Any
     scheme = "https" if api["ssl"] else "http"
     host = f"[{api['host']}]" if ":" in api["host"] else api["host"]
     probe = {"url": f"{scheme}://{host}:{api['port']}/ping", "version": version, "timeout": timeout}
-    trust = {"ca_path": ca_path} if ca_path else {"certificate": api.get("certificate")}
-    return {**probe, **trust} if api["ssl"] and any(trust.values()) else probe
+    if not api["ssl"]:
+        return probe
+    if ca_path:
+        probe["ca_path"] = ca_path
+    elif api.get("certificate"):
+        probe["certificate"] = api["certificate"]
+    return probe
 
 
-def backup_paths(node: LegacyNode, path_id: str, kind: str) -> list[str]:
+def backup_paths(node: LegacyNode, path_id: str, backup_kind: str) -> list[str]:
     """Return the directories that the swap copies and every rollback restores, smallest first.
 
-    0.8 opens old shards for writing, so hard links would not protect them. none-acknowledged omits the shards.
+    Only the backup kind copy includes the current shards; none-acknowledged omits them.
     """
-    found = node["settings"]
-    old, new = (f"{found['storage_dir']}/{name}" for name in ("shard_db", "shard_db_v2"))
-    logs = [found[key] for key in ("raft_dir", "wal_dir") if found[key]]
-    if path_id == MIGRATES:  # shard_db_v2 does not exist yet; listing it makes a rollback move it away
-        return [*logs, new, *([old] if kind == "copy" else [])]
-    return [*logs, *([new] if kind == "copy" else [])]
+    directories = node["settings"]
+    old_shards = f"{directories['storage_dir']}/shard_db"
+    new_shards = f"{directories['storage_dir']}/shard_db_v2"
+    paths = [directories[key] for key in ("raft_dir", "wal_dir") if directories[key]]
+    if path_id == MIGRATES:
+        paths.append(new_shards)  # it does not exist yet; listing it makes a rollback move it away
+        current_shards = old_shards  # 0.8 opens them for writing, so hard links would not protect them
+    else:
+        current_shards = new_shards
+    if backup_kind == "copy":
+        paths.append(current_shards)
+    return paths
 
 
-def summary(node: LegacyNode, package: Facts, cluster: str, rank: int, kind: str) -> NodeSummary:
+def summary(node: LegacyNode, package: Facts, cluster: str, rank: int, backup_kind: str) -> NodeSummary:
     """Return the node as the engine's planner reads it. package is the result of fleet_package."""
-    packages = 2 * (int(package.get("size") or 0) + int(package.get("installed_size") or 0))
     return {
         "product": "influxdb",
         "version": node["version"],
-        "arch": node["package"].get("arch") or node["machine"].get("arch") or "",
+        "arch": _architecture(node),
         "package_manager": node["package"].get("manager") or "",
         "package": package_facts(package),
         "cluster": cluster,
         "rank": rank,
         "state_dir_free": node["disk"]["state_dir"]["free"],
-        "disk_needed": 0 if node["resume"] else packages + (_shard_bytes(node) if kind == "copy" else 0),
+        "disk_needed": _disk_needed(node, package, backup_kind),
     }
+
+
+def _architecture(node: LegacyNode) -> str:
+    if node["package"].get("arch"):
+        return node["package"]["arch"]
+    return node["machine"].get("arch") or ""
+
+
+def _disk_needed(node: LegacyNode, package: Facts, backup_kind: str) -> int:
+    """Return the bytes that both packages and the backup take in the state directory."""
+    if node["resume"]:
+        return 0
+    package_bytes = int(package.get("size") or 0) + int(package.get("installed_size") or 0)
+    needed = 2 * package_bytes
+    if backup_kind == "copy":
+        needed += _shard_bytes(node)
+    return needed
 
 
 def _shard_bytes(node: LegacyNode) -> int:
@@ -152,14 +216,18 @@ def rollback_state(node: LegacyNode) -> Recovery:
 def swap_due(node: LegacyNode, planned: Facts) -> bool:
     """Return whether the package swap is still to be done."""
     swap = node["state"].get("swap") or {}
-    ended = swap.get("id") == planned["backup_id"] and swap.get("outcome") == "swapped" and swap.get("finished")
-    return not (ended and same(node["installed"], planned["to"]))
+    has_succeeded = swap.get("id") == planned["backup_id"] and swap.get("outcome") == "swapped" and swap.get("finished")
+    if not has_succeeded:
+        return True
+    return not same(node["installed"], planned["to"])
 
 
 def cluster_of(name: str, hostvars: Facts, hosts: Sequence[str]) -> list[str]:
-    """Return the members of a host's cluster among hosts, in inventory order."""
-    clusters = {host: hostvars[host].get("fleet_cluster") or host for host in hosts}
-    return [host for host in hosts if clusters[host] == clusters.get(name, name)] or [name]
+    """Return the members of a host's cluster among hosts, in inventory order. Without any, it is its only member."""
+    cluster_by_host = {host: hostvars[host].get("fleet_cluster") or host for host in hosts}
+    own_cluster = cluster_by_host.get(name, name)
+    members = [host for host in hosts if cluster_by_host[host] == own_cluster]
+    return members or [name]
 
 
 def with_downtime(swap: Facts, stopped: float, now: float) -> dict[str, Any]:
@@ -168,8 +236,9 @@ def with_downtime(swap: Facts, stopped: float, now: float) -> dict[str, Any]:
 
 
 def is_08(version: str) -> bool:
-    found = parse(version)
-    return found is not None and found.release >= (0, 8)
+    """Return whether a version is 0.8 or later. A text that is not a version is not."""
+    parsed = parse(version)
+    return parsed is not None and parsed.release >= SHARD_DB_V2_SINCE
 
 
 def is_migration(change_id: str) -> bool:

@@ -1,13 +1,21 @@
 # Copyright (c) 2026, dbfleet contributors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Findings about what would fail the migration after 0.8 has admitted clients, when there is no automatic rollback."""
+
+"""Finds what would fail the migration after 0.8 has admitted clients, when there is no automatic rollback.
+
+Three things would: series whose names 0.8 cannot migrate, points with future times, and too low a limit of open files.
+The need for open files is an estimate, which assumes that shards are spread evenly over the servers. If the series or
+the limit cannot be read, that is a blocker too.
+Throughout this file, result is that of influxdb_legacy_info with the part migration, failed or not.
+"""
 
 from __future__ import annotations
 
 import math
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
 
 from ....module_utils._errors import name_list, problem_of
 from ....module_utils._evidence import unknown
@@ -28,33 +36,40 @@ OPEN_FILES = re.compile(r"^Max open files +(\d+)", re.MULTILINE)
 NO_FILE_LIMIT = re.compile(r"^Max open files +unlimited", re.MULTILINE)
 
 
+class _TimeRange(NamedTuple):
+    start: int  # Unix time
+    end: int
+
+
 def check_data(result: Facts) -> Iterator[Finding]:
-    """result is that of influxdb_legacy_info with the part migration, failed or not."""
+    """Yield the findings about series and points that 0.8 does not migrate."""
     if "migration" not in result:
-        message = f"The series of 0.7 could not be inspected: {problem_of(result.get('msg') or 'no reason was given')}"
+        cause = problem_of(result.get("msg") or "no reason was given")
+        message = f"The series of 0.7 could not be inspected: {cause}"
         yield finding("migration-unchecked", "blocker", message, "fix the cause, or accept that the migration may fail")
         return
-    if names := result["migration"]["unmigratable"]:
-        message = f"0.8 cannot migrate these series, which have \\, \" or ~ in their name, or ~ in a column's: {_listed(names)}"
+    if unmigratable := result["migration"]["unmigratable"]:
+        names = _list_series(unmigratable)
+        message = f"0.8 cannot migrate these series, which have \\, \" or ~ in their name, or ~ in a column's: {names}"
         remedy = 'copy their points to other names, then run: delete from /REGEX/, or for a ~: drop series "NAME"'
         yield finding("series-names", "error", message, remedy)
     if future := result["migration"]["future"]:
-        points = plural(sum(one["points"] for one in future), "point")
-        message = f"0.8 does not migrate points with future times: {points} in {_listed(future)}"
+        points = plural(sum(series["points"] for series in future), "point")
+        message = f"0.8 does not migrate points with future times: {points} in {_list_series(future)}"
         remedy = "export them and write them again after the upgrade; accept this finding to leave them behind"
         yield finding("future-points", "blocker", message, remedy)
 
 
-def _listed(series: Sequence[Facts]) -> str:
-    return name_list([f"{one['series']} (database {one['database']})" for one in series], MOST_LISTED)
+def _list_series(entries: Sequence[Facts]) -> str:
+    return name_list([f"{entry['series']} (database {entry['database']})" for entry in entries], MOST_LISTED)
 
 
-def check_open_files(node: LegacyNode, result: Facts, given: Facts, limits: str) -> Iterator[Finding]:
-    """0.7 shares a shard between all databases, while 0.8 has one for each database and space. limits: /proc/PID/limits."""
-    limit = OPEN_FILES.search(limits)
+def check_open_files(node: LegacyNode, result: Facts, requested_spaces: Facts, limits: str) -> Iterator[Finding]:
+    """Yield a blocker if 0.8 would need more open files than the server may have. limits: its /proc/PID/limits."""
     if "migration" not in result or NO_FILE_LIMIT.search(limits):
         return
-    if not limit:
+    match = OPEN_FILES.search(limits)
+    if not match:
         yield unknown(
             "limits-unchecked",
             "whether 0.8 may open enough files for its shards",
@@ -62,26 +77,49 @@ def check_open_files(node: LegacyNode, result: Facts, given: Facts, limits: str)
             f"make sure that the service may open {FILES_PER_SHARD} files for each shard, then add limits-unchecked to fleet_accept",
         )
         return
-    spaces = planned_spaces(node["server"]["metadata"]["databases"], given, node["settings"])
-    shards = _new_shards(node["server"], result["migration"]["contents"], spaces, given) + len(
-        node["server"]["storage"]["old_shards"]
-    )
-    needed = FILES_PER_SHARD * min(shards, node["settings"]["max_open_shards"] or shards) + OTHER_FILES
-    if needed > int(limit[1]):
-        message = f"0.8 will have about {shards} shards here and need {needed} open files, but the service's limit is {limit[1]}"
+    limit = match[1]
+
+    server = node["server"]
+    spaces = planned_spaces(server["metadata"]["databases"], requested_spaces, node["settings"])
+    new_shards = _estimate_new_shards(server, result["migration"]["contents"], spaces, requested_spaces)
+    shards = new_shards + len(server["storage"]["old_shards"])
+    open_shards = shards
+    if node["settings"]["max_open_shards"]:
+        open_shards = min(shards, node["settings"]["max_open_shards"])
+
+    needed = FILES_PER_SHARD * open_shards + OTHER_FILES
+    if needed > int(limit):
+        message = (
+            f"0.8 will have about {shards} shards here and need {needed} open files, but the service's limit is {limit}"
+        )
         remedy = "raise the limit and restart InfluxDB, or set max-open-shards in [storage]"
         yield finding("open-files", "blocker", message, remedy)
 
 
-def _new_shards(server: Facts, contents: Facts, spaces: Mapping[str, Sequence[Space]], given: Facts) -> int:
-    """Estimate this node's shards. Any of the requested spaces may get series, while the derived ones are identified by name."""
-    spans = {shard["id"]: (shard["start"], shard["end"]) for shard in server["shards"]}
-    slots = {}
-    for number, pairs in contents.items():
-        start, end = spans.get(int(number) if number.isdigit() else 0, (0, 0))
+def _estimate_new_shards(
+    server: Facts, contents: Facts, spaces: Mapping[str, Sequence[Space]], requested_spaces: Facts
+) -> int:
+    """Return this node's share of the shards that the migration creates.
+
+    0.7 shares a shard between all databases, while 0.8 has one for each database, space and period. contents lists for
+    each old shard its pairs of database and term (short_term or long_term).
+    """
+    time_ranges = {shard["id"]: _TimeRange(shard["start"], shard["end"]) for shard in server["shards"]}
+    shards_per_period = {}
+    for directory_name, pairs in contents.items():
+        shard_id = int(directory_name) if directory_name.isdigit() else 0
+        time_range = time_ranges.get(shard_id, _TimeRange(0, 0))
         for database, term in pairs:
-            for space in (one for one in spaces.get(database, ()) if database in given or one["name"] == term):
-                seconds = shard_duration(space["shardDuration"]) / MICROSECONDS["s"]
-                for slot in range(start // seconds, math.ceil(end / seconds)):
-                    slots[database, space["name"], slot] = space["split"] * space["replicationFactor"]
-    return math.ceil(sum(slots.values()) / server["metadata"]["servers"])
+            for space in spaces.get(database, ()):
+                # Any of the requested spaces may get series, while the derived ones are named after the terms.
+                if database not in requested_spaces and space["name"] != term:
+                    continue
+                for period in _periods(time_range, space):
+                    shards_per_period[database, space["name"], period] = space["split"] * space["replicationFactor"]
+    return math.ceil(sum(shards_per_period.values()) / server["metadata"]["servers"])
+
+
+def _periods(time_range: _TimeRange, space: Space) -> range:
+    """Return the numbers of a space's shard periods that overlap a time range, counted from 1970."""
+    seconds = shard_duration(space["shardDuration"]) / MICROSECONDS["s"]
+    return range(time_range.start // seconds, math.ceil(time_range.end / seconds))

@@ -2,13 +2,22 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Preflight checks for an upgrade of InfluxDB 0.7 or 0.8."""
+"""Preflight checks for an upgrade of InfluxDB 0.7 or 0.8.
+
+The basic checks come first: the service runs, the configuration is usable, the API responds, and no change to another
+target is unfinished. Nothing else is checked if one of them fails, if the upgrade is resumed, or if the node has the
+target version. Otherwise the run must include every member of the cluster.
+
+From 0.7, the upgrade migrates the data. That needs a known layout, no remains of an earlier attempt, disk space for the
+new shards, and valid shard spaces. From 0.8, only the version changes, and the migration must be complete and verified.
+"""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from typing import NamedTuple
 
 from ....module_utils._errors import FleetError, problem_of
 from ....module_utils._influxdb.legacy.migration import go_duration
@@ -20,101 +29,100 @@ from .config import check_settings
 from .inputs import check_inputs
 from .node import MIGRATES, LegacyNode, backup_paths, is_08
 from .obstacles import check_data, check_open_files
-from .spaces import check_spaces
-from .verification import has_verified_migration
+from .space_checks import check_spaces
+from .verification import has_verified_migration, unmigrated_shards
 
-NEW_DATA = 1.2
+FREE_SPACE_FACTOR = 1.2
 """Required free space as a multiple of the old shards' size."""
 
 DF_LINE = re.compile(r"\s[0-9]+\s+[0-9]+\s+(?P<free>[0-9]+)\s+(?:[0-9]+%|-)\s+/")
 """The end of a line of df -Pk. The device name before it may contain spaces."""
 
-
-def preflight(node: LegacyNode, target: str, requested: Facts) -> list[Finding]:
-    """Return the findings before an upgrade.
-
-    requested: name (of the host), given (shard spaces), pause, forks, df (result of df -Pk), now (Unix time), records (paths of
-    verification records), rollback_package (the rollback package), data and limits (see obstacles.py).
-    """
-    found = [*_check_service(node), *check_config(node)]
-    resume = node["resume"]
-    if resume and not same(resume["target"], target):
-        found.append(_other_target(resume))
-    if not resume and not node["server"] and node["settings"]:
-        found.append(_api_failure(node))
-    if resume or found or same(node["version"], target):
-        return found
-    found += [*_check_cluster(node, int(requested["forks"])), *rollback_package_findings(requested["rollback_package"])]
-    found += check_inputs(node.get("inputs", ()), node["version"], target)
-    config_findings = check_settings(node["settings"])
-    if is_08(node["version"]):  # only the layout matters, for finding the shards
-        return [
-            *found,
-            *(one for one in config_findings if one["id"] == "layout"),
-            *_check_migration(node, requested["records"]),
-        ]
-    found += [
-        *config_findings,
-        *_check_storage(node),
-        *_check_disk_space(node, requested["df"]),
-        *_check_mounts(node, requested["df"]),
-        *_check_pause(requested["pause"]),
-        *_check_spaces(node, requested),
-    ]
-    if "data" in requested and node["settings"]["data_dir"]:
-        found += check_data(requested["data"])
-        with suppress(FleetError, TypeError):  # malformed spaces have their own findings
-            found += check_open_files(node, requested["data"], requested["given"], requested["limits"])
-    return found
+DF_BLOCK_BYTES = 1024
 
 
-API_FAILURES: Mapping[str, tuple[str, str]] = {
-    "credentials": (
+class ApiFailure(NamedTuple):
+    id: str
+    remedy: str
+
+
+API_FAILURES: Mapping[str, ApiFailure] = {
+    "credentials": ApiFailure(
         "api-credentials",
         "set influxdb_legacy_admin_user and influxdb_legacy_admin_password to those of a cluster administrator",
     ),
-    "tls": (
+    "tls": ApiFailure(
         "api-tls",
         "set influxdb_legacy_ca_path to the CA file, and influxdb_legacy_host to a name in the certificate",
     ),
-    "unreachable": (
+    "unreachable": ApiFailure(
         "api-unreachable",
         "check that the server responds on the node at its configured address, or set influxdb_legacy_host;"
         " raise influxdb_legacy_timeout if it is slow",
     ),
 }
-"""Finding id and remedy by the failure reason of influxdb_legacy_info."""
+"""By the failure reason of influxdb_legacy_info. Any other reason counts as unreachable."""
+
+
+def preflight(node: LegacyNode, target: str, requested: Facts) -> list[Finding]:
+    """Return the findings before an upgrade. requested has the run's settings and what was collected on the node:
+
+    name              the inventory name of the host
+    given             the requested shard spaces, by database
+    pause             influxdb_legacy_pause
+    forks             Ansible's setting
+    now               the Unix time
+    df                stdout_lines of df -Pk, for the storage directory and then the directories of the backup
+    records           the paths of the valid verification records
+    rollback_package  the result of the search for it
+    data, limits      see obstacles.py; without data, its checks are left out
+    """
+    findings = _check_basics(node, target)
+    if findings or node["resume"] or same(node["version"], target):
+        return findings
+
+    findings += _check_cluster(node, int(requested["forks"]))
+    findings += rollback_package_findings(requested["rollback_package"])
+    findings += check_inputs(node.get("inputs", ()), node["version"], target)
+    if is_08(node["version"]):
+        findings += _check_layout(node)
+        findings += _check_finished_migration(node, requested["records"])
+    else:
+        findings += _check_coming_migration(node, requested)
+    return findings
+
+
+# Every upgrade
+
+
+def _check_basics(node: LegacyNode, target: str) -> list[Finding]:
+    findings = [*_check_service(node), *check_config(node)]
+    resume = node["resume"]
+    if resume and not same(resume["target"], target):
+        findings.append(_unfinished_upgrade_finding(resume))
+    if not resume and node["settings"] and not node["server"]:
+        findings.append(_api_failure_finding(node))
+    return findings
 
 
 def _check_service(node: LegacyNode) -> Iterator[Finding]:
     service = node["service"]
     if not service["exists"]:
-        yield finding(
-            "service-unknown",
-            "error",
-            f"There is no service {service['name']}",
-            "set influxdb_legacy_service to its name, or install InfluxDB from its package",
-        )
+        remedy = "set influxdb_legacy_service to its name, or install InfluxDB from its package"
+        yield finding("service-unknown", "error", f"There is no service {service['name']}", remedy)
     elif not service["active"] and not node["resume"]:
-        yield finding(
-            "service-not-running",
-            "error",
-            f"The service {service['name']} is not running",
-            "start it and check that it responds",
-        )
+        message = f"The service {service['name']} is not running"
+        yield finding("service-not-running", "error", message, "start it and check that it responds")
 
 
 def check_config(node: LegacyNode) -> Iterator[Finding]:
     if node["config_error"]:
-        yield finding(
-            "config-unusable",
-            "error",
-            str(node["config_error"]).rstrip("."),
-            "set influxdb_legacy_config_path to the file that InfluxDB reads, or correct the file",
-        )
+        message = str(node["config_error"]).rstrip(".")
+        remedy = "set influxdb_legacy_config_path to the file that InfluxDB reads, or correct the file"
+        yield finding("config-unusable", "error", message, remedy)
 
 
-def _other_target(resume: Change) -> Finding:
+def _unfinished_upgrade_finding(resume: Change) -> Finding:
     return finding(
         "swap-unfinished",
         "error",
@@ -123,33 +131,50 @@ def _other_target(resume: Change) -> Finding:
     )
 
 
-def _api_failure(node: LegacyNode) -> Finding:
-    reason = node["api"]["reason"]
-    id_, remedy = API_FAILURES.get(reason, API_FAILURES["unreachable"])
+def _api_failure_finding(node: LegacyNode) -> Finding:
+    failure = API_FAILURES.get(node["api"]["reason"], API_FAILURES["unreachable"])
     message = problem_of(node["api"]["message"] or "the server was not queried")
-    return finding(id_, "error", message, remedy)
+    return finding(failure.id, "error", message, failure.remedy)
 
 
 def _check_cluster(node: LegacyNode, forks: int) -> Iterator[Finding]:
-    servers, hosts = node["server"]["metadata"]["servers"], node["hosts"]
-    if servers != len(hosts):
+    """Yield an error unless the run has as many hosts as the cluster has servers, and can start them all at once."""
+    server_count = node["server"]["metadata"]["servers"]
+    hosts = node["hosts"]
+    if server_count != len(hosts):
         yield finding(
             "cluster-members",
             "error",
-            f"The cluster has {plural(servers, 'server')}, but this run includes {len(hosts)}"
+            f"The cluster has {plural(server_count, 'server')}, but this run includes {len(hosts)}"
             f" ({some(hosts)}). All members must be upgraded at once",
             "include every member in --limit and fleet_hosts, and give exactly these hosts the same fleet_cluster",
         )
     elif len(hosts) > forks:
-        yield finding(
-            "forks-few",
-            "error",
-            f"The cluster has {len(hosts)} nodes, which must start at once, but forks is {forks}",
-            f"run with --forks {len(hosts)} or more",
-        )
+        message = f"The cluster has {len(hosts)} nodes, which must start at once, but forks is {forks}"
+        yield finding("forks-few", "error", message, f"run with --forks {len(hosts)} or more")
+
+
+# From 0.7
+
+
+def _check_coming_migration(node: LegacyNode, requested: Facts) -> list[Finding]:
+    findings = [
+        *check_settings(node["settings"]),
+        *_check_storage(node),
+        *_check_disk_space(node, requested["df"]),
+        *_check_mounts(node, requested["df"]),
+        *_check_pause(requested["pause"]),
+        *_check_spaces(node, requested),
+    ]
+    if "data" in requested and node["settings"]["data_dir"]:
+        findings += check_data(requested["data"])
+        with suppress(FleetError, TypeError):  # malformed spaces have their own findings
+            findings += check_open_files(node, requested["data"], requested["given"], requested["limits"])
+    return findings
 
 
 def _check_storage(node: LegacyNode) -> Iterator[Finding]:
+    """Yield errors for an empty raft directory, and for what an earlier attempt of 0.8 has left."""
     storage = node["server"]["storage"]
     if not storage["raft"]:
         yield finding(
@@ -167,89 +192,98 @@ def _check_storage(node: LegacyNode) -> Iterator[Finding]:
             f"remove the files MIGRATED in {node['settings']['storage_dir']}/shard_db; an earlier attempt of 0.8 left them",
         )
     if storage["new_shards"]:
+        count = plural(len(storage["new_shards"]), "shard")
         yield finding(
             "new-shards-left",
             "error",
-            f"The {node['version']} data directory holds {plural(len(storage['new_shards']), 'shard')} of 0.8, from an earlier attempt",
+            f"The {node['version']} data directory holds {count} of 0.8, from an earlier attempt",
             f"move {node['settings']['storage_dir']}/shard_db_v2 away, or its data would reappear",
         )
 
 
-def _check_mounts(node: LegacyNode, df: Facts) -> Iterator[Finding]:
-    """A rollback renames these directories, which is impossible for a mount point."""
-    lines = df.get("stdout_lines") or []
-    found = [path for path in backup_paths(node, MIGRATES, "copy") if any(line.endswith(f" {path}") for line in lines)]
-    if found:
-        yield finding(
-            "mount-point",
-            "error",
-            f"{some(found)}: {plural(len(found), 'file system')} that cannot be renamed in a rollback",
-            "mount it one directory higher",
-        )
-
-
 def _check_disk_space(node: LegacyNode, df: Facts) -> Iterator[Finding]:
-    directory, free = node["settings"]["storage_dir"], _free(df)
-    needed = int(NEW_DATA * sum(shard["bytes"] for shard in node["server"]["storage"]["old_shards"]))
-    if needed <= (free or 0):
+    """Yield an error unless the migrated shards are known to fit beside the old ones."""
+    directory = node["settings"]["storage_dir"]
+    old_bytes = sum(shard["bytes"] for shard in node["server"]["storage"]["old_shards"])
+    needed = int(FREE_SPACE_FACTOR * old_bytes)
+    if not needed:
         return
+    free = _free_bytes(df)
     if free is None:
-        available, remedy = f"the free space in {directory} is unknown", f"check the output of df -Pk {directory}"
+        available = f"the free space in {directory} is unknown"
+        remedy = f"check the output of df -Pk {directory}"
+    elif free < needed:
+        available = f"{free:,} are free in {directory}"
+        remedy = "free disk space"
     else:
-        available, remedy = f"{free:,} are free in {directory}", "free disk space"
-    yield finding(
-        "disk-data",
-        "error",
-        f"The migrated shards are written beside the old ones and need about {needed:,} bytes, and {available}",
-        remedy,
-    )
+        return
+    message = f"The migrated shards are written beside the old ones and need about {needed:,} bytes, and {available}"
+    yield finding("disk-data", "error", message, remedy)
+
+
+def _free_bytes(df: Facts) -> int | None:
+    """Return the free bytes of the first path in the output of df -Pk, or None if the output does not show them."""
+    lines = df.get("stdout_lines") or []
+    if len(lines) < 2:
+        return None
+    match = DF_LINE.search(lines[1])  # the first line is the header
+    return DF_BLOCK_BYTES * int(match["free"]) if match else None
+
+
+def _check_mounts(node: LegacyNode, df: Facts) -> Iterator[Finding]:
+    """Yield an error for the directories that a rollback must rename, but that are mount points."""
+    lines = df.get("stdout_lines") or []
+    mount_points = []
+    for path in backup_paths(node, MIGRATES, "copy"):
+        if any(line.endswith(f" {path}") for line in lines):  # the last column is the mount point
+            mount_points.append(path)
+    if mount_points:
+        count = plural(len(mount_points), "file system")
+        message = f"{some(mount_points)}: {count} that cannot be renamed in a rollback"
+        yield finding("mount-point", "error", message, "mount it one directory higher")
 
 
 def _check_pause(pause: str) -> Iterator[Finding]:
     try:
         go_duration(str(pause))
     except FleetError as error:
-        found = problem_of(error)
-        yield finding("pause", "error", f"influxdb_legacy_{found}", "use a Go duration, such as 0s, 100ms or 1m30s")
-
-
-def _free(df: Facts) -> int | None:
-    """Return the free bytes of the first path in the output of df -Pk, or None."""
-    found = DF_LINE.search(next(iter((df.get("stdout_lines") or [])[1:]), ""))
-    return 1024 * int(found["free"]) if found else None
+        # The error begins with the option's name, which the prefix turns into the variable's.
+        message = f"influxdb_legacy_{problem_of(error)}"
+        yield finding("pause", "error", message, "use a Go duration, such as 0s, 100ms or 1m30s")
 
 
 def _check_spaces(node: LegacyNode, requested: Facts) -> list[Finding]:
-    """Shard spaces belong to the cluster, so only its first node reports them."""
+    """Return the findings about the shard spaces. They belong to the cluster, so only its first node reports them."""
     if requested["name"] != node["hosts"][0]:
         return []
-    server = node["server"]
-    starts = [shard["start"] for shard in server["shards"]]
+    metadata = node["server"]["metadata"]
+    oldest_start = min((shard["start"] for shard in node["server"]["shards"]), default=None)
     return check_spaces(
-        server["metadata"]["databases"],
+        metadata["databases"],
         requested["given"],
         node["settings"],
-        server["metadata"]["servers"],
-        min(starts, default=None),
+        metadata["servers"],
+        oldest_start,
         int(requested["now"]),
     )
 
 
-def _check_migration(node: LegacyNode, records: Sequence[str]) -> Iterator[Finding]:
-    """0.8.4 and later cannot migrate, so nothing of 0.7 may be left."""
-    old = node["server"]["storage"]["old_shards"]
-    unmarked = [shard["id"] for shard in old if not shard["marked"]]
+# From 0.8
+
+
+def _check_layout(node: LegacyNode) -> list[Finding]:
+    """Return the findings about the directories. Without a migration only these matter, for finding the shards."""
+    return [problem for problem in check_settings(node["settings"]) if problem["id"] == "layout"]
+
+
+def _check_finished_migration(node: LegacyNode, records: Sequence[str]) -> Iterator[Finding]:
+    """Yield a finding unless every shard of 0.7 was migrated and verified. 0.8.4 and later cannot migrate."""
+    unmarked = unmigrated_shards(node)
     if unmarked:
-        yield finding(
-            "not-migrated",
-            "error",
-            f"The server has {plural(len(unmarked), 'unmigrated shard')} of 0.7 ({some(unmarked)}), and 0.8.4 and later cannot migrate",
-            "migrate them with 0.8.3 first (module influxdb_migrate_data)",
-        )
-    elif old and not has_verified_migration(records):
-        yield finding(
-            "migration-unproved",
-            "blocker",
-            "The shards of 0.7 are marked as migrated, but the migration was not verified",
-            "compare the data with that of 0.7; then add migration-unproved to fleet_accept",
-        )
+        count = plural(len(unmarked), "unmigrated shard")
+        message = f"The server has {count} of 0.7 ({some(unmarked)}), and 0.8.4 and later cannot migrate"
+        yield finding("not-migrated", "error", message, "migrate them with 0.8.3 first (module influxdb_migrate_data)")
+    elif node["server"]["storage"]["old_shards"] and not has_verified_migration(records):
+        message = "The shards of 0.7 are marked as migrated, but the migration was not verified"
+        remedy = "compare the data with that of 0.7; then add migration-unproved to fleet_accept"
+        yield finding("migration-unproved", "blocker", message, remedy)

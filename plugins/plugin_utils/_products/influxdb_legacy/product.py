@@ -10,20 +10,28 @@ from collections.abc import Iterator
 
 from ..._node.product import Installation, Product, StartNeeds, crosses, package_footprint
 from ..._records import Facts
+from .node import SHARD_DB_V2_SINCE
 from .scope import InfluxLegacy
 from .steps import backup, inspection, rollback, server, upgrade, verify
 
+FIRST_UNSUPPORTED_VERSION = "0.9.0"
+"""Later versions have a package of the same name, but are not this role's."""
+
 
 def footprint(facts: Facts) -> Iterator[str]:
+    """Yield what a change does on a host, for the plan."""
     yield from package_footprint(facts)
-    if not crosses(facts, (0, 8))[0]:
+    source_is_08, _target_is_08 = crosses(facts, SHARD_DB_V2_SINCE)
+    if not source_is_08:
         yield "Replaces the configuration while clients are turned away, and puts it back"
         yield "Creates shard spaces, and leaves the shards of 0.7 with a marker in each"
     yield "A rollback moves the new version's directories to DIRECTORY.dbfleet-aside-N"
 
 
 def start_needs(db: InfluxLegacy) -> StartNeeds:
-    paths = [(db.node["settings"] or {}).get(name, "") for name in ("storage_dir", "raft_dir", "wal_dir")]
+    """Return what the service must be able to open."""
+    settings = db.node["settings"] or {}
+    paths = [settings.get(name, "") for name in ("storage_dir", "raft_dir", "wal_dir")]
     return {"read": [db.node["config_path"]], "write": [path for path in paths if path.startswith("/")]}
 
 
@@ -69,5 +77,7 @@ PRODUCT = Product(
     ),
     footprint=footprint,
     start_needs=start_needs,
-    installations=[Installation("influxdb (0.7 and 0.8)", "influxdb", "influxdb", "influxdb", before="0.9.0")],
+    installations=[
+        Installation("influxdb (0.7 and 0.8)", "influxdb", "influxdb", "influxdb", before=FIRST_UNSUPPORTED_VERSION)
+    ],
 )

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks before an upgrade of InfluxDB 0.7 or 0.8 is rolled back or resumed."""
+"""Checks before an upgrade of InfluxDB 0.7 or 0.8 is rolled back or resumed.
+
+A cluster cannot run mixed versions, so the run must include every member with which the change began.
+
+A rollback puts back the directories that the swap copied, and so discards what clients have changed since. It is
+refused if the shards of 0.7 are gone or the data has moved. Points written since, and users who would regain access,
+are blockers, also if they cannot be determined. Points are counted by their time, so one that was written with a time
+before the upgrade is not seen.
+"""
 
 from __future__ import annotations
 
@@ -22,32 +30,31 @@ from .node import LegacyNode, is_migration
 from .preflight import check_config
 
 
-def resume_findings(node: LegacyNode, note: Facts, temporary: Sequence[Facts] = ()) -> list[Finding]:
-    """Return the errors that keep a change from being resumed or rolled back.
+def resume_findings(node: LegacyNode, cluster_record: Facts, config_stats: Sequence[Facts] = ()) -> list[Finding]:
+    """Return the findings that keep a change from being resumed or rolled back.
 
-    note: its cluster.json, or {}. temporary: while clients are kept out, the results of stat for the configuration and its staged copy.
+    cluster_record is the change's cluster.json, or {}. While clients are kept out, config_stats has the results of stat
+    for the configuration and its staged copy.
     """
-    return [*_missing_members(node, note), *_temporary_edited(node, temporary)]
+    if cluster_record.get("nodes"):
+        findings = _check_recorded_members(node, cluster_record["nodes"])
+    else:
+        findings = _check_member_count(node)
+    return findings + _check_temporary_config(node, config_stats)
 
 
-def _missing_members(node: LegacyNode, note: Facts) -> list[Finding]:
-    if not note.get("nodes"):
-        return _uncounted_members(node)
-    missing = [name for name in note.get("nodes", ()) if name not in node["hosts"]]
+def _check_recorded_members(node: LegacyNode, members: Sequence[str]) -> list[Finding]:
+    missing = [name for name in members if name not in node["hosts"]]
     if not missing:
         return []
-    return [
-        finding(
-            "cluster-members",
-            "error",
-            f"The change began on the whole cluster, and {some(missing)} {'is' if len(missing) == 1 else 'are'} not in this run",
-            "include every member in --limit and fleet_hosts: they are upgraded and rolled back together",
-        )
-    ]
+    verb = "is" if len(missing) == 1 else "are"
+    message = f"The change began on the whole cluster, and {some(missing)} {verb} not in this run"
+    remedy = "include every member in --limit and fleet_hosts: they are upgraded and rolled back together"
+    return [finding("cluster-members", "error", message, remedy)]
 
 
-def _uncounted_members(node: LegacyNode) -> list[Finding]:
-    """Without the record of the members, only the server can show that the run includes all of them."""
+def _check_member_count(node: LegacyNode) -> list[Finding]:
+    """Return a blocker unless the server confirms that the cluster has as many members as the run."""
     if node["server"] and node["server"]["metadata"]["servers"] == len(node["hosts"]):
         return []
     return [
@@ -60,71 +67,76 @@ def _uncounted_members(node: LegacyNode) -> list[Finding]:
     ]
 
 
-def _temporary_edited(node: LegacyNode, files: Sequence[Facts]) -> list[Finding]:
-    if len({one["stat"].get("checksum") for one in files}) < 2 or not all(one["stat"]["exists"] for one in files):
+def _check_temporary_config(node: LegacyNode, config_stats: Sequence[Facts]) -> list[Finding]:
+    """Return an error if the temporary configuration and its staged copy both exist, and differ."""
+    files = [result["stat"] for result in config_stats]
+    checksums = {file.get("checksum") for file in files}
+    was_edited = len(checksums) > 1 and all(file["exists"] for file in files)
+    if not was_edited:
         return []
-    return [
-        finding(
-            "config-temporary",
-            "error",
-            f"{node['config_path']} was edited while it is the temporary file that keeps clients out, so the edit would be lost",
-            f"copy {files[-1]['stat']['path']} over it, run again, and repeat the edit afterwards",
-        )
-    ]
+    staged_copy = files[-1]["path"]
+    message = f"{node['config_path']} was edited while it is the temporary file that keeps clients out, so the edit would be lost"
+    remedy = f"copy {staged_copy} over it, run again, and repeat the edit afterwards"
+    return [finding("config-temporary", "error", message, remedy)]
 
 
-def rollback_findings(node: LegacyNode, change: Change, seen: Facts) -> list[Finding]:
-    """Return the findings about what rolling back a change would lose or alter.
+def rollback_findings(node: LegacyNode, change: Change, evidence: Facts) -> list[Finding]:
+    """Return the findings about what rolling back a change would lose or alter. evidence has these keys:
 
-    seen: first (the node reports for its cluster), copied (the swap's record, or {}), closed (clients are still kept out), old_shards
-    (their number), since (the result of counting newer points), before (the fingerprint from before the change, or {}),
-    config (the slurped configuration from then).
+    first       whether the node reports for its cluster
+    closed      whether clients are still kept out
+    copied      the swap's record of its copies, or {} if the swap never began
+    old_shards  the number of 0.7's shards on disk
+    since       the result of counting the points since the change
+    before      the fingerprint from before the change, or {}
+    config      the slurped configuration from then
     """
     if node["config_error"]:
         return list(check_config(node))
-    is_back = node["resume"] and node["server"] and same(node["installed"], change["source"])
-    if not seen["copied"] or seen["closed"] or is_back:
+    serves_old_version = node["resume"] and node["server"] and same(node["installed"], change["source"])
+    if not evidence["copied"] or evidence["closed"] or serves_old_version:  # nothing is left to lose
         return []
-    found = [
-        *_moved(node, seen.get("config") or {}),
-        *check_inputs(node.get("inputs", ()), change["target"], change["source"]),
-    ]
-    copied = [entry["path"] for entry in seen["copied"].get("keep", ()) if entry["existed"]]
-    if (
-        is_migration(change["id"])
-        and not int(seen["old_shards"])
-        and not any(path.endswith("/shard_db") for path in copied)
-    ):
-        found.append(
-            finding(
-                "old-shards-gone",
-                "error",
-                f"The shards of {change['source']} were removed without a backup, so a rollback is impossible",
-                "restore your own backup into an installation of the old version",
-            )
-        )
-    if seen["first"]:
-        found += [*_writes_since(change["source"], seen["since"]), *_users_since(node, seen.get("before") or {})]
-    return found
+
+    findings = list(_check_moved_data(node, evidence.get("config") or {}))
+    findings += check_inputs(node.get("inputs", ()), change["target"], change["source"])
+    if is_migration(change["id"]) and not _has_old_shards(evidence):
+        message = f"The shards of {change['source']} were removed without a backup, so a rollback is impossible"
+        remedy = "restore your own backup into an installation of the old version"
+        findings.append(finding("old-shards-gone", "error", message, remedy))
+    if evidence["first"]:
+        findings += _check_new_points(change["source"], evidence["since"])
+        findings += _check_users(node, evidence.get("before") or {})
+    return findings
 
 
-def _moved(node: LegacyNode, config: Facts) -> Iterator[Finding]:
-    """The copies go back to their earlier paths, where the current configuration would not find them."""
-    now, path = node["settings"], node["config_path"]
-    if "content" not in config:
+def _has_old_shards(evidence: Facts) -> bool:
+    """Return whether the shards of 0.7 are on disk or in the backup."""
+    if int(evidence["old_shards"]):
+        return True
+    copied_paths = [entry["path"] for entry in evidence["copied"].get("keep", ()) if entry["existed"]]
+    return any(path.endswith("/shard_db") for path in copied_paths)
+
+
+def _check_moved_data(node: LegacyNode, saved_config: Facts) -> Iterator[Finding]:
+    """Yield an error if a directory has moved: its copy would return to a path that the server no longer uses."""
+    path = node["config_path"]
+    if "content" not in saved_config:
         yield not_checked("whether the data has moved since the upgrade", f"the backup has no copy of {path}")
         return
-    before = settings(slurp_text(config, path), path)
-    keys = [key for key in ("storage_dir", "raft_dir", "wal_dir") if normpath(before[key]) != normpath(now[key])]
-    moved = [f"{before[key]} is now {now[key]}" for key in keys]
-    if moved:
-        message = f"The data has moved since the upgrade: {', '.join(moved)}"
+    before = settings(slurp_text(saved_config, path), path)
+    now = node["settings"]
+    moves = []
+    for key in ("storage_dir", "raft_dir", "wal_dir"):
+        if normpath(before[key]) != normpath(now[key]):
+            moves.append(f"{before[key]} is now {now[key]}")
+    if moves:
+        message = f"The data has moved since the upgrade: {', '.join(moves)}"
         yield finding("data-moved", "error", message, "move it back, and restore these paths in the configuration")
 
 
-def _users_since(node: LegacyNode, before: Facts) -> Iterator[Finding]:
-    """The restored raft log holds the users and their passwords."""
-    if "content" not in before or not node["server"]:
+def _check_users(node: LegacyNode, baseline: Facts) -> Iterator[Finding]:
+    """Yield the findings about the users and passwords, which return with the restored raft log."""
+    if "content" not in baseline or not node["server"]:
         yield unknown(
             "access-unchecked",
             "whether the rollback restores users that were removed since the upgrade",
@@ -132,36 +144,39 @@ def _users_since(node: LegacyNode, before: Facts) -> Iterator[Finding]:
             "add access-unchecked to fleet_accept, and check the users afterwards",
         )
         return
-    then = _users(unpack(dict(before))["metadata"])
-    now = _users(node["server"]["metadata"])
-    lost = f". Created since, and lost: {some(sorted(now - then))}" if now - then else ""
-    message = f"The rollback restores the users, passwords and permissions from before the upgrade{lost}"
+    users_before = _users(unpack(dict(baseline))["metadata"])
+    users_now = _users(node["server"]["metadata"])
+    created = sorted(users_now - users_before)
+    removed = sorted(users_before - users_now)
+
+    message = "The rollback restores the users, passwords and permissions from before the upgrade"
+    if created:
+        message += f". Created since, and lost: {some(created)}"
     yield finding("users-restored", "warning", message, "repeat those changes afterwards")
-    if then - now:
-        message = f"The rollback restores users that were removed since the upgrade: {some(sorted(then - now))}"
-        yield finding(
-            "access-users", "blocker", message, "add access-users to fleet_accept, and remove them again afterwards"
-        )
+    if removed:
+        message = f"The rollback restores users that were removed since the upgrade: {some(removed)}"
+        remedy = "add access-users to fleet_accept, and remove them again afterwards"
+        yield finding("access-users", "blocker", message, remedy)
 
 
 def _users(metadata: Facts) -> set[str]:
-    return set(metadata_objects({**metadata, "databases": (), "continuous_queries": {}}))
+    """Return the labels of the database users and the cluster administrators."""
+    only_users = {**metadata, "databases": (), "continuous_queries": {}}
+    return set(metadata_objects(only_users))
 
 
-def _writes_since(source: str, since: Facts) -> Iterator[Finding]:
-    if "fingerprint" not in since:
-        found = "The points written since the upgrade could not be counted"
-    elif since["fingerprint"]["totals"]["rows"]:
-        rows = since["fingerprint"]["totals"]["rows"]
-        found = f"A rollback to {source} loses {plural(rows, 'point')} written since the upgrade"
-    elif since.get("not_compared"):
-        found = f"Not all points written since the upgrade were counted: {some(since['not_compared'])}"
+def _check_new_points(source: str, count: Facts) -> Iterator[Finding]:
+    """Yield a blocker unless a complete count shows no point since the upgrade."""
+    if "fingerprint" not in count:
+        message = "The points written since the upgrade could not be counted"
+    elif points := count["fingerprint"]["totals"]["rows"]:
+        message = f"A rollback to {source} loses {plural(points, 'point')} written since the upgrade"
+    elif count.get("not_compared"):
+        message = f"Not all points written since the upgrade were counted: {some(count['not_compared'])}"
     else:
         return
-    yield finding(
-        "writes-since",
-        "blocker",
-        found,
+    remedy = (
         "export the points that you need, then add writes-since to fleet_accept. The 0.8 shards are kept under another name"
-        " (shard_db_v2.dbfleet-aside-1)",
+        " (shard_db_v2.dbfleet-aside-1)"
     )
+    yield finding("writes-since", "blocker", message, remedy)

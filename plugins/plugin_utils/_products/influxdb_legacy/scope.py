@@ -45,7 +45,7 @@ class InfluxLegacy(ProductScope):
     own_address = Fact[Result]({})  # the same in the server's own configuration
     baseline = Fact[Result]({})  # the cluster's fingerprint, on its first node
     procedure = Fact[Result]({})  # the conditions of the tasks in upgrade.yml and rollback.yml
-    restarts = Fact(False)
+    restarts = Fact(False)  # the next task restarts the server
     spaces_to_create = Fact[list[Result]]([])
     migrated_shards = Fact(0)
 
@@ -53,7 +53,9 @@ class InfluxLegacy(ProductScope):
     def connection(self) -> Facts:
         """The options of a module that queries the server."""
         return {
-            **{key: self.address[key] for key in ("host", "port", "ssl")},
+            "host": self.address["host"],
+            "port": self.address["port"],
+            "ssl": self.address["ssl"],
             "validate_certs": self.validate_certs,
             "ca_path": self.ca_path or None,
             "username": self.admin_user,
@@ -63,6 +65,7 @@ class InfluxLegacy(ProductScope):
 
     @property
     def staged_config(self) -> str:
+        """The temporary configuration that keeps clients out."""
         return f"{self.fleet.stage_dir}/influxdb_legacy_quiet.toml"
 
     @property
@@ -89,7 +92,7 @@ class InfluxLegacy(ProductScope):
 
     @property
     def is_first_attempt(self) -> bool:
-        """If any member has an upgrade marker, all members already have their backup."""
+        """Whether no member resumes a change. If one does, all members already have their backup."""
         return not any(node["resume"] for node in self.member_nodes)
 
     @property
@@ -98,10 +101,13 @@ class InfluxLegacy(ProductScope):
 
     @property
     def is_closed(self) -> bool:
-        """Whether the temporary configuration keeps clients out. That of an earlier collection version has no mark, only its port."""
+        """Whether the temporary configuration keeps clients out."""
         if self.node["settings"] is None:
             return False
-        return "temporary" in self.address or (bool(self.node["resume"]) and self.address["port"] == self.quiet_port)
+        if "temporary" in self.address:
+            return True
+        # The file of an earlier collection version has no mark, only its port.
+        return bool(self.node["resume"]) and self.address["port"] == self.quiet_port
 
     def swap_options(self, new_address: Facts) -> Facts:
         """Return the options of node_swap that an upgrade and its rollback share."""

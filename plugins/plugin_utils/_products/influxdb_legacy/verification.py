@@ -26,14 +26,21 @@ def valid_records(files: Sequence[Facts], accept: Sequence[str]) -> list[str]:
 
 def has_verified_migration(records: Sequence[str]) -> bool:
     """Return whether a record belongs to a migration, and not to an abandoned attempt."""
-    ids = [posixpath.basename(posixpath.dirname(path)) for path in records]
-    return any(SWAP_ID.match(id_) and is_migration(id_) for id_ in ids)
+    for path in records:
+        change_id = posixpath.basename(posixpath.dirname(path))
+        if SWAP_ID.match(change_id) and is_migration(change_id):
+            return True
+    return False
+
+
+def unmigrated_shards(node: LegacyNode) -> list[str]:
+    """Return the ids of the shards of 0.7 that are not marked as migrated."""
+    return [shard["id"] for shard in node["server"]["storage"]["old_shards"] if not shard["marked"]]
 
 
 def not_all_migrated(node: LegacyNode) -> str:
     """Return an error message if 0.7 shards are unmigrated, otherwise ""."""
-    old = node["server"]["storage"]["old_shards"]
-    unmarked = [shard["id"] for shard in old if not shard["marked"]]
+    unmarked = unmigrated_shards(node)
     if not unmarked:
         return ""
     return (

@@ -21,34 +21,48 @@ def stage_packages(db: InfluxLegacy) -> None:
 
 
 def stage_config(db: InfluxLegacy) -> None:
-    if db.migrates:
-        content = quiet_config(db.host.slurp(db.config_path), db.config_path, db.quiet_port)
-        private = {"owner": "root", "group": "root", "mode": "0600"}
-        db.host.call("ansible.builtin.copy", content=content, dest=db.staged_config, **private)
+    """Stage the configuration that keeps clients out during a migration."""
+    if not db.migrates:
+        return
+    content = quiet_config(db.host.slurp(db.config_path), db.config_path, db.quiet_port)
+    db.host.call(
+        "ansible.builtin.copy", content=content, dest=db.staged_config, owner="root", group="root", mode="0600"
+    )
 
 
 def back_up_files(db: InfluxLegacy) -> None:
-    fleet, unit, is_fresh = db.fleet, db.node["service"], db.is_first_attempt
-    if is_fresh:  # in a large fleet, detection may have run hours ago
+    """Copy the configuration and the service's files, and record the service. A resumed change keeps its own."""
+    fleet = db.fleet
+    service = db.node["service"]
+    is_first_attempt = db.is_first_attempt
+    if is_first_attempt:  # in a large fleet, detection may have run hours ago
         require_version(db, fleet.plan_node["from"])
-    paths = [db.config_path, *unit["unit_files"], *unit["environment_files"]]
-    fleet.back_up_files(paths, fleet.run.id if is_fresh else None)
-    if is_fresh:
+    paths = [db.config_path, *service["unit_files"], *service["environment_files"]]
+    if is_first_attempt:
+        fleet.back_up_files(paths, attempt=fleet.run.id)
         observe_service(db, "recorded")
+    else:
+        fleet.back_up_files(paths, attempt=None)
 
 
 def take_baseline(db: InfluxLegacy) -> None:
-    if db.is_first_attempt and db.is_first:
-        until = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()) if db.fleet.has_finding("future-points") else None
-        db.baseline = fingerprint(db, until=until)["fingerprint"]
+    """Take the cluster's fingerprint on its first node, unless the change is resumed."""
+    if not db.is_first_attempt or not db.is_first:
+        return
+    until = None
+    if db.fleet.has_finding("future-points"):  # the operator has accepted that they are not migrated
+        until = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+    db.baseline = fingerprint(db, until=until)["fingerprint"]
 
 
 def store_baseline(db: InfluxLegacy) -> None:
-    """Every node stores the fingerprint, so that any of them can be compared later."""
+    """Store the fingerprint and the list of members on every node, so that any of them can be compared later."""
     fleet = db.fleet
     if db.is_first_attempt:
-        if not (baseline := db.host.hostvars[db.members[0]]["influxdb_legacy_baseline"]):
-            raise FleetError(f"{db.members[0]} could not take the fingerprint of the cluster's data")
+        first_node = db.members[0]
+        baseline = db.host.hostvars[first_node]["influxdb_legacy_baseline"]
+        if not baseline:
+            raise FleetError(f"{first_node} could not take the fingerprint of the cluster's data")
         require_complete(fleet, baseline)
         db.host.write_json(f"{fleet.backup_dir}/fingerprint.json", baseline)
         db.host.write_json(f"{fleet.backup_dir}/cluster.json", {"nodes": db.members})

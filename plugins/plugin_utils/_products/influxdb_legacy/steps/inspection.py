@@ -25,40 +25,56 @@ from .verify import read_records
 DF_MARK = "dbfleet-df"
 """Separates the output of df from what a login script prints."""
 
+SERIES_TO_MIGRATE = "0.7"
+"""The beginning of the versions whose upgrade is a migration, because 0.8 has another format of shards."""
+
 
 def detect(db: InfluxLegacy) -> None:
-    fleet, path = db.fleet, db.config_path
+    """Record the node's package, settings and server, and describe it for the planner."""
+    fleet = db.fleet
+    path = db.config_path
     db.reset()
-    found = node_info(db, files=[path], wait=fleet.swap_timeout)
+    result = node_info(db, files=[path], wait=fleet.swap_timeout)
     # Only hosts of this run count, so that preflight refuses a cluster that --limit splits.
     hosts = cluster_of(db.host.name, db.host.hostvars, db.variables["ansible_play_hosts_all"])
-    db.node = configured(found["node"], found["files"][path], path, {}, hosts)
+    db.node = configured(result["node"], result["files"][path], path, {}, hosts)
     if db.node["settings"] is not None:
         query_server(db)
-    fleet.unprotected_conffiles = found["node"]["unprotected_conffiles"]
+    fleet.unprotected_conffiles = result["node"]["unprotected_conffiles"]
     fleet.recovery = rollback_state(db.node)
     fleet.node = summary(db.node, fleet.packages["new"], fleet.cluster, fleet.rank, db.backup)
     record_state(fleet, node_state(db.node, PATHS, api_answer(db.node)))
 
 
 def preflight(db: InfluxLegacy) -> None:
+    """Run the checks that apply to the run's direction, and those for an earlier change that it resumes or undoes."""
     fleet = db.fleet
-    change = fleet.recovery["unfinished"] or (fleet.recovery["last"] if fleet.direction == "rollback" else None)
+    change = fleet.recovery["unfinished"]
+    if not change and fleet.direction == "rollback":
+        change = fleet.recovery["last"]
+
     if fleet.direction == "upgrade":
         _check_upgrade(db)
     elif change:
         _check_rollback(db, change)
     if change:
-        cluster = read_note(db.host.slurp(f"{fleet.backup_dir_of(change['id'])}/cluster.json"))
-        configs = []
-        if db.is_closed:
-            configs = [db.host.call("ansible.builtin.stat", path=path) for path in (db.config_path, db.staged_config)]
-        fleet.findings += resume_findings(db.node, cluster, configs)
+        _check_earlier_change(db, change)
+
+
+def _check_earlier_change(db: InfluxLegacy, change: Change) -> None:
+    """Check that the run has all members of the change, and that a temporary configuration was not edited."""
+    fleet = db.fleet
+    cluster_record = read_note(db.host.slurp(f"{fleet.backup_dir_of(change['id'])}/cluster.json"))
+    config_stats = []
+    if db.is_closed:
+        config_stats = [db.host.call("ansible.builtin.stat", path=path) for path in (db.config_path, db.staged_config)]
+    fleet.findings += resume_findings(db.node, cluster_record, config_stats)
 
 
 def _check_upgrade(db: InfluxLegacy) -> None:
-    fleet, node = db.fleet, db.node
-    begins = not node["resume"] and node["version"] != fleet.target_version
+    fleet = db.fleet
+    node = db.node
+    begins_upgrade = not node["resume"] and node["version"] != fleet.target_version
     requested: Result = {
         "name": db.host.name,
         "given": db.shard_spaces,
@@ -70,48 +86,67 @@ def _check_upgrade(db: InfluxLegacy) -> None:
     if node["settings"]:
         requested["df"] = _df(db)
     requested["records"] = read_records(db)
-    if begins:
+    if begins_upgrade:
         requested["rollback_package"] = packages.find_rollback_package(fleet, db.package, node["version"])
-    requested.update(_inspect_migration(db), now=time.time())
+    requested.update(_inspect_migration(db))
+    requested["now"] = time.time()
     fleet.findings = checks.preflight(node, fleet.target_version, requested)
-    if begins:
-        directories = [posixpath.dirname(db.config_path), (node["settings"] or {}).get("storage_dir")]
-        packages.check_installation(fleet, fleet.packages["new"], directories=list(filter(None, directories)))
+    if begins_upgrade:
+        packages.check_installation(fleet, fleet.packages["new"], directories=_server_directories(db))
+
+
+def _server_directories(db: InfluxLegacy) -> list[str]:
+    """Return the directories of the configuration and of the shards, as far as they are known."""
+    directories = []
+    if config_directory := posixpath.dirname(db.config_path):
+        directories.append(config_directory)
+    settings = db.node["settings"] or {}
+    if settings.get("storage_dir"):
+        directories.append(settings["storage_dir"])
+    return directories
 
 
 def _df(db: InfluxLegacy) -> Result:
     """Return the free space and the mount points, also in check mode. Some of the directories do not exist yet."""
     paths = [db.node["settings"]["storage_dir"], *backup_paths(db.node, MIGRATES, "copy")]
     output = db.host.shell(f"echo {DF_MARK}; df -Pk {shlex.join(paths)} 2>/dev/null")["stdout"]
-    return {"stdout_lines": output.partition(DF_MARK)[2].strip().splitlines()}
+    _login_output, _mark, df_output = output.partition(DF_MARK)
+    return {"stdout_lines": df_output.strip().splitlines()}
 
 
 def _inspect_migration(db: InfluxLegacy) -> Result:
     """Return the series of 0.7 and the server's limit of open files, either of which could fail the migration."""
     node = db.node
-    if not node["server"] or node["resume"] or not node["version"].startswith("0.7"):
+    if not node["server"] or node["resume"] or not node["version"].startswith(SERIES_TO_MIGRATE):
         return {"data": {}, "limits": ""}
     data_dir = node["settings"]["data_dir"] or None
     data = db.host.attempt("influxdb_legacy_info", **db.connection, gather=["migration"], data_dir=data_dir)
-    limits = db.host.slurp(f"/proc/{next((one['pid'] for one in node['processes']), 0)}/limits")
+    pid = node["processes"][0]["pid"] if node["processes"] else 0  # there is no /proc/0, so the limits stay unknown
+    limits = db.host.slurp(f"/proc/{pid}/limits")
     return {"data": data, "limits": base64.b64decode(limits.get("content", "")).decode()}
 
 
 def _check_rollback(db: InfluxLegacy, change: Change) -> None:
-    """If clients were never admitted, nothing can be lost and the server need not respond."""
-    host, node, directory = db.host, db.node, db.fleet.backup_dir_of(change["id"])
-    seen: Result = {
+    """Check what a rollback would lose. If clients were never admitted, that is nothing and the server may be down."""
+    host = db.host
+    node = db.node
+    backup_dir = db.fleet.backup_dir_of(change["id"])
+    evidence: Result = {
         "first": host.name == node["hosts"][0],
         "closed": db.is_closed,
-        "copied": read_note(host.slurp(f"{directory}/swap/before.json")),
-        "config": host.slurp(f"{directory}/files{db.config_path}"),
-        "before": read_note(host.slurp(f"{directory}/fingerprint.json")),
+        "copied": read_note(host.slurp(f"{backup_dir}/swap/before.json")),
+        "config": host.slurp(f"{backup_dir}/files{db.config_path}"),
+        "before": read_note(host.slurp(f"{backup_dir}/fingerprint.json")),
         "since": {},
     }
     if node["settings"]:
-        shards = f"{node['settings']['storage_dir']}/shard_db"
-        seen["old_shards"] = host.call("ansible.builtin.find", paths=shards, file_type="directory")["matched"]
-    if node["server"] and seen["first"]:
-        counting = {"since": seen["before"].get("until"), "row_budget": db.fingerprint_row_budget}
-        seen["since"] = host.attempt("influxdb_legacy_fingerprint", **db.connection, **counting)
-    db.fleet.findings = rollback_findings(node, change, seen)
+        shard_db = f"{node['settings']['storage_dir']}/shard_db"
+        evidence["old_shards"] = host.call("ansible.builtin.find", paths=shard_db, file_type="directory")["matched"]
+    if node["server"] and evidence["first"]:
+        evidence["since"] = host.attempt(
+            "influxdb_legacy_fingerprint",
+            **db.connection,
+            since=evidence["before"].get("until"),
+            row_budget=db.fingerprint_row_budget,
+        )
+    db.fleet.findings = rollback_findings(node, change, evidence)

@@ -16,35 +16,55 @@ from ...._steps.errors import ModuleError
 from ..node import add_server_info, address, ready
 from ..scope import InfluxLegacy
 
+ROOT_UID = 0
+
 
 def node_info(db: InfluxLegacy, **options: Any) -> Result:
-    names = {"package": db.package, "program": posixpath.basename(db.program), "service": db.service}
-    return db.host.call("node_info", **names, state_dir=db.fleet.state_dir, **options)
+    return db.host.call(
+        "node_info",
+        package=db.package,
+        program=posixpath.basename(db.program),
+        service=db.service,
+        state_dir=db.fleet.state_dir,
+        **options,
+    )
 
 
-def read_address(db: InfluxLegacy, config: str) -> Result:
-    return address(db.host.read(config), db.config_path, db.api_host)
+def read_address(db: InfluxLegacy, config_file: str) -> Result:
+    """Return the API's address in a configuration file on the node."""
+    return address(db.host.read(config_file), db.config_path, db.api_host)
 
 
 def read_addresses(db: InfluxLegacy) -> None:
+    """Store the API's current address, and the one that it has while clients are admitted."""
     db.address = read_address(db, db.config_path)
     db.own_address = read_address(db, db.own_config) if db.is_closed else db.address
 
 
 def query_server(db: InfluxLegacy) -> Result:
-    """Query the server where the active configuration has it, and update the node's record. The result may be an error."""
+    """Query the server at the active configuration's address, and update the node's record. Errors are returned."""
     db.address = read_address(db, db.config_path)
-    paths = {name: db.node["settings"][name] or None for name in ("data_dir", "log_file")}
-    info = db.host.attempt("influxdb_legacy_info", **db.connection, **paths)
+    settings = db.node["settings"]
+    info = db.host.attempt(
+        "influxdb_legacy_info",
+        **db.connection,
+        data_dir=settings["data_dir"] or None,
+        log_file=settings["log_file"] or None,
+    )
     db.node = add_server_info(db.node, info)
     return info
 
 
 def await_response(db: InfluxLegacy) -> None:
+    """Wait until the API responds, or fail with the last error."""
+
     def query() -> Result:
         return db.host.attempt("influxdb_legacy_info", **db.connection, gather=[])
 
-    result = poll(db.host, query, lambda info: info["msg"] if info.get("failed") else "", db.ready_timeout)
+    def error_of(info: Result) -> str:
+        return info["msg"] if info.get("failed") else ""
+
+    result = poll(db.host, query, error_of, db.ready_timeout)
     if result.get("failed"):
         raise ModuleError(result)
 
@@ -58,20 +78,31 @@ def require_version(db: InfluxLegacy, version: str) -> None:
 
 
 def fingerprint(db: InfluxLegacy, **options: Any) -> Result:
+    """Take a fingerprint of the cluster's data. With the option baseline, the result also compares the two."""
     level = "metadata" if db.fleet.verify_level == "metadata" else "points"
-    reading = {"level": level, "values": True, "row_budget": db.fingerprint_row_budget}
-    return db.host.call("influxdb_legacy_fingerprint", **db.connection, **reading, **options)
+    return db.host.call(
+        "influxdb_legacy_fingerprint",
+        **db.connection,
+        level=level,
+        values=True,
+        row_budget=db.fingerprint_row_budget,
+        **options,
+    )
 
 
 def observe_service(db: InfluxLegacy, state: str) -> None:
-    """Record or compare the service. The fingerprint covers administrators and continuous queries."""
+    """Record or compare the service, and fail if it differs. The fingerprint covers administrators and queries."""
+    url = None
+    if not db.address["ssl"]:
+        ping_url = ready(db.address, version="", timeout=0, ca_path="")["url"]
+        url = ping_url.removesuffix("/ping") + "/db"
     db.fleet.service = db.host.call(
         "node_service",
         state=state,
         service=db.service,
         program=db.program,
         config=db.config_path,
-        url=None if db.address["ssl"] else ready(db.address, "", 0, "")["url"].removesuffix("/ping") + "/db",
+        url=url,
         timeout=db.timeout,
         backup_dir=db.fleet.backup_dir,
         accept=db.fleet.accept,
@@ -80,16 +111,17 @@ def observe_service(db: InfluxLegacy, state: str) -> None:
 
 
 def write_marker(db: InfluxLegacy) -> None:
+    """Mark the planned change as unfinished on the node."""
     planned = db.fleet.plan_node
-    db.fleet.record_open(
-        "influxdb_legacy", {"id": planned["backup_id"], "source": planned["from"], "target": planned["to"]}
-    )
+    marker = {"id": planned["backup_id"], "source": planned["from"], "target": planned["to"]}
+    db.fleet.record_open("influxdb_legacy", marker)
 
 
 def place_config(db: InfluxLegacy, source: str) -> None:
     """Replace the content of the configuration. Its owner, its mode and a symbolic link to it stay."""
-    file, link = (db.host.stat(db.config_path, follow)["stat"] for follow in (True, False))
-    if link["uid"] not in (0, file["uid"]):
+    file = db.host.stat(db.config_path, follow=True)["stat"]
+    link = db.host.stat(db.config_path, follow=False)["stat"]
+    if link["uid"] not in (ROOT_UID, file["uid"]):
         raise FleetError(
             f"{db.config_path} is a symbolic link that leads out of its owner's files",
             remedy="make root the owner of the link, or replace it with the file",
@@ -104,9 +136,11 @@ def restore_config(db: InfluxLegacy) -> None:
 
 
 def require_stopped(db: InfluxLegacy) -> None:
+    """Require that no server process is left, and record the stop for the other members."""
     if processes := node_info(db)["node"]["processes"]:
         raise FleetError(
             f"The service {db.service} was stopped, and process {processes[0]['pid']} is still running",
             remedy="stop that process and run again",
         )
-    db.fleet.steps += ["stopped for the rollback" if "rollback begun" in db.fleet.steps else "stopped"]
+    step = "stopped for the rollback" if "rollback begun" in db.fleet.steps else "stopped"
+    db.fleet.steps += [step]

@@ -4,7 +4,12 @@
 
 """Changes the version of all members, creates the shard spaces, and admits clients.
 
-A step sees what the other members have added to fleet_steps only if they did so in an earlier task.
+A cluster cannot run mixed versions, so its members wait for each other through fleet_steps. A step sees what the other
+members have added there only if they did so in an earlier task.
+
+A migration from 0.7 keeps clients out with a temporary configuration. 0.7 restarts with it to apply its WAL, which 0.8
+never would. 0.8 starts with it, because no write may arrive before the shard spaces exist. Once clients are admitted,
+there is no automatic rollback, which would discard their writes. The old shards are migrated after that.
 """
 
 from __future__ import annotations
@@ -20,7 +25,7 @@ from . import server
 
 
 def begin(db: InfluxLegacy) -> None:
-    """Mark the change as unfinished, and enable its rollback."""
+    """Mark the change as unfinished, enable its rollback, and set the conditions of the following tasks."""
     fleet = db.fleet
     require_together(fleet, "backed up")
     require_together(fleet, "package manager idle")
@@ -28,29 +33,39 @@ def begin(db: InfluxLegacy) -> None:
     server.write_marker(db)
     note_earlier_outage(db)
     fleet.swap = {"outcome": "begun", "downtime": 0.0, "steps": [], "notes": [], "error": ""}
+
+    is_swap_due = swap_due(db.node, fleet.plan_node)
+    is_running = db.node["service"]["active"]
+    applies_wal = db.migrates and all(node["may_have_served"] for node in db.member_nodes)
     db.procedure = {
         "members": db.members,
         "migrates": db.migrates,
-        "applies_wal": db.migrates and all(node["may_have_served"] for node in db.member_nodes),
-        "stops": db.is_cluster and swap_due(db.node, fleet.plan_node),
+        "applies_wal": applies_wal,
+        "stops": db.is_cluster and is_swap_due,
     }
-    if db.migrates and not db.procedure["applies_wal"] and db.node["may_have_served"] and db.node["service"]["active"]:
+    runs_old_version = is_running and db.node["may_have_served"]
+    if db.migrates and runs_old_version and not applies_wal:
         raise FleetError(
             "0.7 was started again after another member's swap, and 0.8 would not apply the writes in its WAL"
         )
-    if swap_due(db.node, fleet.plan_node) and (db.is_cluster or db.migrates) and not db.procedure["applies_wal"]:
+
+    # The swap counts its own downtime. If the WAL is applied, turn_clients_away() begins the outage.
+    is_down_beyond_swap = db.is_cluster or db.migrates
+    if is_swap_due and is_down_beyond_swap and not applies_wal:
         outage.begin(fleet)
     # The others swap beside a member that runs the new version. One that is down may be part of an unfinished rollback.
-    if not swap_due(db.node, fleet.plan_node) and db.node["service"]["active"]:
+    if not is_swap_due and is_running:
         fleet.steps += ["stopped"]
 
 
 def note_earlier_outage(db: InfluxLegacy) -> None:
+    """Begin an outage of unknown length if the run found the node down, or closed to clients."""
     if db.is_closed or not db.node["service"]["active"]:
         outage.begin(db.fleet, is_exact=False)
 
 
 def precopy(db: InfluxLegacy) -> None:
+    """Copy a single server's unchanging files while it still serves clients."""
     fleet = db.fleet
     if not db.is_cluster and db.is_first_attempt:
         packages.call_swap(
@@ -58,11 +73,12 @@ def precopy(db: InfluxLegacy) -> None:
             state="prepared",
             service=db.service,
             keep=backup_paths(db.node, fleet.plan_node["path"], db.backup),
-            ready=ready(db.own_address, "", 0, ""),
+            ready=ready(db.own_address, version="", timeout=0, ca_path=""),
         )
 
 
 def turn_clients_away(db: InfluxLegacy) -> None:
+    """Place the temporary configuration, which takes effect with the restart in the next task."""
     server.place_config(db, db.staged_config)
     if db.is_cluster:  # an interrupted run may have stopped this member
         db.host.call("node_hold", state="released", state_dir=db.fleet.state_dir)
@@ -75,23 +91,29 @@ def record_wal_applied(db: InfluxLegacy) -> None:
 
 
 def swap(db: InfluxLegacy) -> None:
+    """Change the version, unless an earlier run has done so."""
     if swap_due(db.node, db.fleet.plan_node):
         _swap(db)
     db.fleet.steps += ["changed"]
 
 
 def _swap(db: InfluxLegacy) -> None:
-    fleet, path = db.fleet, db.config_path
+    fleet = db.fleet
     if db.is_cluster:
         require_together(fleet, "stopped")
-    # The backup's copy comes back later, so it must be the current file.
-    current = "" if db.is_closed else "".join(one["sha256"] for one in fleet.copies["files"] if one["path"] == path)
-    quiet = {"host": db.own_address["host"], "port": db.quiet_port, "ssl": False}
+    if db.migrates:  # the new version starts with the temporary configuration
+        new_address = {"host": db.own_address["host"], "port": db.quiet_port, "ssl": False}
+        files = [{"src": db.staged_config, "dest": db.config_path, "replaces": _expected_config_checksum(db)}]
+        preserve = []
+    else:
+        new_address = db.own_address
+        files = []
+        preserve = [db.config_path]
     fleet.swap = packages.swap_to_new(
         fleet,
-        **db.swap_options(quiet if db.migrates else db.own_address),
-        files=[{"src": db.staged_config, "dest": path, "replaces": current}] if db.migrates else [],
-        preserve=[] if db.migrates else [path],
+        **db.swap_options(new_address),
+        files=files,
+        preserve=preserve,
         keep=backup_paths(db.node, fleet.plan_node["path"], db.backup),
         put_back="always",
         serving=not db.is_cluster and not db.migrates,
@@ -100,12 +122,23 @@ def _swap(db: InfluxLegacy) -> None:
     require_swapped(fleet.swap)
 
 
+def _expected_config_checksum(db: InfluxLegacy) -> str:
+    """Return the checksum that the configuration must have when the swap replaces it, or "" if any will do."""
+    if db.is_closed:
+        return ""
+    # The backup's copy comes back later, so it must be the current file.
+    for file in db.fleet.copies["files"]:
+        if file["path"] == db.config_path:
+            return file["sha256"]
+    return ""
+
+
 def _spaces(db: InfluxLegacy) -> dict[str, list[Space]]:
     return planned_spaces(db.node["server"]["metadata"]["databases"], db.shard_spaces, db.node["settings"])
 
 
 def plan_spaces(db: InfluxLegacy) -> None:
-    """The first node creates the cluster's shard spaces, unless an earlier run has admitted clients."""
+    """List the shard spaces to create: on the first node, and only if no earlier run has admitted clients."""
     db.address = server.read_address(db, db.config_path)
     if db.is_closed and db.is_first:
         server.require_version(db, db.fleet.plan_node["to"])
@@ -128,6 +161,7 @@ def create_spaces(db: InfluxLegacy) -> None:
 
 
 def verify_spaces(db: InfluxLegacy) -> None:
+    """Require, on the node that created them, that the server has the planned spaces in the planned order."""
     if db.is_closed and db.is_first:
         shown = db.host.call("influxdb_shard_space_info", **db.connection)["spaces"]
         if differences := space_differences(_spaces(db), shown):
@@ -136,7 +170,7 @@ def verify_spaces(db: InfluxLegacy) -> None:
 
 
 def disable_rollback(db: InfluxLegacy) -> None:
-    """After this step, the new version acknowledges writes."""
+    """Disable the automatic rollback, because after this step the new version acknowledges writes."""
     require_together(db.fleet, "shard spaces")
     db.fleet.safe_state = (
         f"The node stays on {db.fleet.plan_node['to']} and accepts writes. The 0.7 data is still in the old shards, so nothing is"
@@ -145,9 +179,11 @@ def disable_rollback(db: InfluxLegacy) -> None:
 
 
 def admit_clients(db: InfluxLegacy) -> None:
+    """Restore the server's own configuration, and request a restart unless the server responds at that address."""
     if db.is_closed:
         server.restore_config(db)
-    db.restarts = "version" not in server.query_server(db)
+    info = server.query_server(db)
+    db.restarts = "version" not in info
 
 
 def record_downtime(db: InfluxLegacy) -> None:
@@ -155,6 +191,7 @@ def record_downtime(db: InfluxLegacy) -> None:
 
 
 def migrate(db: InfluxLegacy) -> None:
+    """Migrate the shards of 0.7 on this node, while the server serves clients."""
     baseline = db.host.read_json(f"{db.fleet.backup_dir}/fingerprint.json")
     result = db.host.call(
         "influxdb_migrate_data",

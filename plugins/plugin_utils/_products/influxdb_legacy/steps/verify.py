@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Verifies the version, the data and the service, and removes the shards of 0.7."""
+"""Verifies the version, the data and the service, and removes the shards of 0.7.
+
+The cluster's first node compares the data for all members, and each member fails if that comparison does. The
+verification record (proved.json) is written only after the data and every member's service have passed. The shards of
+0.7 are removed only on request, and only if the node has such a record of a migration.
+"""
 
 from __future__ import annotations
 
@@ -17,6 +22,7 @@ from .server import fingerprint, observe_service, require_version
 
 
 def verify_version(db: InfluxLegacy) -> None:
+    """Require that the target version responds, that no shard of 0.7 is unmigrated, and that all members got here."""
     require_version(db, db.fleet.plan_node["to"])
     fail_on(not_all_migrated(db.node))
     if db.fleet.plan_node["state"] == "upgrade":
@@ -24,21 +30,25 @@ def verify_version(db: InfluxLegacy) -> None:
 
 
 def compare_data(db: InfluxLegacy) -> None:
-    """A difference fails the next step, because the other members cannot read the facts of a failed one."""
+    """Compare the cluster's data with the baseline, on the first node."""
+    # A difference fails only the next step, because the other members cannot read the facts of a failed one.
     if db.is_first:
         baseline = db.host.read_json(f"{db.fleet.backup_dir}/fingerprint.json")
-        db.fleet.fingerprint = comparison(baseline, fingerprint(db, baseline=baseline))
+        result = fingerprint(db, baseline=baseline)
+        db.fleet.fingerprint = comparison(baseline, result)
 
 
 def require_same_data(db: InfluxLegacy) -> None:
-    fleet, first = db.fleet, db.members[0]
-    fleet.fingerprint = record = db.host.hostvars[first]["fleet_fingerprint"]
+    """Adopt the first node's comparison, and fail if it is missing, differs, or is partial without acceptance."""
+    fleet = db.fleet
+    first_node = db.members[0]
+    record = db.host.hostvars[first_node]["fleet_fingerprint"]
+    fleet.fingerprint = record
     if db.is_first and record["differences"]:
         raise FleetError(f"{record['sentence']}: {'; '.join(record['differences'])}")
     if not record or record["differences"]:
-        raise FleetError(
-            f"The data of the cluster is not verified. Result on {first}: {record.get('sentence', 'none')}"
-        )
+        result = record.get("sentence", "none")
+        raise FleetError(f"The data of the cluster is not verified. Result on {first_node}: {result}")
     fail_on(objection(record, fleet.accept))
 
 
@@ -48,13 +58,13 @@ def compare_service(db: InfluxLegacy) -> None:
 
 
 def record_verified(db: InfluxLegacy) -> None:
-    """Until enable_rollback, a failure must not roll back, which would discard acknowledged writes."""
-    require_together(db.fleet, "service compared")
-    db.fleet.safe_state = (
-        db.fleet.safe_state or f"The node stays on {db.fleet.plan_node['to']}, and its data is verified."
-    )
-    db.host.write_json(f"{db.fleet.backup_dir}/proved.json", db.fleet.fingerprint)
-    db.fleet.record_open("influxdb_legacy", {})
+    """Store the verification record, and remove the upgrade marker."""
+    fleet = db.fleet
+    require_together(fleet, "service compared")
+    # Until enable_rollback, a failure must not roll back, which would discard acknowledged writes.
+    fleet.safe_state = fleet.safe_state or f"The node stays on {fleet.plan_node['to']}, and its data is verified."
+    db.host.write_json(f"{fleet.backup_dir}/proved.json", fleet.fingerprint)
+    fleet.record_open("influxdb_legacy", {})
 
 
 def read_records(db: InfluxLegacy) -> list[str]:
@@ -63,31 +73,43 @@ def read_records(db: InfluxLegacy) -> list[str]:
         return []
     backups = f"{db.fleet.state_dir}/backup"
     files = db.host.call("ansible.builtin.find", paths=backups, patterns="proved.json", recurse=True, depth=2)["files"]
-    return valid_records([db.host.read(one["path"]) for one in files], db.fleet.accept)
+    contents = [db.host.read(file["path"]) for file in files]
+    return valid_records(contents, db.fleet.accept)
 
 
 def clean_up(db: InfluxLegacy) -> None:
+    """Remove or measure the shards of 0.7, and summarize the verification."""
     fleet = db.fleet
-    old_shards = _remove_or_measure(db) if db.node["server"]["storage"]["old_shards"] else ""
-    parts = [f"{fleet.plan_node['to']} responds", fleet.fingerprint.get("sentence"), old_shards]
-    fleet.phase_detail = ", ".join(filter(None, parts))
+    details = [f"{fleet.plan_node['to']} responds"]
+    if fleet.fingerprint.get("sentence"):
+        details.append(fleet.fingerprint["sentence"])
+    if db.node["server"]["storage"]["old_shards"]:
+        details.append(_remove_or_measure(db))
+    fleet.phase_detail = ", ".join(details)
     fleet.steps += ["cleaned up"]
 
 
 def enable_rollback(db: InfluxLegacy) -> None:
-    """A failed after_node hook rolls back the whole cluster, or no member."""
+    """Enable the automatic rollback if every member has finished: a failed after_node hook rolls back all or none."""
     if not behind(db.members, db.host.hostvars, "cleaned up"):
         db.fleet.safe_state = ""
 
 
 def _remove_or_measure(db: InfluxLegacy) -> str:
+    """Remove the shards of 0.7 if influxdb_legacy_cleanup is set, and return a text about their size."""
     if db.cleanup and not has_verified_migration(read_records(db)):
         raise FleetError(
             f"The old shards were not removed: {db.fleet.state_dir}/backup has no record of a complete verification of their migration",
             remedy="if the verification was partial, add verification-partial to fleet_accept. Otherwise compare the data with that"
             " of 0.7, and remove the shards with the module influxdb_migrated_shards",
         )
-    paths = {name: db.node["settings"][name] for name in ("data_dir", "log_file")}
-    old = db.host.call("influxdb_migrated_shards", **paths, state="absent" if db.cleanup else "present")
-    action = "removed, which freed" if db.cleanup else "can be removed (influxdb_legacy_cleanup), which frees"
-    return f"old shards {action} {bytes_to_human(old.get('bytes', 0))}"
+    result = db.host.call(
+        "influxdb_migrated_shards",
+        data_dir=db.node["settings"]["data_dir"],
+        log_file=db.node["settings"]["log_file"],
+        state="absent" if db.cleanup else "present",
+    )
+    size = bytes_to_human(result.get("bytes", 0))
+    if db.cleanup:
+        return f"old shards removed, which freed {size}"
+    return f"old shards can be removed (influxdb_legacy_cleanup), which frees {size}"

@@ -10,8 +10,8 @@ import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy.config import DEFAULT_SHARDING
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy.space_checks import check_spaces
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.influxdb_legacy.spaces import (
-    check_spaces,
     derived,
     in_order_of_creation,
     planned_spaces,
