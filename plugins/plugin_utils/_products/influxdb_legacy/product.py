@@ -15,7 +15,7 @@ from .scope import InfluxLegacy
 from .steps import backup, inspection, rollback, server, upgrade, verify
 
 FIRST_UNSUPPORTED_VERSION = "0.9.0"
-"""Later versions have a package of the same name, but are not this role's."""
+"""From this version on, a package of the same name is not an installation for this role."""
 
 
 def footprint(facts: Facts) -> Iterator[str]:

@@ -190,9 +190,12 @@ def free_space(reports: Facts, cluster: Facts, hostvars: Facts, host: str, addre
         if member["kind"] != DATA:
             continue
         member_host = host_by_address.get(member["address"])
-        if member_host not in reports or reports[member_host].get("free") is None:
+        if member_host is None:
             return {}
-        usable_bytes[member["address"]] = int(reports[member_host]["free"] * USABLE_FRACTION)
+        free_bytes = reports.get(member_host, {}).get("free")
+        if free_bytes is None:
+            return {}
+        usable_bytes[member["address"]] = int(free_bytes * USABLE_FRACTION)
     return usable_bytes
 
 

@@ -25,7 +25,7 @@ from .verify import read_records
 DF_MARK = "dbfleet-df"
 """Separates the output of df from what a login script prints."""
 
-SERIES_TO_MIGRATE = "0.7"
+MIGRATED_VERSION_PREFIX = "0.7"
 """The beginning of the versions whose upgrade is a migration, because 0.8 has another format of shards."""
 
 
@@ -117,7 +117,7 @@ def _df(db: InfluxLegacy) -> Result:
 def _inspect_migration(db: InfluxLegacy) -> Result:
     """Return the series of 0.7 and the server's limit of open files, either of which could fail the migration."""
     node = db.node
-    if not node["server"] or node["resume"] or not node["version"].startswith(SERIES_TO_MIGRATE):
+    if not node["server"] or node["resume"] or not node["version"].startswith(MIGRATED_VERSION_PREFIX):
         return {"data": {}, "limits": ""}
     data_dir = node["settings"]["data_dir"] or None
     data = db.host.attempt("influxdb_legacy_info", **db.connection, gather=["migration"], data_dir=data_dir)
