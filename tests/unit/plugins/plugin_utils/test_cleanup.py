@@ -6,7 +6,13 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cleanup import cleanup_refusal
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import FleetError
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._cleanup import Cleanup, cleanup_refusal, measure, remove
+from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._steps.scripted import scripted
+
+BACKUP = {"kind": "backup", "path": "/b", "bytes": 0, "freed_bytes": 0}
+NEWER_DATA = {"kind": "newer-data", "path": "/n", "bytes": 0, "reason": "it has writes"}
+RESULT = {"removed": [BACKUP], "kept": [NEWER_DATA], "rollback_removed": ["c"], "bytes": 0, "freed_bytes": 0}
 
 
 @pytest.mark.parametrize(
@@ -24,3 +30,34 @@ def test_blocked_host_blocks_only_its_own_cluster(survey, cluster):
     assert cleanup_refusal("a", hosts, list(hosts)) == "why"
     assert "blocked on a in the same cluster" in cleanup_refusal("b", hosts, list(hosts))
     assert cleanup_refusal("c", hosts, list(hosts)) == ""
+
+
+def cleanup_of(**variables):
+    known = {"fleet_cluster": "east", "ansible_play_hosts_all": ["a"], "__cleanup_outside": [], **variables}
+    return scripted(Cleanup, {"node_cleanup": RESULT}, **known)
+
+
+def test_a_blocked_member_outside_the_run_prevents_the_removal():
+    peers = {"results": [{"item": "b", "removed": [], "blockers": ["x"]}, {"item": "c", "removed": []}]}
+    cleanup, modules = cleanup_of(cleanup_survey=RESULT, cleanup_peer_surveys=peers)
+    with pytest.raises(FleetError, match="blocked on b in the same cluster"):
+        remove(cleanup)
+    assert modules.calls == []
+
+
+def test_the_survey_removes_nothing_and_finds_the_members_outside_the_run():
+    others = {"b": {"fleet_cluster": "east", "fleet_state_dir": "/own"}, "c": {"fleet_cluster": "west"}}
+    cleanup, modules = cleanup_of(others=others, **{"__cleanup_outside": ["b", "c"]})
+    result = measure(cleanup)
+    assert (result["lines"], result["state_dirs"]) == ([], {"b": "/own"})
+    assert [call["dry_run"] for call in modules.arguments("node_cleanup")] == [True]
+
+
+def test_a_dry_run_lists_what_a_real_one_removes():
+    dry, modules = cleanup_of(check_mode=True)
+    assert measure(dry)["lines"][0].startswith("would remove backup /b: ")
+    assert (remove(dry), modules.names) == ({"lines": []}, ["node_cleanup"])
+
+    lines = remove(cleanup_of(cleanup_survey=RESULT)[0])["lines"]
+    assert [line.split()[0] for line in lines] == ["removed", "kept", "Total:", "Rollback", "Entries"]
+    assert lines[3] == "Rollback is now unavailable for c."

@@ -13,6 +13,9 @@ import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from unittest.mock import Mock
+
+import pytest
 
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._ansible import ssh_routes
 
@@ -70,3 +73,49 @@ def test_each_address_takes_its_route(tmp_path):
     server.server_close()
     assert run.returncode == 0, run.stdout + run.stderr
     assert (tmp_path / "ssh.log").read_text().split() == ["User=own", "User=peer", "User=own", "User=peer"]
+
+
+OWN = {"ansible_host": "192.0.2.1"}
+LOCAL = {"ansible_host": "127.0.0.1"}
+GATEWAY = {"ansible_host": "192.0.2.1", "ansible_port": 2201}
+CONTAINER = {**OWN, "fleet_runtime": {"address": "172.17.0.2"}}
+
+
+def routes(monkeypatch, tmp_path, inventory):
+    """Return the routes of a task for the host "own". Nothing is resolved or connected."""
+    monkeypatch.setattr(ssh_routes.C, "DEFAULT_LOCAL_TMP", str(tmp_path))
+    monkeypatch.setattr(ssh_routes, "is_loopback", lambda host: host.startswith("127."))
+    monkeypatch.setattr(ssh_routes.Node, "relay_command", lambda _node: [])
+    action = Mock()
+    action._task.args = {}
+    action._task.get_play().connection = "ssh"
+    action._templar.copy_with_new_env().template = lambda value: value
+    manager = action._task.get_variable_manager()
+    manager._inventory.get_host = lambda name: name
+    manager.get_vars = lambda play, host, task: inventory[host]
+    variables = {**inventory["own"], "inventory_hostname": "own", "groups": {"all": list(inventory)}}
+    return ssh_routes.Routes(action, variables)
+
+
+@pytest.mark.parametrize(
+    ("inventory", "address", "is_required", "relay"),
+    [
+        ({"own": OWN}, "192.0.2.1", False, ("own", True, "")),
+        ({"own": OWN}, "192.0.2.9", False, ("own", False, "")),
+        ({"own": OWN}, "127.0.0.1", False, None),
+        ({"own": OWN, "peer": LOCAL}, "127.0.0.1", True, ("peer", True, "")),
+        ({"own": {**LOCAL, "ansible_connection": "local"}}, "127.0.0.1", False, None),
+        ({"own": {**LOCAL, "influxdb_api_port": 18086}}, "127.0.0.1", False, ("own", True, "")),
+        ({"own": GATEWAY}, "192.0.2.1", False, ("own", True, "")),
+        ({"own": GATEWAY, "peer": OWN}, "192.0.2.1", True, ("own", True, "")),
+        ({"own": CONTAINER}, "192.0.2.1", True, ("own", False, "172.17.0.2")),
+        ({"own": {**CONTAINER, "influxdb_api_port": 18086}}, "192.0.2.1", False, ("own", True, "")),
+    ],
+)
+def test_a_relay_is_required_where_the_address_leads_elsewhere(
+    monkeypatch, tmp_path, inventory, address, is_required, relay
+):
+    task_routes = routes(monkeypatch, tmp_path, inventory)
+    assert task_routes.requires_relay(address) is is_required
+    chosen = task_routes.relay(address)
+    assert (chosen and (chosen["node"], chosen["is_own"], chosen["address"])) == relay
