@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps of the role cleanup, with the check across a cluster and the listing."""
+"""The steps of the role cleanup, with the check across a cluster and the listing.
+
+measure surveys each node without removing anything. remove then cleans a node only if the surveys of that node and of
+every member of its cluster succeeded without blockers, also of the members outside the run: rolling back one node of a
+cluster may need the backups of all. Only the inventory says which hosts form a cluster. What a node may remove is
+decided there, by the module node_cleanup.
+"""
 
 from __future__ import annotations
 
@@ -31,83 +37,111 @@ class Cleanup(Scope):
 
     @property
     def options(self) -> Facts:
-        return {name: getattr(self, name) for name in ("state_dir", "data_dirs", "remove_newer_data", "accept")}
+        """The options of node_cleanup."""
+        return {
+            "state_dir": self.state_dir,
+            "data_dirs": self.data_dirs,
+            "remove_newer_data": self.remove_newer_data,
+            "accept": self.accept,
+        }
 
 
 def measure(cleanup: Cleanup) -> Facts:
-    """Return the lines to show, and the options for the cluster's members outside the run."""
-    host, hostvars = cleanup.host, cleanup.host.hostvars
-    cleanup.survey = (host if host.check_mode else host.dry_run).attempt("node_cleanup", **cleanup.options)
+    """Survey the node. Return the lines to show, and the options for the cluster's members outside the run."""
+    host = cleanup.host
+    host_in_check_mode = host if host.check_mode else host.dry_run
+    cleanup.survey = host_in_check_mode.attempt("node_cleanup", **cleanup.options)
+    state_dirs = _peer_state_dirs(cleanup)
+    lines = []
+    if host.check_mode and "removed" in cleanup.survey:
+        lines = cleanup_listing(cleanup.survey, is_dry_run=True)
+    return {"lines": lines, "options": cleanup.options, "state_dirs": state_dirs}
+
+
+def _peer_state_dirs(cleanup: Cleanup) -> dict[str, str]:
+    """Return the state directory of each member of the host's cluster that is outside the run."""
+    host = cleanup.host
     # This host's inventory value does not apply to another host, but a play variable does.
-    shared = STATE_DIR if "fleet_state_dir" in hostvars[host.name] else cleanup.state_dir
-    peers = cleanup_peers(host.name, hostvars, cleanup.variables["__cleanup_outside"])
-    return {
-        "lines": cleanup_listing(cleanup.survey, True) if host.check_mode and "removed" in cleanup.survey else [],
-        "options": cleanup.options,
-        "state_dirs": {name: hostvars[name].get("fleet_state_dir", shared) for name in peers},
-    }
+    is_from_inventory = "fleet_state_dir" in host.hostvars[host.name]
+    default = STATE_DIR if is_from_inventory else cleanup.state_dir
+    peers = cleanup_peers(host.name, host.hostvars, cleanup.variables["__cleanup_outside"])
+    return {peer: host.hostvars[peer].get("fleet_state_dir", default) for peer in peers}
 
 
 def remove(cleanup: Cleanup) -> Facts:
+    """Clean the node, and return the lines to show. Fail instead if it or a member of its cluster is blocked."""
     host = cleanup.host
     fail_on(cleanup_refusal(host.name, host.hostvars, cleanup.variables["ansible_play_hosts_all"]))
     if host.check_mode:
         return {"lines": []}
     cleanup.result = host.call("node_cleanup", **cleanup.options)
-    return {"lines": cleanup_listing(cleanup.result, False)}
+    return {"lines": cleanup_listing(cleanup.result, is_dry_run=False)}
 
 
 CLEANUP = Role("cleanup", Cleanup, (measure, remove))
 
 
 def cleanup_refusal(name: str, hostvars: Mapping[str, Facts], hosts: Sequence[str]) -> str:
-    """Return why a host must keep its backups, or "". Rolling back one node of a cluster may need those of all."""
-    if not _is_ready(hostvars[name]):
-        return str(hostvars[name]["cleanup_survey"].get("msg") or "The node could not be inspected.")
-    cluster = _cluster(hostvars[name])
-    blocked = [
-        host for host in hosts if cluster and _cluster(hostvars[host]) == cluster and not _is_ready(hostvars[host])
-    ]
-    outside = (hostvars[name].get("cleanup_peer_surveys") or {}).get("results", ())
-    blocked += [survey["item"] for survey in outside if not _is_ready({"cleanup_survey": survey})]
+    """Return why a host must keep its backups, or "". hosts are those of the run."""
+    facts = hostvars[name]
+    if not _permits_cleanup(facts.get("cleanup_survey")):
+        return str(facts["cleanup_survey"].get("msg") or "The node could not be inspected.")
+
+    members = cleanup_peers(name, hostvars, hosts)
+    blocked = [member for member in members if not _permits_cleanup(hostvars[member].get("cleanup_survey"))]
+    outside_surveys = facts.get("cleanup_peer_surveys") or {}
+    for survey in outside_surveys.get("results", ()):
+        if not _permits_cleanup(survey):
+            blocked.append(survey["item"])
     if not blocked:
         return ""
     return f"Nothing was removed: cleanup is blocked on {names(blocked)} in the same cluster. Fix that first."
 
 
-def cleanup_peers(name: str, hostvars: Mapping[str, Facts], outside: Sequence[str]) -> list[str]:
-    """Return those of the hosts outside the run that are in the same cluster as name."""
+def cleanup_peers(name: str, hostvars: Mapping[str, Facts], hosts: Sequence[str]) -> list[str]:
+    """Return those of the hosts that are in the same cluster as name."""
     cluster = _cluster(hostvars[name])
-    return [host for host in outside if cluster and _cluster(hostvars[host]) == cluster]
+    if not cluster:
+        return []
+    return [host for host in hosts if _cluster(hostvars[host]) == cluster]
 
 
-def cleanup_listing(result: Facts, dry: bool) -> list[str]:
+def cleanup_listing(result: Facts, is_dry_run: bool) -> list[str]:
     """Return the result of node_cleanup as lines of text."""
-    verb = "would remove" if dry else "removed"
-    lines = [f"{verb} {item['kind']} {item['path']}: {_sizes(item)}" for item in result["removed"]]
-    lines += [
-        f"kept {item['kind']} {item['path']} ({size(item['bytes'])}): {item['reason']}" for item in result["kept"]
-    ]
-    lines.append(f"Total: {_sizes(result)}." if result["removed"] else "Nothing to remove.")
+    verb = "would remove" if is_dry_run else "removed"
+    lines = []
+    for entry in result["removed"]:
+        lines.append(f"{verb} {entry['kind']} {entry['path']}: {_sizes(entry)}")
+    for entry in result["kept"]:
+        lines.append(f"kept {entry['kind']} {entry['path']} ({size(entry['bytes'])}): {entry['reason']}")
+
+    if result["removed"]:
+        lines.append(f"Total: {_sizes(result)}.")
+    else:
+        lines.append("Nothing to remove.")
     if result["rollback_removed"]:
-        lines.append(
-            f"Rollback {'would become' if dry else 'is now'} unavailable for {', '.join(result['rollback_removed'])}."
-        )
-    if any(item["kind"] == "newer-data" for item in result["kept"]):
+        becomes = "would become" if is_dry_run else "is now"
+        lines.append(f"Rollback {becomes} unavailable for {', '.join(result['rollback_removed'])}.")
+    if any(entry["kind"] == "newer-data" for entry in result["kept"]):
         lines.append("Entries of kind newer-data are removed only with cleanup_remove_newer_data=true.")
     return lines
 
 
-def _sizes(item: Facts) -> str:
-    return f"{size(item['bytes'])}, frees {size(item['freed_bytes'])}"
+def _sizes(entry: Facts) -> str:
+    return f"{size(entry['bytes'])}, frees {size(entry['freed_bytes'])}"
 
 
-def _is_ready(facts: Facts) -> bool:
-    survey = facts.get("cleanup_survey") or {}
+def _permits_cleanup(survey: Facts | None) -> bool:
+    """Return whether a survey ran to its end, and found no blocker."""
+    if not survey:
+        return False
     return "removed" in survey and "blockers" not in survey
 
 
 def _cluster(facts: Facts) -> str:
-    """Hosts of the group influxdb_enterprise form one cluster unless fleet_cluster says otherwise."""
-    implied = "influxdb_enterprise" if "influxdb_enterprise" in facts.get("group_names", ()) else ""
-    return str(facts.get("fleet_cluster") or implied)
+    """Return a host's cluster, or "". The group influxdb_enterprise is one, unless fleet_cluster says otherwise."""
+    if facts.get("fleet_cluster"):
+        return str(facts["fleet_cluster"])
+    if "influxdb_enterprise" in facts.get("group_names", ()):
+        return "influxdb_enterprise"
+    return ""

@@ -2,16 +2,23 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Parses and edits TOML. Errors give the position, edits preserve comments, and secrets are masked."""
+"""Parses and edits the TOML of InfluxDB's configuration files.
+
+parse() also accepts what influxd tolerates beyond TOML 1.0, and its errors give a position instead of quoting a value.
+mask() hides secrets, which it recognizes only by the name of their key.
+
+TomlEditor works on lines, so that the operator's comments and layout stay as they are. It does not validate the file,
+and it sees only "key = value" lines under a header: not dotted keys, or the keys of an inline table.
+"""
 
 from __future__ import annotations
 
 import base64
 import codecs
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, NamedTuple
 
 from ..module_utils import _limits
 from ..module_utils._errors import FleetError
@@ -35,10 +42,10 @@ _SECRET = re.compile(
 _HEADER = re.compile(r"^\s*(?P<off>#\s*)?\[\[?\s*(?P<name>[\w.-]+)\s*\]\]?\s*(?:#.*)?$")
 _KEY_LINE = re.compile(r"^(?P<indent>\s*)(?P<off>#\s*)?(?P<key>[\w-]+|\"[^\"]+\"|'[^']+')\s*=")
 
-_ODD = re.compile(r"[\x01-\x08\x0b\x0c\x0e-\x1f\x7f]")
-_ZEROS = re.compile(r"^(?P<before>[^=#\n]*=[ \t]*-?)0+(?=\d)", re.MULTILINE)
+_CONTROL_CHARACTER = re.compile(r"[\x01-\x08\x0b\x0c\x0e-\x1f\x7f]")
+_LEADING_ZEROS = re.compile(r"^(?P<before>[^=#\n]*=[ \t]*-?)0+(?=\d)", re.MULTILINE)
 
-_OPENS = re.compile(r"""=\s*(?:\[|\"{3}|'{3})""")
+_MULTILINE_START = re.compile(r"""=\s*(?:\[|\"{3}|'{3})""")
 
 
 MARK = "\ufeff"
@@ -52,7 +59,8 @@ _UNREADABLE = "\ufffd"
 
 def decode(data: bytes) -> str:
     """Decode a file as influxd does: as UTF-8, unless a byte order mark says otherwise. The mark is kept."""
-    return data.decode(_ENCODINGS.get(data[:2], "utf-8"), "replace")
+    encoding = _ENCODINGS.get(data[:2], "utf-8")
+    return data.decode(encoding, "replace")
 
 
 def slurp_text(result: Mapping[str, Any], path: str) -> str:
@@ -71,7 +79,7 @@ def parse(text: str, what: str) -> Mapping[str, Any]:
             "install the collection's requirements.txt",
         )
     _limits.CONFIGURATION.check(what, len(text))
-    text = _toml(text)
+    text = _normalize(text)
     if text.startswith(MARK):
         raise FleetError(f"{what} begins with a byte order mark", "plain UTF-8", "save it without the mark")
     try:
@@ -80,12 +88,13 @@ def parse(text: str, what: str) -> Mapping[str, Any]:
         place = f"line {error.line}, column {error.col + 1}"
         reason = re.sub(r" at line \d+ col \d+$", "", str(error))
     except TOMLKitError as error:
-        place, reason = "an unknown position", str(error)
+        place = "an unknown position"
+        reason = str(error)
     else:
         if _UNREADABLE not in str(document.unwrap()):
             return document
-        line = next(number for number, line in enumerate(text.split("\n"), 1) if _UNREADABLE in line.partition("#")[0])
-        place, reason = f"line {line}", "the value has a byte that is not UTF-8"
+        place = f"line {_first_unreadable_line(text)}"
+        reason = "the value has a byte that is not UTF-8"
     raise FleetError(
         f"{what} is not valid TOML at {place}: {reason}",
         "TOML 1.0 in UTF-8",
@@ -93,14 +102,21 @@ def parse(text: str, what: str) -> Mapping[str, Any]:
     )
 
 
-def _toml(text: str) -> str:
-    """Normalize what influxd accepts to valid TOML 1.0.
+def _first_unreadable_line(text: str) -> int:
+    """Return the number of the first line that has an undecodable byte before any #."""
+    uncommented = [line.partition("#")[0] for line in text.split("\n")]
+    return next(number for number, line in enumerate(uncommented, 1) if _UNREADABLE in line)
 
-    Its parser reads numbers with leading zeros as decimal, accepts CRLF and CR, and ignores any byte in a comment (BurntSushi/toml
-    a4eecd4 to v0.3.1). It treats NUL as the end of the file; here NUL is an error.
+
+def _normalize(text: str) -> str:
+    """Convert what influxd accepts to valid TOML 1.0.
+
+    Its parser reads numbers with leading zeros as decimal, accepts CRLF and CR, and ignores any byte in a comment
+    (BurntSushi/toml a4eecd4 to v0.3.1). It treats NUL as the end of the file; here NUL is an error.
     """
-    text = _ODD.sub(_UNREADABLE, re.sub(r"\r\n?", "\n", text))
-    return _ZEROS.sub(r"\g<before>", text)
+    text = re.sub(r"\r\n?", "\n", text)
+    text = _CONTROL_CHARACTER.sub(_UNREADABLE, text)
+    return _LEADING_ZEROS.sub(r"\g<before>", text)
 
 
 def unwrap(value: Any) -> Any:
@@ -110,7 +126,9 @@ def unwrap(value: Any) -> Any:
 
 def source_text(value: Any) -> str:
     """Return a value's original TOML text."""
-    return str((value if hasattr(value, "as_string") else tomlkit.item(value)).as_string())
+    if not hasattr(value, "as_string"):
+        value = tomlkit.item(value)
+    return str(value.as_string())
 
 
 def mask(text: str) -> str:
@@ -120,21 +138,39 @@ def mask(text: str) -> str:
 
 def is_secret(key: str) -> bool:
     """Return whether a key's value must be masked."""
-    return mask(f"{key} = 1") != f"{key} = 1"
+    line = f"{key} = 1"
+    return mask(line) != line
 
 
 @dataclass(frozen=True)
 class Section:
     """The lines of one table: [start, end) is its body, below its header. The top of the file has the name ""."""
 
-    name: str
+    name: str  # in lowercase
     start: int
     end: int
-    commented: bool = False
+    is_commented: bool = False
+
+    @property
+    def header_line(self) -> int:
+        return self.start - 1
+
+
+class Entry(NamedTuple):
+    """The lines [start, end) of a value, or of a sample: a value that is commented out."""
+
+    key: str  # in lowercase, without quotes
+    start: int
+    end: int
+    is_sample: bool
+    indent: str
 
 
 class TomlEditor:
-    """Edits TOML text in place. Each value goes beside the commented sample of its key, and other lines stay unchanged."""
+    """Edits TOML text in place. A new value goes below the commented sample of its key, and other lines stay unchanged.
+
+    Keys match in any case. Sections must be named in lowercase, and then match a header in any case.
+    """
 
     def __init__(self, text: str) -> None:
         self._lines = text.replace("\r\n", "\n").split("\n")
@@ -144,108 +180,138 @@ class TomlEditor:
 
     def put(self, section: str, key: str, value: str) -> None:
         """Set one value, given as TOML text. A missing section is created."""
-        self._put(self._open(section, f"[{section}]"), key, value)
+        table = self._ensure_table(section, f"[{section}]")
+        self._put(table, key, value)
 
     def remove(self, section: str, key: str) -> None:
         """Remove one value."""
-        for table in self._active(section):
-            for at, length, name in reversed(self._values(table)):
-                if name == key.lower():
-                    del self._lines[at : at + length]
+        for table in self._tables(section):
+            for entry in reversed(self._values(table)):
+                if entry.key == key.lower():
+                    del self._lines[entry.start : entry.end]
 
     def comment_out(self, section: str, key: str) -> None:
         """Disable one value."""
-        for table in self._active(section):
-            for at, length, name in self._values(table):
-                for number in range(at, at + length) if name == key.lower() else ():
-                    self._lines[number] = re.sub(r"^\s*", r"\g<0># ", self._lines[number])
+        for table in self._tables(section):
+            for entry in self._values(table):
+                if entry.key != key.lower():
+                    continue
+                for index in range(entry.start, entry.end):
+                    self._lines[index] = re.sub(r"^\s*", r"\g<0># ", self._lines[index])
 
     def rename(self, section: str, header: str) -> None:
         """Give a table another header."""
-        for table in self._active(section):
-            self._lines[table.start - 1] = re.sub(r"\[\[?[^\]]*\]\]?", header, self._lines[table.start - 1], count=1)
+        for table in self._tables(section):
+            line = self._lines[table.header_line]
+            self._lines[table.header_line] = re.sub(r"\[\[?[^\]]*\]\]?", header, line, count=1)
 
     def replace_array(self, name: str, entries: Sequence[Mapping[str, str]]) -> None:
-        """Replace the tables of an array with entries."""
+        """Replace the tables of an array. The first one is edited in place, and the others are written after it."""
         header = f"[[{name}]]"
         first, *others = entries
-        self._open(name, header)
-        for extra in reversed(self._active(name)[1:]):
-            self._drop_values(extra)
-            del self._lines[extra.start - 1]
-        self._drop_values(self._active(name)[0], keep=first)
+        self._ensure_table(name, header)
+        for table in reversed(self._tables(name)[1:]):
+            self._drop_values(table, keep=())
+            del self._lines[table.header_line]
+
+        # Each edit can move the table's end, so the table is looked up again.
+        self._drop_values(self._first_table(name), keep=first)
         for key, value in first.items():
-            self._put(self._active(name)[0], key, value)
-        end = self._last_key(self._active(name)[0])[0]
-        block = [
-            line for entry in others for line in ("", header, *(f"  {key} = {value}" for key, value in entry.items()))
-        ]
-        self._lines[end:end] = "\n".join(block).split("\n") if block else []
+            self._put(self._first_table(name), key, value)
 
-    def _put(self, section: Section, key: str, value: str) -> None:
-        places = self._find(section, key)
-        active = [place for place in places if not place[2]]
-        if active:
-            at, length, _rest = active[0]
-        elif places:
-            at, length = places[0][0] + places[0][1], 0
+        new_lines = []
+        for values in others:
+            new_lines += ["", header]
+            for key, value in values.items():
+                new_lines += f"  {key} = {value}".split("\n")
+        end = self._end_of_entries(self._first_table(name))
+        self._lines[end:end] = new_lines
+
+    def _put(self, table: Section, key: str, value: str) -> None:
+        """Replace the key's value, or else insert one: below its sample, or else below the table's last entry."""
+        entries = [entry for entry in self._entries(table) if entry.key == key.lower()]
+        values = [entry for entry in entries if not entry.is_sample]
+        comment = ""
+        if values:
+            old = values[0]
+            start, end = old.start, old.end
+            indent = old.indent
+            if end - start == 1:
+                comment = _trailing_comment(self._lines[start])
+        elif entries:
+            sample = entries[0]
+            start = end = sample.end
+            indent = sample.indent
         else:
-            at, length = self._last_key(section)[0], 0
-        indent = self._indent(section, active or places)
-        comment = _comment(self._lines[at]) if length == 1 else ""
-        self._lines[at : at + length] = f"{indent}{key} = {value}{comment}".split("\n")
-
-    def _indent(self, section: Section, places: Sequence[tuple[int, int, bool]]) -> str:
-        match = _KEY_LINE.match(self._lines[places[0][0]]) if places else None
-        return match["indent"] if match else self._last_key(section)[1]
+            start = end = self._end_of_entries(table)
+            indent = self._usual_indent(table)
+        self._lines[start:end] = f"{indent}{key} = {value}{comment}".split("\n")
 
     def _sections(self) -> list[Section]:
-        headers = [(index, match) for index, line in enumerate(self._lines) if (match := _HEADER.match(line))]
-        ends = [index for index, _header in headers] + [len(self._lines)]
-        return [Section("", 0, ends[0])] + [
-            Section(match["name"].lower(), index + 1, end, bool(match["off"]))
-            for (index, match), end in zip(headers, ends[1:], strict=True)
-        ]
+        """Return the top of the file and every table, also those whose header is commented out."""
+        sections = []
+        name = ""
+        start = 0
+        is_commented = False
+        for index, line in enumerate(self._lines):
+            if header := _HEADER.match(line):
+                sections.append(Section(name, start, index, is_commented))
+                name = header["name"].lower()
+                start = index + 1
+                is_commented = bool(header["off"])
+        sections.append(Section(name, start, len(self._lines), is_commented))
+        return sections
 
-    def _active(self, name: str) -> list[Section]:
-        return [section for section in self._sections() if section.name == name and not section.commented]
+    def _tables(self, name: str) -> list[Section]:
+        """Return the sections of a name that are not commented out. An array of tables has several."""
+        return [section for section in self._sections() if section.name == name and not section.is_commented]
 
-    def _open(self, name: str, header: str) -> Section:
-        """Return the section, creating it if it is missing or commented out."""
-        samples = [one for one in self._sections() if one.name == name and one.commented and not self._values(one)]
-        if not self._active(name) and samples:
+    def _first_table(self, name: str) -> Section:
+        return self._tables(name)[0]
+
+    def _ensure_table(self, name: str, header: str) -> Section:
+        """Return the first table of a name. A missing one is created below its commented header, or at the end."""
+        if self._tables(name):
+            return self._first_table(name)
+        # Values below a commented header belong to the table before it, and a new header there would take them away.
+        samples = [section for section in self._sections() if section.name == name and not self._values(section)]
+        if samples:
             self._lines.insert(samples[0].start, header)
-        elif name and not self._active(name):
-            self._lines = [*str(self).rstrip().split("\n"), "", header, ""]
-        return self._active(name)[0]
+        else:
+            self._lines = str(self).rstrip().split("\n")
+            self._lines += ["", header, ""]
+        return self._first_table(name)
 
-    def _keys(self, section: Section) -> list[tuple[int, int, bool, str]]:
-        """Return (line, number of lines, commented, key) for every value and sample of a value in a section."""
-        found: list[tuple[int, int, bool, str]] = []
+    def _entries(self, section: Section) -> list[Entry]:
+        """Return every value and sample in a section."""
+        entries = []
         index = section.start
         while index < section.end:
             match = _KEY_LINE.match(self._lines[index])
-            length = self._length(index, section.end, bool(match["off"])) if match else 1
-            if match:
-                found.append((index, length, bool(match["off"]), match["key"].strip("\"'").lower()))
-            index += length
-        return found
+            if not match:
+                index += 1
+                continue
+            key = match["key"].strip("\"'").lower()
+            is_sample = bool(match["off"])
+            end = index + self._line_count(index, section, is_sample)
+            entries.append(Entry(key, index, end, is_sample, match["indent"]))
+            index = end
+        return entries
 
-    def _find(self, section: Section, key: str) -> list[tuple[int, int, bool]]:
-        return [(at, length, off) for at, length, off, name in self._keys(section) if name == key.lower()]
+    def _values(self, section: Section) -> list[Entry]:
+        return [entry for entry in self._entries(section) if not entry.is_sample]
 
-    def _values(self, section: Section) -> list[tuple[int, int, str]]:
-        return [(at, length, name) for at, length, off, name in self._keys(section) if not off]
-
-    def _length(self, index: int, end: int, commented: bool) -> int:
-        """Return the number of lines of a value. Arrays and multi-line strings may have several."""
-        if not _OPENS.search(self._lines[index]):
+    def _line_count(self, start: int, section: Section, is_sample: bool) -> int:
+        """Return the number of lines of an entry. An array or a multi-line string has as many as it needs to parse."""
+        if not _MULTILINE_START.search(self._lines[start]):
             return 1
         lines: list[str] = []
-        for line in self._lines[index:end]:
-            if commented and not line.lstrip().startswith("#"):
-                break
-            lines.append(re.sub(r"^\s*#\s?", "", line) if commented else line)
+        for line in self._lines[start : section.end]:
+            if is_sample:
+                if not line.lstrip().startswith("#"):
+                    break
+                line = re.sub(r"^\s*#\s?", "", line)
+            lines.append(line)
             try:
                 parse("\n".join(lines), "")
             except FleetError:
@@ -253,21 +319,24 @@ class TomlEditor:
             return len(lines)
         return 1
 
-    def _last_key(self, section: Section) -> tuple[int, str]:
-        """Return the line after the last value or sample of a section, and the indentation of values there."""
-        keys = self._keys(section)
-        if not keys:
-            return section.start, "  " if section.name else ""
-        match = _KEY_LINE.match(self._lines[keys[-1][0]])
-        return keys[-1][0] + keys[-1][1], match["indent"] if match else ""
+    def _end_of_entries(self, table: Section) -> int:
+        """Return the line after a table's last value or sample."""
+        entries = self._entries(table)
+        return entries[-1].end if entries else table.start
 
-    def _drop_values(self, section: Section, keep: Mapping[str, str] | None = None) -> None:
-        for at, length, name in reversed(self._values(section)):
-            if name not in (keep or {}):
-                del self._lines[at : at + length]
+    def _usual_indent(self, table: Section) -> str:
+        """Return the indentation for a key that a table does not have yet."""
+        if entries := self._entries(table):
+            return entries[-1].indent
+        return "  " if table.name else ""
+
+    def _drop_values(self, table: Section, keep: Container[str]) -> None:
+        for entry in reversed(self._values(table)):
+            if entry.key not in keep:
+                del self._lines[entry.start : entry.end]
 
 
-def _comment(line: str) -> str:
-    """Return a line's trailing comment, with its leading space."""
-    ((_key, item),) = tomlkit.parse(line).body[:1]
-    return str(item.trivia.comment_ws + item.trivia.comment)
+def _trailing_comment(line: str) -> str:
+    """Return the comment after a value, with its leading space."""
+    _key, value = tomlkit.parse(line).body[0]
+    return str(value.trivia.comment_ws + value.trivia.comment)

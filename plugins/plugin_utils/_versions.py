@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from ..module_utils._errors import FleetError
 from ..module_utils._release import FORM
@@ -19,8 +20,8 @@ Release = tuple[int, ...]
 class Version:
     """A product version.
 
-    InfluxDB Enterprise has two numbers: 1.2.4-c1.2.5 (1.2.4_c1.2.5 in rpm packages) is Enterprise 1.2.5, built on InfluxDB 1.2.4.
-    Comparisons use the second.
+    InfluxDB Enterprise has two numbers: 1.2.4-c1.2.5 (1.2.4_c1.2.5 in rpm packages) is Enterprise 1.2.5, built on
+    InfluxDB 1.2.4. Comparisons use the second.
     """
 
     base: Release
@@ -42,9 +43,16 @@ class Version:
         return f"{text}-c{dotted(self.enterprise)}" if self.enterprise else text
 
 
+class RevisionTags(NamedTuple):
+    """The revisions of the packages before and after a change, as revision_tag() returns them."""
+
+    source: str
+    target: str
+
+
 def dotted(numbers: Release) -> str:
     """Join version components with dots."""
-    return ".".join(map(str, numbers))
+    return ".".join(str(number) for number in numbers)
 
 
 def parse(text: str) -> Version | None:
@@ -52,12 +60,12 @@ def parse(text: str) -> Version | None:
     match = FORM.match(text.strip())
     if match is None:
         return None
-    enterprise = match["enterprise"]
-    return Version(_numbers(match["release"]), _numbers(enterprise) if enterprise else (), match["candidate"] or "")
+    enterprise = _numbers(match["enterprise"]) if match["enterprise"] else ()
+    return Version(base=_numbers(match["release"]), enterprise=enterprise, candidate=match["candidate"] or "")
 
 
 def release(text: str) -> Release:
-    """Return a version's components, such as (1, 4, 3). For InfluxDB Enterprise, return those of the embedded InfluxDB."""
+    """Return a version's components, such as (1, 4, 3). Those of InfluxDB Enterprise are of its embedded InfluxDB."""
     version = parse(str(text))
     if version is None:
         raise FleetError(f"{text!r} is not a version", "a version such as 1.4.3", "correct the version")
@@ -66,25 +74,35 @@ def release(text: str) -> Release:
 
 def same(first: str, second: str) -> bool:
     """Return whether two versions are equal: 1.4.3-1 equals 1.4.3, and 1.2.4-c1.2.5 equals Enterprise 1.2.5."""
-    one, other = parse(first), parse(second)
-    if one is None or other is None:
+    first_version = parse(first)
+    second_version = parse(second)
+    if first_version is None or second_version is None:
         return first == second
-    return (one.release, one.candidate) == (other.release, other.candidate)
+    return first_version.release == second_version.release and first_version.candidate == second_version.candidate
 
 
 def revision_tag(package_version: str) -> str:
-    """Return what distinguishes the packages of one version, as part of a directory name: 1+deb12u4 for 2.6.12-1+deb12u4."""
-    text = package_version.rpartition(":")[2]
-    match = FORM.match(text)
-    rest = text[max(match.end(name) for name in ("release", "candidate", "enterprise")) :] if match else text
-    return re.sub(r"[^A-Za-z0-9+]+", ".", rest).strip(".") or "0"
+    """Return what distinguishes the packages of one version, in a form that can be part of a directory name.
+
+    That is 1+deb12u4 for 2.6.12-1+deb12u4, and 0 for a package without a revision.
+    """
+    without_epoch = package_version.rpartition(":")[2]
+    revision = without_epoch
+    if match := FORM.match(without_epoch):
+        version_end = max(match.end(group) for group in ("release", "candidate", "enterprise"))
+        revision = without_epoch[version_end:]
+    tag = re.sub(r"[^A-Za-z0-9+]+", ".", revision).strip(".")
+    return tag or "0"
 
 
-def revisions_of(change_id: str) -> tuple[str, str]:
+def revisions_of(change_id: str) -> RevisionTags:
     """Return the revision tags in the id PATH-VERSION_TAG-VERSION_TAG. They are empty for a change of version."""
-    source, target = ["", "", *change_id.split("-")[1:]][-2:]
-    return source.partition("_")[2], target.partition("_")[2]
+    _path, *versions = change_id.split("-")
+    tags = [version.partition("_")[2] for version in versions]
+    source = tags[-2] if len(tags) > 1 else ""
+    target = tags[-1] if tags else ""
+    return RevisionTags(source, target)
 
 
 def _numbers(text: str) -> Release:
-    return tuple(map(int, text.split(".")))
+    return tuple(int(part) for part in text.split("."))

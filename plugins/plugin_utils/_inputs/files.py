@@ -14,11 +14,20 @@ from .._ansible.invocation import command_line
 def find_file(name: str, playbook_dir: str = "") -> str:
     """Return an absolute path, searching the working directory, then the playbook's directory and its files/.
 
-    Inside an imported playbook, playbook_dir is the collection's, so the playbooks on the command line are searched too. A file
-    that exists nowhere resolves to the working directory.
+    A file that exists nowhere resolves to the working directory.
     """
     name = os.path.expanduser(name)
+    # Inside an imported playbook, playbook_dir is the collection's, so the playbooks on the command line come first.
     playbooks = [path for path in command_line().playbooks if os.path.isfile(path)]
-    bases = [*(os.path.dirname(os.path.abspath(path)) for path in playbooks), playbook_dir]
-    candidates = [name, *(os.path.join(base, below, name) for base in bases if base for below in ("", "files"))]
-    return os.path.abspath(next(filter(os.path.exists, candidates), name))
+    directories = [os.path.dirname(os.path.abspath(path)) for path in playbooks]
+    if playbook_dir:
+        directories.append(playbook_dir)
+
+    candidates = [name]
+    for directory in directories:
+        candidates.append(os.path.join(directory, name))
+        candidates.append(os.path.join(directory, "files", name))
+    for candidate in candidates:
+        if os.path.exists(candidate):
+            return os.path.abspath(candidate)
+    return os.path.abspath(name)

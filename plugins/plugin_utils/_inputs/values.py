@@ -27,18 +27,24 @@ _PACKAGE_OPTIONS = re.compile(r"\{|(file|url|image|repository|sha256|checksum|si
 
 def as_list(value: Any) -> list[Any]:
     """Return a list, given one, its JSON or YAML text, or comma-separated items."""
+    if value is None:
+        return []
+    if not isinstance(value, Iterable):
+        return [str(value)]
     if not isinstance(value, str):
-        return list(value) if isinstance(value, Iterable) else [] if value is None else [str(value)]
+        return list(value)
     text = value.strip()
     if text.startswith("[") and text.endswith("]"):
         return list(_parse(text, "list"))
-    return [item.strip() for item in text.split(",") if item.strip()]
+    return [part.strip() for part in text.split(",") if part.strip()]
 
 
 def as_dict(value: Any) -> dict[str, Any]:
     """Return a dictionary, given one, its JSON or YAML text, or key=value pairs."""
-    if not value or isinstance(value, Mapping):
-        return dict(value or {})
+    if not value:
+        return {}
+    if isinstance(value, Mapping):
+        return dict(value)
     try:
         return dict(check_type_dict(value))
     except (TypeError, ValueError):
@@ -49,38 +55,56 @@ def as_dict(value: Any) -> dict[str, Any]:
 
 
 def _parse(text: str, kind: str) -> Any:
-    """Keep scalars as text: a database may be named 2024 or "no"."""
+    """Parse JSON or YAML. kind names the expected type in the error."""
+    plain_text = "".join(text)  # a str, not one of Ansible's subclasses
     try:
-        return yaml.load("".join(text), yaml.BaseLoader)
+        # This loader keeps scalars as text: a database may be named 2024 or "no".
+        return yaml.load(plain_text, yaml.BaseLoader)
     except yaml.YAMLError:
         raise _malformed(kind) from None
 
 
 def _malformed(kind: str) -> FleetError:
-    """The value is not quoted, because it may hold a password."""
+    """Return the error for a value that cannot be converted. It does not quote the value, which may hold a password."""
     return FleetError(
         f"A variable is not a valid {kind}", remedy="Pass it as JSON (-e '{\"name\": ...}') or in a file (-e @vars.yml)"
     )
 
 
 def package_source(value: Any, checksum: str = "") -> dict[str, Any]:
-    """Return the dictionary form of fleet_package, given that form, a path or a URL."""
-    text = value.strip() if isinstance(value, str) else ""
-    source = _location(text) if text and not _PACKAGE_OPTIONS.match(text) else as_dict(text or value)
-    if source and set(source) <= {"deb", "rpm"}:
+    """Return the dictionary form of fleet_package, given that form, a path or a URL.
+
+    That is either the options of one package, or such options under each of the keys deb and rpm.
+    """
+    source = _as_options(value)
+    if not source:
+        return source
+    if set(source) <= {"deb", "rpm"}:
         if checksum and len(source) > 1:
             raise FleetError("One checksum was given for two packages", remedy="Set checksum under deb and under rpm")
         return {kind: package_source(entry, checksum) for kind, entry in source.items()}
-    return {**source, "checksum": checksum} if source and checksum else source
+    if checksum:
+        return {**source, "checksum": checksum}
+    return source
 
 
-def _location(text: str) -> dict[str, Any]:
+def _as_options(value: Any) -> dict[str, Any]:
+    """Return a package's options, given a dictionary, its text, a URL or a path."""
+    if not isinstance(value, str) or not value.strip():
+        return as_dict(value)
+    text = value.strip()
+    if _PACKAGE_OPTIONS.match(text):
+        return as_dict(text)
     if text.startswith("file://"):
         return {"file": unquote(urlsplit(text).path)}
-    return {"url" if "://" in text else "file": text}
+    if "://" in text:
+        return {"url": text}
+    return {"file": text}
 
 
 def target_version(facts: Mapping[str, Any]) -> str:
     """Return a host's target: the requested version, or that of its package."""
     target = facts["fleet_wish"]["target_version"]
-    return str(facts["fleet_packages"]["new"].get("version", "") if target == FROM_PACKAGE else target)
+    if target == FROM_PACKAGE:
+        return str(facts["fleet_packages"]["new"].get("version", ""))
+    return str(target)
