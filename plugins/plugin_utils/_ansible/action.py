@@ -26,7 +26,8 @@ def hiding_file_content(action: ActionBase, module: str) -> Iterator[None]:
         yield
         return
     context = action._connection._play_context  # SSH reads this copy, not the action's own
-    was_hidden, context.no_log = context.no_log, True
+    was_hidden = context.no_log
+    context.no_log = True
     try:
         yield
     finally:
@@ -35,8 +36,11 @@ def hiding_file_content(action: ActionBase, module: str) -> Iterator[None]:
 
 def option_variables(plugin: Any) -> list[str]:
     """Return the names of the variables that can set the options of a connection or shell plugin."""
-    options = plugin.option_definitions.values()
-    return [variable["name"] for option in options for variable in option.get("vars") or ()]
+    names = []
+    for option in plugin.option_definitions.values():
+        for variable in option.get("vars") or ():
+            names.append(variable["name"])
+    return names
 
 
 class Base(ActionBase):
@@ -77,7 +81,7 @@ class Action(Base):
             return {**result, **self._failure(error)}
 
     def _run(self) -> Result:
-        """Return the task's result. Ansible retries a task on the same instance, so any state must be initialized here."""
+        """Return the task's result. Initialize any state here: Ansible retries a task on the same instance."""
         raise NotImplementedError
 
     def _failure(self, error: FleetError) -> Result:
@@ -85,7 +89,8 @@ class Action(Base):
 
     def _validate(self, spec: dict[str, Any], **rules: Any) -> Result:
         """Return the task's arguments, converted and with defaults."""
-        return without_aliases(self.validate_argument_spec(argument_spec=spec, **rules)[1], spec)
+        _validation, arguments = self.validate_argument_spec(argument_spec=spec, **rules)
+        return without_aliases(arguments, spec)
 
     def _call(self, module: str, arguments: Result) -> Result:
         """Return a module's result, also if it failed."""

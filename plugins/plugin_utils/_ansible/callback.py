@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The base class of the callback. Ansible only warns about an error in a callback, so a missing name here stops no run."""
+"""The base class of the callback.
+
+Ansible only warns about an error in a callback, so a private name that is missing here stops no run.
+"""
 
 from __future__ import annotations
 
@@ -20,6 +23,7 @@ class Event(NamedTuple):
 
 
 def unpack(result: Any) -> Event:
+    """Return the parts of a task's result, which have public names only from ansible-core 2.19 on."""
     if ANSIBLE_CORE >= (2, 19):
         return Event(result.host.name, result.task, result.result)
     return Event(result._host.name, result._task, result._result)

@@ -4,15 +4,18 @@
 
 """Checks that this ansible-core has the private names which this package uses.
 
-Most are what Ansible gives every action plugin. Ansible has no public way to do the following, for which the others are needed:
+The check runs before every step, because some names are first needed when a service is already stopped. It sees that a
+name exists, not that it still behaves the same.
 
-    apply module_defaults to a module that an action calls       Play._action_groups
-    connect to a delegate from within an action                  WorkerProcess._play_context, and the VariableManager's names
-    share one temporary directory among a step's modules         _make_tmp_path, _cleanup_remote_tmp
-    hide a file's content from the SSH plugin's -vvv output      _connection._play_context
-    get the ssh command line with the user's options             Connection._build_command
-    learn the entry point of a task's role                       Role._from_files
-    mask the secrets of a module that runs in this process       ValidationResult._no_log_values
+Most are what Ansible gives every action plugin. The others are needed because Ansible has no public way to:
+
+    apply module_defaults to a module that an action calls    Play._action_groups
+    connect to a delegate from within an action               WorkerProcess._play_context, the VariableManager's names
+    share one temporary directory among a step's modules      _make_tmp_path, _cleanup_remote_tmp
+    hide a file's content from the SSH plugin's -vvv output   _connection._play_context
+    get the ssh command line with the user's options          Connection._build_command
+    learn the entry point of a task's role                    Role._from_files
+    mask the secrets of a module that runs in this process    ValidationResult._no_log_values
 """
 
 from __future__ import annotations
@@ -69,26 +72,39 @@ def warn_if_untested() -> None:
 
 
 def refusal(problem: object) -> str:
+    """Return the error for an ansible-core on which the collection cannot run."""
     return f"dbfleet.upgrade cannot run on ansible-core {__version__}: {problem}. Nothing was changed. What to do: {_INSTALL}"
 
 
 def missing_names(action: Any) -> list[str]:
-    """Return the names that a running action cannot reach. Some are first needed when a service is already stopped."""
-    of_modules = OF_MODULES + (SINCE_2_21 if ANSIBLE_CORE >= (2, 21) else ())
+    """Return the names that a running action cannot reach."""
+    missing = []
+    for name, lookup in _lookups(action).items():
+        try:
+            lookup()
+        except (AttributeError, ImportError, TypeError):
+            missing.append(name)
+    return missing
+
+
+def _lookups(action: Any) -> dict[str, Callable[[], object]]:
+    """Return, for each name, a function that reads it."""
+    lookups: dict[str, Callable[[], object]] = {}
+    for name in OF_ACTION:
+        lookups[f"ActionBase.{name}"] = partial(attrgetter(name), action)
+    for name in OF_MODULES:
+        lookups[name] = partial(resolve_name, name)
+    if ANSIBLE_CORE >= (2, 21):
+        for name in SINCE_2_21:
+            lookups[name] = partial(resolve_name, name)
+
+    # These exist only on instances.
     validation = "ansible.module_utils.common.arg_spec:ValidationResult"
-    lookups: dict[str, Callable[[], object]] = {
-        **{f"ActionBase.{name}": partial(attrgetter(name), action) for name in OF_ACTION},
-        **{name: partial(resolve_name, name) for name in of_modules},
+    return {
+        **lookups,
         "Play._action_groups": lambda: action._task.get_play()._action_groups,
         "Role._from_files": lambda: action._task._role and action._task._role._from_files,
         "ValidationResult._no_log_values": lambda: resolve_name(validation)({})._no_log_values,
         "VariableManager._inventory": lambda: action._task.get_variable_manager()._inventory,
         "WorkerProcess._play_context": lambda: attrgetter("_play_context")(multiprocessing.current_process()),
     }
-    missing = []
-    for name, lookup in lookups.items():
-        try:
-            lookup()
-        except (AttributeError, ImportError, TypeError):
-            missing.append(name)
-    return missing

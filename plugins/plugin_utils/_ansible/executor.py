@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Runs modules and sets facts from within an action."""
+"""Runs modules and sets facts from within an action.
+
+Each module runs through its usual action plugin, on a copy of the step's task. It therefore gets that task's
+connection, become, check mode and environment, and the module_defaults for its own name. The step's task is changed if
+any of its modules was, and shows their warnings and diffs. Text that is set as a fact is never evaluated as a template.
+"""
 
 from __future__ import annotations
 
@@ -44,7 +49,9 @@ class Executor:
         self._variables = variables
         self._delegates: dict[str, Target] = {}
         self.result: Result = {"changed": False}
-        if INTERPRETER in variables and INTERPRETER not in variables.get("ansible_facts", {}):  # set by an earlier step
+        """What the step's modules add to its task's result."""
+        # An earlier step stores the interpreter as a variable, but Ansible looks for it in ansible_facts.
+        if INTERPRETER in variables and INTERPRETER not in variables.get("ansible_facts", {}):
             variables["ansible_facts"] = {**variables.get("ansible_facts", {}), INTERPRETER: variables[INTERPRETER]}
 
     def run(self, module: str, arguments: Facts, dry_run: bool, delegate: str | None) -> Result:
@@ -52,16 +59,22 @@ class Executor:
         if not playbook_alive():
             raise AnsibleActionFail("ansible-playbook has exited")
         task = copy.copy(self._action._task)
-        task.action, task.check_mode = module, dry_run or task.check_mode
+        task.action = module
+        task.check_mode = dry_run or task.check_mode
         task.args = {**self._module_defaults(module), **arguments}
+
         target = Target(self._action._connection, self._action._play_context, self._variables)
         if delegate:
-            task.delegate_to, task.become = delegate, False
-            target = self._delegates[delegate] = self._delegates.get(delegate) or self._connect(task)
+            task.delegate_to = delegate
+            task.become = False
+            if delegate not in self._delegates:
+                self._delegates[delegate] = self._connect(task)
+            target = self._delegates[delegate]
         if not task.delegate_to:
             task.environment = [*(task.environment or []), *self._runtime_environment()]
+
         result = self._run_action(task, target)
-        if task.delegate_to:
+        if task.delegate_to:  # the delegate's Python is not the node's
             result.get("ansible_facts", {}).pop(INTERPRETER, None)
         self._collect(result, dry_run)
         return {"changed": False, "failed": result.get("rc", 0) != 0, **result}
@@ -79,15 +92,17 @@ class Executor:
         self._variables.update(_as_data(facts))
 
     def publish(self, result: Facts, facts: Facts) -> Result:
-        """Return the result of a successful task, which sets facts as set_fact does: above play variables, and never cached."""
+        """Return a successful task's result, which sets facts as set_fact does: above play variables, never cached."""
         if ANSIBLE_CORE >= (2, 21):
             self._action.register_host_variables({}, action_plugins.VariableLayer.CACHEABLE_FACT)
             self._action.register_host_variables(dict(facts), action_plugins.VariableLayer.EPHEMERAL_FACT)
-        else:  # These versions decide by the action's name, which they read back from the worker unless the task has a loop.
+        else:
+            # These versions decide by the action's name. They read it back from the worker, unless the task has a loop.
             self._action._task.action = "ansible.builtin.set_fact"
         return _as_data({**result, **self.result, "ansible_facts": facts})  # Ansible would trust a result of set_fact
 
     def close(self) -> None:
+        """Close the connections to delegates, and remove the step's temporary directory from the node."""
         for target in self._delegates.values():
             target.connection.close()
         with suppress(AnsibleConnectionFailure):  # the step has its result, and may have expected the loss
@@ -95,9 +110,9 @@ class Executor:
         self._action._cleanup_remote_tmp = False
 
     def _run_action(self, task: Any, target: Target) -> Result:
-        routed = module_loader.find_plugin_with_context(task.action).action_plugin
+        """Run the action plugin of a task's module, and return its result."""
         handler = action_loader.get(
-            routed or (task.action if action_loader.has_plugin(task.action) else "ansible.legacy.normal"),
+            _action_plugin_of(task.action),
             task=task,
             connection=target.connection,
             play_context=target.play_context,
@@ -126,54 +141,74 @@ class Executor:
     def _collect(self, result: Result, dry_run: bool) -> None:
         """Move what belongs to the task out of a module's result."""
         for key in ("warnings", "deprecations"):
-            if found := result.pop(key, None):
-                self.result.setdefault(key, []).extend(found)
+            if messages := result.pop(key, None):
+                self.result.setdefault(key, []).extend(messages)
         if result.get("changed") and not dry_run:
             self.result["changed"] = True
             if diff := result.get("diff"):
-                self.result.setdefault("diff", []).extend(diff if isinstance(diff, list) else [diff])
-        for key in [key for key in result if key.startswith("_ansible_") or key in ("invocation", "exception")]:
-            del result[key]
+                diffs = diff if isinstance(diff, list) else [diff]
+                self.result.setdefault("diff", []).extend(diffs)
+        for key in list(result):
+            if key.startswith("_ansible_") or key in ("invocation", "exception"):
+                del result[key]
 
     def _module_defaults(self, module: str) -> Result:
+        """Return the arguments that module_defaults gives a module. Its own entry outranks those of its groups."""
         task = self._action._task
-        names = [*(f"group/{group}" for group in task.get_play()._action_groups.get(module, ())), module]
-        defaults = {name: options for entry in task.module_defaults or () for name, options in entry.items()}
-        return {
-            key: value
-            for name in names
-            for key, value in self._action._templar.template(defaults.get(name, {})).items()
-        }
+        groups = task.get_play()._action_groups.get(module, ())
+        names = [f"group/{group}" for group in groups]
+        names.append(module)
+
+        defaults: Result = {}
+        for entry in task.module_defaults or ():
+            defaults.update(entry.items())
+        arguments: Result = {}
+        for name in names:
+            rendered = self._action._templar.template(defaults.get(name, {}))
+            arguments.update(rendered.items())
+        return arguments
 
     def _connect(self, task: Any) -> Target:
         """Connect to the task's delegate with the delegate's own variables, and without become."""
-        manager, templar = task.get_variable_manager(), self._action._templar
-        delegated, name = manager.get_delegated_vars_and_hostname(templar, task, self._variables)
-        own = delegated["ansible_delegated_vars"][name]
-        own["ansible_become"] = False
+        manager = task.get_variable_manager()
+        node_templar = self._action._templar
+        delegated, name = manager.get_delegated_vars_and_hostname(node_templar, task, self._variables)
+        delegate_vars = delegated["ansible_delegated_vars"][name]
+        delegate_vars["ansible_become"] = False
         variables = {**self._variables, **delegated}
-        # The action's own play context holds the node's user and password.
+
+        # Start from the worker's play context: the action's own holds the node's user and password.
         context = vars(multiprocessing.current_process())["_play_context"]
-        context = context.set_task_and_variable_override(task, variables, templar)
-        context.post_validate(templar)
-        templar = templar.copy_with_new_env(available_variables=own)
-        context.connection = templar.template(own.get("ansible_connection") or task.get_play().connection)
+        context = context.set_task_and_variable_override(task, variables, node_templar)
+        context.post_validate(node_templar)
+
+        templar = node_templar.copy_with_new_env(available_variables=delegate_vars)
+        context.connection = templar.template(delegate_vars.get("ansible_connection") or task.get_play().connection)
         connection = connection_loader.get(context.connection, context, ansible_playbook_pid=str(os.getppid()))
         # On the controller, discovery may find a Python without the libraries.
         if connection.transport == "local" and find_spec("influxdb"):
-            own.setdefault("ansible_python_interpreter", sys.executable)
+            delegate_vars.setdefault("ansible_python_interpreter", sys.executable)
+
         keywords = {key: getattr(context, key) for key in ("remote_user", "port", "timeout", "password")}
         for plugin in (connection, connection._shell):
+            task_keys = {key: value for key, value in keywords.items() if value is not None}
             names = option_variables(plugin)
-            plugin.set_options(
-                task_keys={key: value for key, value in keywords.items() if value is not None},
-                var_options={name: templar.template(own[name]) for name in names if name in own},
-            )
+            var_options = {name: templar.template(delegate_vars[name]) for name in names if name in delegate_vars}
+            plugin.set_options(task_keys=task_keys, var_options=var_options)
         return Target(connection, context, variables)
 
 
+def _action_plugin_of(module: str) -> str:
+    """Return the name of the action plugin that runs a module."""
+    if routed := module_loader.find_plugin_with_context(module).action_plugin:  # from meta/runtime.yml
+        return routed
+    if action_loader.has_plugin(module):
+        return module
+    return "ansible.legacy.normal"
+
+
 def _as_data(facts: Mapping[str, Any]) -> Result:
-    """Keep Ansible from evaluating text from a node as a template. From 2.19 on, it never does."""
+    """Mark values so that Ansible does not evaluate a node's text as a template. From 2.19 on, it never does."""
     if ANSIBLE_CORE >= (2, 19):
         return dict(facts)
     from ansible.utils.unsafe_proxy import wrap_var

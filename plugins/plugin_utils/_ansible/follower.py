@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Polls background work on a node, and reconnects when the connection is lost."""
+"""Polls background work on a node, and reconnects when the connection is lost.
+
+Polling ends when the work does, when the module has crashed too often in a row, at a deadline, or when the connection
+stays lost. Giving up does not stop the work on the node. No call starts once ansible-playbook has exited: a worker can
+outlive a killed one, and must not resume a swap during a recovery.
+"""
 
 from __future__ import annotations
 
@@ -26,21 +31,21 @@ PAUSES = (1.0, 2.0, 4.0, 8.0, 15.0)
 """Seconds between reconnection attempts; the last value repeats."""
 
 HEARTBEAT = 9.0
-"""Seconds of silence after which the elapsed time is displayed. With a pause between two calls, lines are at most 10 seconds apart."""
+"""Seconds of silence before the elapsed time is shown. With the pause between calls, lines are at most 10 s apart."""
 
 
 def playbook_pid() -> int:
     """Return the PID of ansible-playbook, which forks a worker for every task."""
     parent = multiprocessing.parent_process()
-    return parent.pid if parent and parent.pid else os.getpid()
+    if parent and parent.pid:
+        return parent.pid
+    return os.getpid()
 
 
 def playbook_alive() -> bool:
-    """Return whether ansible-playbook, which forked this worker, is alive.
-
-    An orphan gets a new parent at once. multiprocessing's is_alive() is unreliable here: later workers inherit the pipe that it
-    checks.
-    """
+    """Return whether ansible-playbook, which forked this worker, is alive."""
+    # An orphan gets a new parent at once. multiprocessing's is_alive() is unreliable here: later workers inherit the
+    # pipe that it checks.
     return playbook_pid() in (os.getpid(), os.getppid())
 
 
@@ -50,10 +55,7 @@ def crashed(result: Result) -> bool:
 
 
 class FollowingAction(Action):
-    """Polls a module until its work ends, displays the progress, and survives a lost connection.
-
-    Polling stops with ansible-playbook: a worker can outlive a killed one, and must not resume a swap during a recovery.
-    """
+    """Polls a module until its work ends, displays the progress, and survives a lost connection."""
 
     module: ClassVar[str]
     label: ClassVar[str]
@@ -63,7 +65,7 @@ class FollowingAction(Action):
     crash_limit = 3
     """Consecutive module crashes after which polling fails."""
     interval = 1.0
-    """Minimum seconds between calls. An early response can mean that a process was killed; do not race with whatever killed it."""
+    """Minimum seconds between calls. An early response can mean a killed process; do not race with its killer."""
     has_heartbeat = True
     clock = staticmethod(time.monotonic)
     sleep = staticmethod(time.sleep)
@@ -77,10 +79,11 @@ class FollowingAction(Action):
         raise NotImplementedError
 
     def _timed_out(self, result: Result) -> Result:
+        """Return the task's result at the deadline, given the module's last one."""
         return result
 
     def _follow(self, reconnect_timeout: float, deadline: Deadline | None = None) -> Result:
-        """Return the module's last result."""
+        """Poll until the work ends, and return the module's last result."""
         self.disconnected = 0.0
         self.status = ""
         self._started_at = time.monotonic()
@@ -89,11 +92,14 @@ class FollowingAction(Action):
             begun = self.clock()
             result = self._poll_with_reconnect(reconnect_timeout)
             crashes = crashes + 1 if crashed(result) else 0
-            if not self._observe(result) and not 0 < crashes < self.crash_limit:
+            is_running = self._observe(result)
+            retries_crash = 0 < crashes < self.crash_limit
+            if not is_running and not retries_crash:
                 return result
             if deadline and not deadline.left():
                 return self._timed_out(result)
-            self.sleep(max(0.0, self.interval - (self.clock() - begun)))
+            elapsed = self.clock() - begun
+            self.sleep(max(0.0, self.interval - elapsed))
 
     def _poll_with_reconnect(self, timeout: float) -> Result:
         """Return the module's result. Raises AnsibleConnectionFailure after the timeout."""
@@ -104,14 +110,16 @@ class FollowingAction(Action):
             if not playbook_alive():
                 raise AnsibleActionFail(self._exit_message())
             try:
-                with self._heartbeat() if self.has_heartbeat else contextlib.nullcontext():
-                    result = self._poll(lost_at is not None)
+                with self._heartbeat():
+                    is_reconnecting = lost_at is not None
+                    result = self._poll(is_reconnecting)
             except AnsibleConnectionFailure:
-                lost_at = self.clock() if lost_at is None else lost_at
-                left = timeout - (self.clock() - lost_at)
-                if left <= 0:
+                if lost_at is None:
+                    lost_at = self.clock()
+                seconds_left = timeout - (self.clock() - lost_at)
+                if seconds_left <= 0:
                     raise
-                self._prepare_reconnect(attempt, left)
+                self._prepare_reconnect(attempt, seconds_left)
                 attempt += 1
                 continue
             if lost_at is not None:
@@ -123,13 +131,15 @@ class FollowingAction(Action):
         """Pause, and close a stale connection, such as ssh's control master."""
         if attempt == 0:
             self._print(f"the connection is lost; {self.disconnect_note}; trying to reach the node again")
-        self.sleep(min(PAUSES[min(attempt, len(PAUSES) - 1)], seconds_left))
+        pause = PAUSES[attempt] if attempt < len(PAUSES) else PAUSES[-1]
+        self.sleep(min(pause, seconds_left))
         if hasattr(self._connection, "reset"):
             with contextlib.suppress(AnsibleConnectionFailure):
                 self._connection.reset()
 
     def _exit_message(self) -> str:
-        return f"ansible-playbook has exited. {self.disconnect_note[0].upper()}{self.disconnect_note[1:]}"
+        sentence = self.disconnect_note[0].upper() + self.disconnect_note[1:]
+        return f"ansible-playbook has exited. {sentence}"
 
     def _host(self) -> str:
         return str(self.task_vars.get("inventory_hostname", ""))
@@ -144,13 +154,18 @@ class FollowingAction(Action):
         self._print(status)
 
     def _heartbeat(self) -> contextlib.AbstractContextManager[None]:
-        """Display the elapsed time during a long call. Polling more often would take CPU time from a starting server."""
+        """Display the elapsed time during a long call. More polls would take CPU time from a starting server."""
+        if not self.has_heartbeat:
+            return contextlib.nullcontext()
         status = f"; last status: {self.status}" if self.status else ""
         return WORKER.every(HEARTBEAT, self._started_at, lambda elapsed: self._print(elapsed + status))
 
 
 class ResumingAction(FollowingAction):
-    """For a module that works only while it is called. Each call passes its state to the next; one that is cut off is repeated."""
+    """Follows a module that works only while it is called.
+
+    Each call passes its state to the next. A call that loses its connection is repeated.
+    """
 
     crash_limit = 1
     interval = 0.0
@@ -158,7 +173,8 @@ class ResumingAction(FollowingAction):
     def _resume(self, state: Result) -> Result:
         """Return the result of the last call. state holds additional arguments of the first."""
         self._state = state
-        return self._follow(float(self._task.args.get("reconnect_timeout", RECONNECT_TIMEOUT)))
+        reconnect_timeout = float(self._task.args.get("reconnect_timeout", RECONNECT_TIMEOUT))
+        return self._follow(reconnect_timeout)
 
     def _poll(self, reconnecting: bool) -> Result:
         result = self._call(self.module, {**self._task.args, **self._state})

@@ -21,25 +21,30 @@ class Heartbeat:
 
     def reset(self) -> None:
         """Record that a line was displayed."""
-        self._since = time.monotonic()
+        self._silent_since = time.monotonic()
 
     @contextlib.contextmanager
     def every(self, seconds: float, started: float, show: Callable[[str], None]) -> Iterator[None]:
         """While the block runs, call show() with the time since started after each silence of this length."""
-        self._since, done = max(self._since, started), threading.Event()
+        self._silent_since = max(self._silent_since, started)
+        block_ended = threading.Event()
+
+        def seconds_until_due() -> float:
+            return self._silent_since + seconds - time.monotonic()
 
         def beat() -> None:
-            while not done.wait(self._since + seconds - time.monotonic()):
-                if time.monotonic() >= self._since + seconds:
+            while not block_ended.wait(seconds_until_due()):
+                if seconds_until_due() <= 0:  # unless a line was displayed during the wait
                     self.reset()
-                    show(f"{timedelta(seconds=round(time.monotonic() - started))} elapsed")
+                    elapsed = timedelta(seconds=round(time.monotonic() - started))
+                    show(f"{elapsed} elapsed")
 
         thread = threading.Thread(target=beat, daemon=True)
         thread.start()
         try:
             yield
         finally:
-            done.set()
+            block_ended.set()
             thread.join()
 
 

@@ -2,9 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Base classes for the actions of API modules. On the controller they add SSH routes, and run the module in the task's process.
+"""Base classes for the actions of API modules.
 
-An upgrade queries each node several times, and starting a module takes longer than its requests.
+On the controller they add SSH routes, and run the module in the task's process: an upgrade queries each node several
+times, and starting a module takes longer than its requests. The arguments are still validated, and secrets masked.
+On macOS, or with become, async, an environment or another Python, the module runs as Ansible normally runs it.
 """
 
 from __future__ import annotations
@@ -42,14 +44,16 @@ class ApiAction(Base, NormalAction):
     """A module with SPEC, the arguments of AnsibleModule, and execute(params, check_mode)."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> Result:
-        in_process = can_run_in_process(self, task_vars or {})
-        with routed(self, task_vars or {}, in_process):
+        variables = task_vars or {}
+        in_process = can_run_in_process(self, variables)
+        with routed(self, variables, in_process):
             if in_process:
-                return execute(self._module_for(task_vars or {}), self._task.args, self._task.check_mode)
+                return execute(self._module_for(variables), self._task.args, self._task.check_mode)
             result: Result = super().run(tmp, task_vars)
             return result
 
     def _module_for(self, task_vars: dict[str, Any]) -> Any:
+        """Return the module that runs in this process."""
         return self.module
 
 
@@ -68,34 +72,39 @@ class ProgressAction(ApiAction):
         raise NotImplementedError
 
     def _module_for(self, task_vars: dict[str, Any]) -> Any:
-        name = task_vars.get("inventory_hostname", "")
-        last_shown = [time.monotonic() - QUIET]
+        """Return the module, with the callback for its progress bound to execute()."""
+        host = task_vars.get("inventory_hostname", "")
+        last_shown = time.monotonic() - QUIET
 
         def show(progress: Result) -> None:
+            nonlocal last_shown
             if not playbook_alive():
                 raise AnsibleActionFail("ansible-playbook has exited")
-            if time.monotonic() - last_shown[0] >= QUIET:
-                last_shown[0] = time.monotonic()
-                console.show(f"{name}  {self.label}: {self._format_overall(progress)}")
+            if time.monotonic() - last_shown >= QUIET:
+                last_shown = time.monotonic()
+                console.show(f"{host}  {self.label}: {self._format_overall(progress)}")
 
-        return SimpleNamespace(
-            SPEC=self.module.SPEC, execute=lambda params, check_mode: self.module.execute(params, check_mode, show)
-        )
+        def execute_with_progress(params: Result, check_mode: bool) -> Result:
+            return self.module.execute(params, check_mode, show)
+
+        return SimpleNamespace(SPEC=self.module.SPEC, execute=execute_with_progress)
 
     def _format_overall(self, progress: Result) -> str:
         """Format the overall progress and that of the current database."""
         if "databases_total" not in progress:
             database = self._task.args.get("database")
             return f"{database}, {self.describe(progress)}" if database else self.describe(progress)
-        done = f"{progress['databases_done']}/{progress['databases_total']} databases"
-        now = f"; {progress['database']}, {self.describe(progress['progress'])}" if progress["progress"] else ""
-        return done + now
+        text = f"{progress['databases_done']}/{progress['databases_total']} databases"
+        if progress["progress"]:
+            text += f"; {progress['database']}, {self.describe(progress['progress'])}"
+        return text
 
 
 @contextlib.contextmanager
 def routed(action: ActionBase, task_vars: dict[str, Any], in_process: bool) -> Iterator[None]:
     """Let a module that runs on the controller reach APIs through SSH."""
-    task, environment = action._task, action._task.environment
+    task = action._task
+    environment = task.environment
     if in_process:
         with routing.using(Routes(action, task_vars)):
             yield
@@ -103,9 +112,10 @@ def routed(action: ActionBase, task_vars: dict[str, Any], in_process: bool) -> I
     # The routes are private to this user and this run.
     if action._connection.transport == "local" and not action._connection.become and not task.async_val:
         try:
-            task.environment = [*(environment or []), {routing.ENVIRONMENT: Routes(action, task_vars).save()}]
+            routes_file = Routes(action, task_vars).save()
         except FleetError as error:
             raise AnsibleActionFail(str(error), result=error.facts) from None
+        task.environment = [*(environment or []), {routing.ENVIRONMENT: routes_file}]
     try:
         yield
     finally:

@@ -23,14 +23,14 @@ class CommandLine(NamedTuple):
 
 def command_line() -> CommandLine:
     """Return what ansible-playbook runs, which is nothing if it only lists or checks the syntax."""
-    given = context.CLIARGS
-    if any(given.get(name) for name in ("syntax", "listhosts", "listtasks", "listtags")):
-        return CommandLine(())
+    options = context.CLIARGS
+    if any(options.get(name) for name in ("syntax", "listhosts", "listtasks", "listtags")):
+        return CommandLine(playbooks=())
     return CommandLine(
-        given.get("args") or (),
-        given.get("tags") or ("all",),
-        given.get("skip_tags") or (),
-        given.get("start_at_task") or "",
+        playbooks=options.get("args") or (),
+        tags=options.get("tags") or ("all",),
+        skip_tags=options.get("skip_tags") or (),
+        start_at_task=options.get("start_at_task") or "",
     )
 
 
@@ -48,4 +48,7 @@ def has_hosts(pattern: Any, variables: Mapping[str, Any]) -> bool:
 def entry_point(task: Any) -> tuple[str, str]:
     """Return the full name of a task's role and its tasks_from. Both are empty outside a role."""
     role = task._role
-    return (role.get_name(), PurePath(role._from_files.get("tasks") or "main").stem) if role else ("", "")
+    if not role:
+        return "", ""
+    tasks_file = role._from_files.get("tasks") or "main"
+    return role.get_name(), PurePath(tasks_file).stem

@@ -14,4 +14,5 @@ PENDING = "_ansible_dbfleet_facts"
 
 def is_hidden(result: Facts) -> bool:
     """Return whether no_log applies to a result, or to one of its items."""
-    return any(one.get("_ansible_no_log") for one in [result, *result.get("results", ())])
+    results = [result, *result.get("results", ())]
+    return any(part.get("_ansible_no_log") for part in results)

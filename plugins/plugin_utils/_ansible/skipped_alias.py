@@ -4,7 +4,8 @@
 
 """Keeps the deprecated result "skipped" as an alias of "not_compared", where Ansible tolerates it.
 
-Ansible reserves the key: it ignores failed_when and changed_when for a result that has it, and 2.21 converts it to a boolean.
+Ansible reserves the key: it ignores failed_when and changed_when for a result that has it, and 2.21 converts it to a
+boolean.
 """
 
 from __future__ import annotations
@@ -18,8 +19,10 @@ from .compatibility import ANSIBLE_CORE
 
 def with_alias(result: dict[str, Any], task: Any) -> dict[str, Any]:
     """Return the result, with the alias if it is harmless for this task."""
-    harmless = ANSIBLE_CORE < (2, 21) and not task.failed_when and not task.changed_when
-    return {**result, "skipped": result["not_compared"]} if harmless and "not_compared" in result else result
+    is_harmless = ANSIBLE_CORE < (2, 21) and not task.failed_when and not task.changed_when
+    if is_harmless and "not_compared" in result:
+        return {**result, "skipped": result["not_compared"]}
+    return result
 
 
 class SkippedAlias(ActionBase):

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Maps API addresses to inventory hosts, and builds the ssh commands that relay connections to them. See docs/connectivity.md."""
+"""Maps API addresses to inventory hosts, and builds the ssh commands that relay connections to them.
+
+A module on the controller asks two questions about an address. relay(): through which node can SSH reach it? That is
+the node that has the address, or else the task's node. requires_relay(): must a direct connection not even be tried?
+That is so for a node's loopback address, for a gateway that nodes share, and for a container that does not publish its
+API, unless the user names a forwarded port. A shared address that does not identify one node is an error, not a guess.
+
+Addresses are matched as text against the inventory, so a node's other names are unknown. See docs/connectivity.md.
+"""
 
 from __future__ import annotations
 
@@ -16,9 +24,9 @@ import shlex
 import socket
 import tempfile
 import threading
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
-from typing import Any, TypedDict
+from typing import Any, TypedDict, TypeVar
 from urllib.parse import urlsplit
 
 from ansible import constants as C
@@ -32,21 +40,25 @@ from ...module_utils._http import relay, routing
 from ...module_utils._http.connection import HOST_ALIASES
 from .action import option_variables
 
+T = TypeVar("T")
+
 SETTINGS = ("influxdb_api", "influxdb_enterprise", "cloudant_db", "cloudant_new")
 """Prefixes of the variables PREFIX_host and PREFIX_port, which override the address of a node's API."""
 BALANCER_URLS = ("cloudant_lb_url", "cloudant_lb_stats_url")
 DEFAULT_PORTS = ("0", "8086", "5984")
+"""No port, and those of InfluxDB and CouchDB."""
+SSH_PORT = 22
 SSH_PLUGINS = ("ssh", "smart", "paramiko", "paramiko_ssh")
 PYTHONS = ("python3", "/usr/libexec/platform-python", "python", "python2.7")
 
 
 class Relay(TypedDict):
-    """Parameters for starting a relay on a node. is_own: the API is on that node."""
+    """Parameters for starting a relay on a node."""
 
     node: str
     argv: list[str]
-    source: str
-    is_own: bool
+    source: str  # the relay's Python code
+    is_own: bool  # the API is on that node
     address: str  # replaces the host
 
 
@@ -63,34 +75,47 @@ class Node:
         # task.connection is already that of the delegate in recent versions of ansible-core.
         plugin = self._get("ansible_connection") or self._templar.template(task.get_play().connection)
         self.uses_ssh = str(plugin).rpartition(".")[2] in SSH_PLUGINS
-        self.ssh_host = str(self._get("ansible_ssh_host") or self._get("ansible_host") or name)
-        self.ssh_port = int(self._get("ansible_ssh_port") or self._get("ansible_port") or 22)
-        self.inner_address = str((self._get("fleet_runtime") or {}).get("address") or "")
+        self.ssh_host = str(self._first_set("ansible_ssh_host", "ansible_host") or name)
+        self.ssh_port = int(self._first_set("ansible_ssh_port", "ansible_port") or SSH_PORT)
+        runtime = self._get("fleet_runtime") or {}
+        self.inner_address = str(runtime.get("address") or "")
         """The address of a container that does not publish its API."""
 
     def _get(self, name: str) -> Any:
+        """Return a variable's rendered value, or None if it or a variable that it uses is undefined."""
         try:
             return self._templar.template(self._variables[name]) if name in self._variables else None
         except AnsibleUndefinedVariable:
             return None
 
+    def _first_set(self, preferred: str, fallback: str) -> Any:
+        """Return the value of a setting that has two variables."""
+        return self._get(preferred) or self._get(fallback)
+
     @functools.cached_property
     def addresses(self) -> set[str]:
-        """Return every name under which a role may query this node."""
-        named = [self.name, self.ssh_host, *(self._get(f"{prefix}_host") for prefix in SETTINGS)]
-        balancer = [
-            host for name in BALANCER_URLS for host in hosts_in({"url": self._get(name)}) if not is_loopback(host)
-        ]
-        return {str(address).strip("[]").lower() for address in named + balancer if address}
+        """Every name under which a role may query this node."""
+        addresses = [self.name, self.ssh_host]
+        for prefix in SETTINGS:
+            addresses.append(self._get(f"{prefix}_host"))
+        for name in BALANCER_URLS:
+            hosts = hosts_in({"url": self._get(name)})
+            addresses += [host for host in hosts if not is_loopback(host)]
+        return {_normalized(address) for address in addresses if address}
 
     def has_forwarded_port(self) -> bool:
         """Return whether the user's settings name a port that is forwarded to the node, as by ssh -L or NAT."""
-        explicit = [prefix for prefix in SETTINGS if prefix == "influxdb_api" or self._get(f"{prefix}_host")]
-        return any(str(self._get(f"{prefix}_port") or 0) not in DEFAULT_PORTS for prefix in explicit)
+        prefixes = [prefix for prefix in SETTINGS if prefix == "influxdb_api" or self._get(f"{prefix}_host")]
+        for prefix in prefixes:
+            port = self._get(f"{prefix}_port") or 0
+            if str(port) not in DEFAULT_PORTS:
+                return True
+        return False
 
     def relay_command(self) -> list[str]:
         """Return Ansible's own ssh command line, so that bastions, keys and the control socket apply."""
-        task, context = self._action._task, self._action._play_context
+        task = self._action._task
+        context = self._action._play_context
         ssh = connection_loader.get("ssh", PlayContext(), os.devnull)
         variables = {name: self._get(name) for name in option_variables(ssh)}
         keywords = {
@@ -103,25 +128,33 @@ class Node:
         ssh.host = self.ssh_host
         ssh.set_option("host", self.ssh_host)
         if ssh.get_option("password"):
-            # Only the plugin can enter a password. The relay shares the control connection that this opens, or reports the failure.
+            # Only the plugin can enter a password. The relay shares the control connection that this opens, or reports
+            # the failure.
             with contextlib.suppress(AnsibleConnectionFailure):
                 ssh.exec_command("true", sudoable=False)
         executable = ssh.get_option("ssh_executable")
         argv = [os.fsdecode(word) for word in ssh._build_command(executable, "ssh")]
-        start = argv.index(executable) + 1  # after sshpass
-        return [executable, "-o", "BatchMode=yes", *argv[start:], "-T", self.ssh_host, self._python_command()]
+        options = argv[argv.index(executable) + 1 :]  # sshpass may come before ssh
+        return [executable, "-o", "BatchMode=yes", *options, "-T", self.ssh_host, self._python_command()]
 
     def _python_command(self) -> str:
-        run = f"-S -c {shlex.quote(routing.BOOTSTRAP)}"
+        """Return the command that starts the relay with the node's Python. If that is unknown, it searches for one."""
+        arguments = f"-S -c {shlex.quote(routing.BOOTSTRAP)}"
         python = self._get("ansible_python_interpreter") or C.config.get_config_value("INTERPRETER_PYTHON")
         if python.startswith("auto"):
             python = self._variables.get("ansible_facts", {}).get("discovered_interpreter_python")
-        search = f"for p in {' '.join(PYTHONS)}; do command -v $p >/dev/null && exec $p {run}; done; echo Python not found >&2"
-        return f"/bin/sh -c {shlex.quote(f'exec {python} {run}' if python else search)}"
+        if python:
+            script = f"exec {python} {arguments}"
+        else:
+            script = (
+                f"for p in {' '.join(PYTHONS)}; do command -v $p >/dev/null && exec $p {arguments}; done;"
+                " echo Python not found >&2"
+            )
+        return f"/bin/sh -c {shlex.quote(script)}"
 
 
 class Routes:
-    """The routes of one task that runs on the controller for a node. Nothing is looked up until a connection needs it."""
+    """The routes of one task that runs on the controller for a node. Each is looked up when a connection needs it."""
 
     def __init__(self, action: ActionBase, task_vars: Mapping[str, Any]) -> None:
         # Ansible creates its local temporary directory for one run, private to the user, and removes it afterwards.
@@ -135,41 +168,50 @@ class Routes:
         self._context = contextvars.copy_context()
 
     def requires_relay(self, host: str) -> bool:
-        """Return whether a direct connection would reach the wrong machine: the controller, or a gateway that nodes share."""
-        return bool(self._once(self._requires_relay, host))
+        """Return whether a direct connection would reach the wrong machine, such as the controller or a gateway."""
+        return self._once(self._requires_relay, host)
 
     def relay(self, host: str) -> Relay | None:
         """Return the relay on the node that has this address, or else on the task's node."""
-        found: Relay | None = self._once(self._relay, host)
-        return found
+        return self._once(self._relay, host)
 
     def save(self) -> str:
         """Write the routes to the hosts in the task's arguments for routing.SavedRoutes, and return the path."""
         required = [host for host in self._hosts if self.requires_relay(host)]
-        return self._write({"required": required, "relays": {host: self.relay(host) for host in self._hosts}})
+        relays = {host: self.relay(host) for host in self._hosts}
+        return self._write({"required": required, "relays": relays})
 
-    def _once(self, function: Any, host: str) -> Any:
-        """Clients connect from several threads, but Ansible's templating needs the task's context and is not thread-safe."""
+    def _once(self, function: Callable[[str], T], host: str) -> T:
+        """Return function(host), which is computed only once."""
+        # Clients connect from several threads. Ansible's templating needs the task's context, and is not thread-safe.
         with self._lock:
             if (function, host) not in self._results:
                 self._results[function, host] = self._context.run(function, host)
             return self._results[function, host]
 
     def _requires_relay(self, host: str) -> bool:
-        if address := (self._task_vars.get("fleet_runtime") or {}).get("address"):
-            self._own.inner_address = address  # the running step may have set it
-            if (owner := self._owner(host)) and owner.inner_address and not owner.has_forwarded_port():
+        runtime = self._task_vars.get("fleet_runtime") or {}
+        if runtime.get("address"):
+            self._own.inner_address = runtime["address"]  # the running step may have set it
+            owner = self._owner(host)
+            if owner and owner.inner_address and not owner.has_forwarded_port():
                 return True
-        loopback = is_loopback(host)
-        if not loopback and not any(name in self._task_vars for name in ("ansible_port", "ansible_ssh_port")):
+
+        is_local = is_loopback(host)
+        has_ssh_port = "ansible_port" in self._task_vars or "ansible_ssh_port" in self._task_vars
+        if not is_local and not has_ssh_port:
             return False
         owner = self._owner(host)
         if not owner or owner.has_forwarded_port():
             return False
+
         machines = self._index.get(host, {})
-        if not loopback and (host != owner.ssh_host.lower() or len(machines) < 2):
+        is_shared = len(machines) > 1
+        is_gateway = is_shared and host == owner.ssh_host.lower()
+        if not is_local and not is_gateway:
             return False
-        if len(machines) > 1 and (self._hosts.count(host) > 1 or owner is not self._own):
+        # A shared address can only mean the task's own node, and only if the task names it once.
+        if is_shared and (self._hosts.count(host) > 1 or owner is not self._own):
             raise FleetError(
                 f"The API address {host} is ambiguous: {name_list(sorted(machines.values()))} share it",
                 remedy="set cloudant_db_host, cloudant_new_host or influxdb_enterprise_host to each node's inventory name",
@@ -180,10 +222,14 @@ class Routes:
     def _relay(self, host: str) -> Relay | None:
         owner = self._owner(host)
         node = owner or self._own
-        if not node.uses_ssh or (not owner and is_loopback(host)):
+        if not node.uses_ssh:
+            return None
+        if not owner and is_loopback(host):  # a server on the controller
             return None
         source = Path(relay.__file__).read_text(encoding="ascii")
-        address = owner.inner_address if owner and not owner.has_forwarded_port() else ""
+        address = ""
+        if owner and not owner.has_forwarded_port():
+            address = owner.inner_address
         return {
             "node": node.name,
             "argv": node.relay_command(),
@@ -194,6 +240,7 @@ class Routes:
 
     @property
     def _own(self) -> Node:
+        """The node for which the task runs."""
         return self._node(self._task_vars["inventory_hostname"])
 
     def _owner(self, host: str) -> Node | None:
@@ -202,25 +249,40 @@ class Routes:
             return None
         if host in self._own.addresses:
             return self._own
-        return next(map(self._node, self._index.get(host, {}).values()), None)
+        names = list(self._index.get(host, {}).values())
+        return self._node(names[0]) if names else None
 
     @functools.cached_property
     def _index(self) -> dict[str, dict[str, str]]:
-        """Return inventory names by API address and SSH endpoint. Tasks share it, because it reads every host's variables."""
+        """The inventory's names, by API address and then by SSH endpoint."""
         names = self._task_vars["groups"]["all"]
+        # Tasks share it through a file, because building it reads every host's variables.
         path = Path(self.directory, f"index-{len(names)}.json")
         if not path.exists():
-            index: dict[str, dict[str, str]] = {}
-            for node in map(self._node, names):
-                for address in node.addresses if node.uses_ssh else ():
-                    index.setdefault(address, {})[f"{node.ssh_host} {node.ssh_port}"] = node.name
-            os.replace(self._write(index), path)
+            os.replace(self._write(self._build_index(names)), path)
         return dict(json.loads(path.read_text(encoding="utf-8")))
 
-    def _write(self, content: Any) -> str:
+    def _build_index(self, names: list[str]) -> dict[str, dict[str, str]]:
+        index: dict[str, dict[str, str]] = {}
+        for name in names:
+            node = self._node(name)
+            if not node.uses_ssh:
+                continue
+            endpoint = f"{node.ssh_host} {node.ssh_port}"
+            for address in node.addresses:
+                index.setdefault(address, {})[endpoint] = node.name
+        return index
+
+    def _write(self, content: Mapping[str, object]) -> str:
+        """Write a new JSON file, and return its path."""
         with tempfile.NamedTemporaryFile("w", encoding="utf-8", dir=self.directory, delete=False) as stream:
             json.dump(content, stream)
         return stream.name
+
+
+def _normalized(address: object) -> str:
+    """Return an address in lowercase, and without the brackets of IPv6."""
+    return str(address).strip("[]").lower()
 
 
 def hosts_in(value: Any, key: str = "") -> Iterator[str]:
@@ -232,17 +294,19 @@ def hosts_in(value: Any, key: str = "") -> Iterator[str]:
         for item in value:
             yield from hosts_in(item, key)
     elif value and key in ("host", *HOST_ALIASES):
-        yield str(value).strip("[]").lower()
+        yield _normalized(value)
     elif value and key.endswith("url"):
         with contextlib.suppress(ValueError):  # the module reports a malformed URL
-            yield from filter(None, [urlsplit(str(value)).hostname])
+            if hostname := urlsplit(str(value)).hostname:
+                yield hostname
 
 
 @functools.cache
 def is_loopback(host: str) -> bool:
     """Return whether a connection to host would stay on the controller's loopback interface."""
     try:
-        addresses = [ipaddress.ip_address(found[4][0]) for found in socket.getaddrinfo(host, None)]
+        endpoints = [endpoint for *_details, endpoint in socket.getaddrinfo(host, None)]
+        addresses = [ipaddress.ip_address(address) for address, *_port in endpoints]
     except (OSError, ValueError):
         return False
     return any(address.is_loopback or address.is_unspecified for address in addresses)

@@ -32,27 +32,50 @@ _USE_ANOTHER_PYTHON = (
 
 
 def reason(result: Facts) -> str:
-    """Return the error of a failed task as one sentence."""
-    for item in result.get("results", ()):
-        if item.get("failed"):
-            return reason(item)
-    message = _WRAPPED.sub("", str(result.get("msg") or "").strip())
+    """Return the error of a failed task as one sentence. That of a loop is the error of its first failed item."""
+    for item_result in result.get("results", ()):
+        if item_result.get("failed"):
+            return reason(item_result)
+
+    message = str(result.get("msg") or "").strip()
+    message = _WRAPPED.sub("", message)
     message = _BAD_TEMPLATE.sub("a value is not a valid template. Mark a password with braces as !unsafe", message)
-    if message.startswith((*CRASHED, "non-zero return code")) or not message:
-        streams = ("module_stderr", "stderr", "exception", "stdout")
-        errors = next((text for name in streams if (text := str(result.get(name) or "").strip())), "")
-        message = errors.splitlines()[-1] if errors else message or "no reason was given"
-        if "module_stdout" in result and _OLD_PYTHON.search(f"{errors}\n{result['module_stdout']}"):
-            message = f"The node's Python is too old for this ansible-core (SyntaxError). {_USE_ANOTHER_PYTHON}"
+    if not message or message.startswith((*CRASHED, "non-zero return code")):
+        message = _error_in_output(result) or message
+    if not message:
+        message = "no reason was given"
     if _NO_PYTHON.fullmatch(message):
-        message = f"{message.splitlines()[0].rstrip('.')}. {_USE_ANOTHER_PYTHON}"
-    return message if message.endswith((".", "!", "?")) else message + "."
+        first_line = message.splitlines()[0].rstrip(".")
+        message = f"{first_line}. {_USE_ANOTHER_PYTHON}"
+    if not message.endswith((".", "!", "?")):
+        message += "."
+    return message
+
+
+def _error_in_output(result: Facts) -> str:
+    """Return the cause that the output of a module or a command shows, which is usually its last line; or ""."""
+    output = _first_output(result)
+    if "module_stdout" in result and _OLD_PYTHON.search(f"{output}\n{result['module_stdout']}"):
+        return f"The node's Python is too old for this ansible-core (SyntaxError). {_USE_ANOTHER_PYTHON}"
+    return output.splitlines()[-1] if output else ""
+
+
+def _first_output(result: Facts) -> str:
+    """Return the first of a result's streams that is not blank, or ""."""
+    for stream in ("module_stderr", "stderr", "exception", "stdout"):
+        if output := str(result.get(stream) or "").strip():
+            return output
+    return ""
 
 
 def hook_reason(result: Facts, hook: str, task: str, no_log: Any) -> str:
-    """Return the error of a user's task. Ansible does not apply no_log to the result that a rescue section receives."""
-    hidden = no_log or is_hidden(result)
-    return f"The {hook} hook failed at '{task}': {'the output is hidden by no_log.' if hidden else reason(result)}"
+    """Return the error of a task in a user's hook."""
+    # Ansible does not apply no_log to the result that a rescue section receives.
+    if no_log or is_hidden(result):
+        error = "the output is hidden by no_log."
+    else:
+        error = reason(result)
+    return f"The {hook} hook failed at '{task}': {error}"
 
 
 def inspection_finding(result: Facts, task: str = "") -> Finding:

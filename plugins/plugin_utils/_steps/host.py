@@ -20,14 +20,15 @@ from .._records import Facts, HostVars, Result
 from .errors import CRASHED, ModuleError, reason
 
 MODULE_FACTS = ("discovered_interpreter_python", "fleet_timeline")
-"""The only facts that a module's result can set. A step's facts outrank the inventory, and a node must not choose them."""
+"""The only facts that a module can set. A step's facts outrank the inventory, and a node must not choose them."""
 
 
 class Lazy(Mapping[str, Any]):
     """A mapping whose values are converted when they are first read."""
 
     def __init__(self, source: Facts, convert: Callable[[Any], Any]) -> None:
-        self._source, self._convert = source, convert
+        self._source = source
+        self._convert = convert
         self.cache: Result = {}
 
     def __getitem__(self, name: str) -> Any:
@@ -53,11 +54,13 @@ def plain(value: Any) -> Any:
         return {key: plain(item) for key, item in value.items()}
     if isinstance(value, (list, tuple)):
         return [plain(item) for item in value]
-    return value.data if getattr(value, "__ENCRYPTED__", False) is True else value
+    if getattr(value, "__ENCRYPTED__", False) is True:
+        return value.data
+    return value
 
 
 class Host:
-    """The host of a step. A module's name without a dot is one of this collection, and an argument of None is omitted."""
+    """The host of a step. A module's name without a dot is of this collection, and an argument of None is omitted."""
 
     def __init__(self, variables: Facts, render: Callable[[Any], Any], modules: Executor, check_mode: bool) -> None:
         self.name = str(variables["inventory_hostname"])
@@ -75,8 +78,11 @@ class Host:
         self._delegate: str | None = None
 
     def _with_own_facts(self, variables: Facts) -> Facts:
-        found = Lazy(variables, plain)
-        return ChainMap(self.facts, found) if variables["inventory_hostname"] == self.name else found  # type: ignore[arg-type]
+        """Return one host's entry of hostvars. That of this host also shows the facts that the step has set."""
+        converted = Lazy(variables, plain)
+        if variables["inventory_hostname"] != self.name:
+            return converted
+        return ChainMap(self.facts, converted)  # type: ignore[arg-type]
 
     @property
     def address(self) -> str:
@@ -84,8 +90,9 @@ class Host:
         return str(self.hostvars[self.name].get("ansible_host") or self.name)
 
     def set(self, **facts: Any) -> None:
-        """Set facts for the rest of this step, and for later tasks."""
-        facts = plain({**facts, **{RELEASED_NAMES[name]: facts[name] for name in facts.keys() & RELEASED_NAMES}})
+        """Set facts for the rest of this step, and for later tasks. A renamed fact also gets its released name."""
+        under_released_names = {RELEASED_NAMES[name]: facts[name] for name in facts if name in RELEASED_NAMES}
+        facts = plain({**facts, **under_released_names})
         self.facts.update(facts)
         self._modules.define(facts)
         self._rendered.cache.clear()  # a default may refer to a fact
@@ -105,15 +112,23 @@ class Host:
 
     def attempt(self, module: str, /, **arguments: Any) -> Result:
         """Run a module and return its result, also if it failed."""
-        given = {name: value for name, value in arguments.items() if value is not None}
-        name = module if "." in module else f"dbfleet.upgrade.{module}"
-        result = self._modules.run(name, plain(given), self._dry_run, self._delegate)
+        arguments = {name: value for name, value in arguments.items() if value is not None}
+        full_name = module if "." in module else f"dbfleet.upgrade.{module}"
+        result = self._modules.run(full_name, plain(arguments), self._dry_run, self._delegate)
         if str(result.get("msg")).startswith(CRASHED):
             result["msg"] = reason(result)
-        returned = result.get("ansible_facts", {})
-        if facts := {key: returned.pop(key) for key in MODULE_FACTS if key in returned}:
-            self.set(**facts)
+        self._take_facts(result)
         return result
+
+    def _take_facts(self, result: Result) -> None:
+        """Move the facts that a module may set from its result to the host."""
+        returned = result.get("ansible_facts", {})
+        facts = {}
+        for name in MODULE_FACTS:
+            if name in returned:
+                facts[name] = returned.pop(name)
+        if facts:
+            self.set(**facts)
 
     def call(self, module: str, /, **arguments: Any) -> Result:
         """Run a module and return its result. Raises ModuleError if it failed."""
@@ -136,7 +151,8 @@ class Host:
 
     def stat(self, path: str, follow: bool = False) -> Result:
         """Return the result of the module stat, with the path as item."""
-        return {**self.call("ansible.builtin.stat", path=path, follow=follow, get_checksum=False), "item": path}
+        result = self.call("ansible.builtin.stat", path=path, follow=follow, get_checksum=False)
+        return {**result, "item": path}
 
     def read_json(self, path: str) -> Any:
         """Return a JSON document from the node. Raises FleetError if it cannot be read."""

@@ -22,6 +22,7 @@ T = TypeVar("T")
 S = TypeVar("S", bound="Scope")
 
 REQUIRED: Any = object()
+"""The default of a variable that has none: reading it is an error while it is undefined."""
 
 
 def text(value: Any) -> str:
@@ -29,7 +30,7 @@ def text(value: Any) -> str:
 
 
 def flag(value: Any) -> bool:
-    """Anything but a boolean is an error, so that a typing mistake cannot turn off a check."""
+    """Convert one of Ansible's booleans. Anything else is an error, so that a typo cannot turn off a check."""
     return bool(boolean(value))
 
 
@@ -44,21 +45,29 @@ class Setting(Generic[T]):
     """
 
     def __init__(self, convert: Callable[[Any], T], name: str = "", default: Any = REQUIRED) -> None:
-        self._convert, self._name, self.default = convert, name, default
+        self._convert = convert
+        self._name = name
+        self.default = default
 
     def __set_name__(self, owner: type, attribute: str) -> None:
         self._attribute = attribute
 
     def name_in(self, scope: type[Scope]) -> str:
-        return self._name or scope.prefix + self._attribute
+        """Return the name of the Ansible variable."""
+        if self._name:
+            return self._name
+        return scope.prefix + self._attribute
 
     def __get__(self, scope: Scope, owner: type[Scope]) -> T:
         name = self.name_in(owner)
-        value = scope.variables.get(RELEASED_NAMES.get(name, name), self.default)
+        released_name = RELEASED_NAMES.get(name, name)
+        value = scope.variables.get(released_name, self.default)
         if value is REQUIRED:
             raise FleetError(scope.undefined.format(name))
+        if value is self.default:  # which all instances of the scope share
+            value = copy.deepcopy(value)
         try:
-            return self._convert(copy.deepcopy(value) if value is self.default else value)
+            return self._convert(value)
         except (TypeError, ValueError):
             raise FleetError(
                 f"The value of {name} is not valid", remedy="see the role's reference for its type"
@@ -72,7 +81,8 @@ class Fact(Setting[T]):
         super().__init__(raw, name, initial)
 
     def __set__(self, scope: Scope, value: T) -> None:
-        scope.host.set(**{self.name_in(type(scope)): value})
+        name = self.name_in(type(scope))
+        scope.host.set(**{name: value})
 
 
 class Scope:
@@ -90,13 +100,18 @@ class Scope:
 
     @classmethod
     def declared(cls) -> Iterator[tuple[str, Setting[Any]]]:
-        """Yield the name and declaration of each setting and fact."""
-        attributes = {name: value for base in reversed(cls.__mro__) for name, value in vars(base).items()}
-        return ((one.name_in(cls), one) for one in attributes.values() if isinstance(one, Setting))
+        """Yield the name and declaration of each setting and fact, including the inherited ones."""
+        attributes: dict[str, object] = {}
+        for base in reversed(cls.__mro__):
+            attributes.update(vars(base))
+        for attribute in attributes.values():
+            if isinstance(attribute, Setting):
+                yield attribute.name_in(cls), attribute
 
     def reset(self) -> None:
-        """Give every fact its initial value. A playbook may import several runs, and none may see an earlier one's results."""
-        self.host.set(**{name: one.default for name, one in self.declared() if isinstance(one, Fact)})
+        """Give every fact its initial value. Of several runs in one playbook, none may see an earlier one's results."""
+        initial_values = {name: variable.default for name, variable in self.declared() if isinstance(variable, Fact)}
+        self.host.set(**initial_values)
 
 
 @dataclass(frozen=True)

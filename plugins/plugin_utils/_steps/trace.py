@@ -29,6 +29,7 @@ _SHOWN = re.compile(
 )
 """Any other argument may quote a configuration, in which a secret can have any name."""
 _URL = re.compile(r"(\w+://)(?:.*@)?([^/?#;]*)([^?#;]*).*", re.DOTALL)
+"""Captures the scheme, the host and the path, but not the credentials or the query."""
 
 
 def masked(value: Any, key: str = "") -> Any:
@@ -43,13 +44,23 @@ def masked(value: Any, key: str = "") -> Any:
         return [masked(item, key) for item in value]
     if not _SHOWN.search(key):
         return MASK
-    return value if isinstance(value, (int, float)) else _URL.sub(r"\1\2\3", str(value))
+    if isinstance(value, (int, float)):
+        return value
+    return _URL.sub(r"\1\2\3", str(value))
 
 
 def origin(error: BaseException) -> str:
     """Return the last line of the collection's code on the way to an error."""
-    frames = [frame for frame in traceback.extract_tb(error.__traceback__) if frame.filename.startswith(COLLECTION)]
-    return f"{frames[-1].filename.removeprefix(COLLECTION)}:{frames[-1].lineno}" if frames else "an unknown place"
+    for frame in reversed(traceback.extract_tb(error.__traceback__)):
+        if frame.filename.startswith(COLLECTION):
+            return f"{frame.filename.removeprefix(COLLECTION)}:{frame.lineno}"
+    return "an unknown place"
+
+
+def _outcome(result: Result) -> str:
+    if result["failed"]:
+        return "failed"
+    return "changed" if result["changed"] else "ok"
 
 
 class TracingExecutor(Executor):
@@ -62,26 +73,44 @@ class TracingExecutor(Executor):
     def run(self, module: str, arguments: Facts, dry_run: bool, delegate: str | None) -> Result:
         if self._action.display.verbosity < 3:
             return super().run(module, arguments, dry_run, delegate)
-        call = module + (f" on {delegate}" if delegate else "") + (" in check mode" if dry_run else "")
-        shown = "(no_log)" if self._action.task.no_log else json.dumps(masked(arguments))
+        call = module
+        if delegate:
+            call += f" on {delegate}"
+        if dry_run:
+            call += " in check mode"
+        shown_arguments = self._format_arguments(arguments)
+
         self._show(f"{call} starts")
-        started, outcome = time.monotonic(), "failed"
+        started = time.monotonic()
+        outcome = "failed"  # if the call raises an exception
         try:
             result = super().run(module, arguments, dry_run, delegate)
-            outcome = "failed" if result["failed"] else "changed" if result["changed"] else "ok"
+            outcome = _outcome(result)
             return result
         finally:
-            self._show(
-                f"{call} {outcome} in {time.monotonic() - started:.2f} s: {shown[:WIDTH]}{'...' * (len(shown) > WIDTH)}"
-            )
+            self._show(f"{call} {outcome} in {time.monotonic() - started:.2f} s: {shown_arguments}")
+
+    def _format_arguments(self, arguments: Facts) -> str:
+        if self._action.task.no_log:
+            return "(no_log)"
+        text = json.dumps(masked(arguments))
+        if len(text) > WIDTH:
+            return text[:WIDTH] + "..."
+        return text
 
     def show_traceback(self, error: Exception) -> None:
-        """The message is left to the task's result, where no_log applies."""
+        """Display where an error was raised. Its message is left to the task's result, where no_log applies."""
         frames = "".join(traceback.format_tb(error.__traceback__))
         self._show(f"raised {type(error).__name__}. Traceback (most recent call last):\n{frames}")
 
     def _show(self, text: str) -> None:
-        code = self._code
-        line = next((line for frame, line in traceback.walk_stack(None) if frame.f_code is code), code.co_firstlineno)
-        place = f"{code.co_filename.removeprefix(COLLECTION)}:{line}"
-        self._action.display.vvv(f"STEP {place} {code.co_name}: {text}", host=self._variables["inventory_hostname"])
+        place = f"{self._code.co_filename.removeprefix(COLLECTION)}:{self._current_line()}"
+        host = self._variables["inventory_hostname"]
+        self._action.display.vvv(f"STEP {place} {self._code.co_name}: {text}", host=host)
+
+    def _current_line(self) -> int:
+        """Return the line that the step is executing, or its first one if it has ended."""
+        for frame, line in traceback.walk_stack(None):
+            if frame.f_code is self._code:
+                return line
+        return self._code.co_firstlineno
