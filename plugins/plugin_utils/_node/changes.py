@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads a node's version changes from its state directory."""
+"""Reads a node's version changes from what node_info reports of its state directory.
+
+A change has the id PATH-FROM-TO, which also names its backup directory. A change of only the package's revision has
+VERSION_REVISION on both sides. The swap's own record says whether a change is unfinished or unverified. The last
+finished change is inferred from the names of the backups, so it is unknown once a cleanup has removed its backup.
+"""
 
 from __future__ import annotations
 
@@ -23,48 +28,74 @@ def read_note(result: Facts) -> dict[str, Any]:
     """Return the JSON document in a slurp result, or {} if the file is missing."""
     if "content" not in result:
         return {}
-    found: dict[str, Any] = json.loads(base64.b64decode(result["content"]))
-    return found
+    return json.loads(base64.b64decode(result["content"]))
 
 
 def open_entry(node: NodeInfo, role: str, slurped: Facts | None = None) -> dict[str, Any]:
     """Return what Fleet.record_open has stored for a role, or {}. The released filters pass it as a slurp result."""
-    return read_note(slurped or {}) or dict(node["state"].get("open", {}).get(role, {}))
+    if entry := read_note(slurped or {}):
+        return entry
+    entries = node["state"].get("open", {})
+    return dict(entries.get(role, {}))
 
 
 def swap_id(*paths: str) -> re.Pattern[str]:
-    """Return the pattern of these paths' swap ids: PATH-FROM-TO, where both versions can have a revision (VERSION_REVISION)."""
+    """Return the pattern of the ids of these paths' changes. Its groups source and target omit the revisions."""
     return re.compile(rf"^(?:{'|'.join(paths)})-(?P<source>[^-_]+)(?:_[^-]+)?-(?P<target>[^-_]+)(?:_[^-]+)?$")
+
+
+def path_of(change_id: str) -> str:
+    """Return the id of a change's path."""
+    return change_id.partition("-")[0]
 
 
 def _installed_build(node: Facts) -> str:
     """Return the installed package's full version, or the revision of a container's image."""
-    return str(node["package"].get("revision") or node["package"].get("version") or "")
+    package = node["package"]
+    if package.get("revision"):
+        return str(package["revision"])
+    return str(package.get("version") or "")
+
+
+def _available_build(node: Facts, candidate: Facts) -> str:
+    """Return the revision of a container's target image, or the full version of the package that would be installed."""
+    if target_revision := node["package"].get("target_revision"):
+        return target_revision
+    return candidate.get("package_version") or ""
 
 
 def revision(node: Facts, candidate: Facts) -> list[str]:
     """Return the installed and the offered package version if the run changes only the revision, or else []."""
+    if not _changes_only_revision(node, candidate):
+        return []
+    return [_installed_build(node), _available_build(node, candidate)]
+
+
+def _changes_only_revision(node: Facts, candidate: Facts) -> bool:
+    """Return whether the run installs another build of the node's version. For a package, that must be a newer one."""
+    if node.get("resume"):  # the interrupted change may already have installed it
+        return _is_revision_change(node["resume"].get("id", ""))
+
     manager = node["package"].get("manager")
     installed = _installed_build(node)
-    available = node["package"].get("target_revision") or candidate.get("package_version") or ""
-    if node.get("resume"):
-        return [installed, available] if any(revisions_of(node["resume"].get("id", ""))) else []
-    if manager == "image" and available not in ("", installed):  # images have no order
-        return [installed, available]
-    is_update = (
-        manager in ("dpkg", "rpm") and candidate.get("manager", manager) == manager and same(installed, available)
-    )
-    return (
-        [installed, available]
-        if is_update and same(node["version"], available) and is_newer(available, installed, manager)
-        else []
-    )
+    available = _available_build(node, candidate)
+    if manager == "image":  # images have no order
+        return available not in ("", installed)
+    if manager not in ("dpkg", "rpm") or candidate.get("manager", manager) != manager:
+        return False
+    is_same_version = same(installed, available) and same(node["version"], available)
+    return is_same_version and is_newer(available, installed, manager)
+
+
+def _is_revision_change(change_id: str) -> bool:
+    return any(revisions_of(change_id))
 
 
 def revision_facts(node: Facts, candidate: Facts) -> NodeSummary:
     """Return the key revision of a node's summary, if it has one."""
-    found = revision(node, candidate)
-    return {"revision": found} if found else {}
+    if builds := revision(node, candidate):
+        return {"revision": builds}
+    return {}
 
 
 def is_current(node: Facts, target: str, candidate: Facts) -> bool:
@@ -74,19 +105,29 @@ def is_current(node: Facts, target: str, candidate: Facts) -> bool:
 
 def is_at(node: Facts, change: Facts, side: Literal["source", "target"], version: str) -> bool:
     """Return whether a node that runs a version is on one side of a change."""
-    tag = revisions_of(change["id"])[side == "target"]
-    return same(change[side], version) and (not tag or tag == revision_tag(_installed_build(node)))
+    tags = revisions_of(change["id"])
+    tag = tags.target if side == "target" else tags.source
+    if not same(change[side], version):
+        return False
+    return not tag or tag == revision_tag(_installed_build(node))
 
 
 def last_change(node: Facts, pattern: re.Pattern[str], version: str) -> Change | None:
-    """Return the finished change that led to the installed package. A new revision came after the upgrade to its version."""
-    changes = [_change(match) for match in map(pattern.match, node["state"]["backups"]) if match]
-    found = [one for one in changes if is_at(node, one, "target", version)]
-    return max(reversed(found), key=lambda one: any(revisions_of(one["id"])), default=None)
+    """Return the change that led to the installed package and still has its backup, or None."""
+    changes = []
+    for backup in node["state"]["backups"]:
+        match = pattern.match(backup)
+        if match and is_at(node, _change(match), "target", version):
+            changes.append(_change(match))
+    # A new revision came after the upgrade to its version.
+    revision_changes = [change for change in changes if _is_revision_change(change["id"])]
+    if revision_changes:
+        return revision_changes[-1]
+    return changes[-1] if changes else None
 
 
 def _change(match: re.Match[str]) -> Change:
-    return {"id": match[0], "source": match["source"], "target": match["target"]}
+    return {"id": match.group(), "source": match["source"], "target": match["target"]}
 
 
 def is_over(change: Facts) -> bool:
@@ -105,8 +146,11 @@ def unfinished(node: NodeInfo, pattern: re.Pattern[str]) -> Change | None:
 
 def unverified(node: NodeInfo, pattern: re.Pattern[str]) -> Change | None:
     """Return the change of a swap that is unfinished, or whose service comparison has not passed; otherwise None."""
-    match = node["state"].get("service_unverified") and pattern.match(node["state"]["swap"]["id"])
-    return _change(match) if match else unfinished(node, pattern)
+    state = node["state"]
+    if state.get("service_unverified"):
+        if match := pattern.match(state["swap"]["id"]):
+            return _change(match)
+    return unfinished(node, pattern)
 
 
 def recovery(node: Node, pattern: re.Pattern[str]) -> Recovery:
@@ -120,7 +164,9 @@ def recovery(node: Node, pattern: re.Pattern[str]) -> Recovery:
 
 def package_facts(package: Facts) -> dict[str, Any] | None:
     """Return the planner's fields of a fleet_package result, or None without a package."""
-    return {key: package[key] for key in PACKAGE if key in package} if package.get("version") else None
+    if not package.get("version"):
+        return None
+    return {key: package[key] for key in PACKAGE if key in package}
 
 
 def downtime(swap: Facts) -> str:
@@ -129,14 +175,21 @@ def downtime(swap: Facts) -> str:
 
 
 def swaps(first: Facts, second: Facts) -> dict[str, Any]:
-    """Merge an upgrade with the rollback or retry that followed it."""
-    if not first or second.get("outcome") == "unchanged":
-        return dict(first or second)
-    times = [first["downtime"], second["downtime"]]
+    """Merge the result of an upgrade's swap with that of the rollback or retry that followed it."""
+    if not first:
+        return dict(second)
+    if second.get("outcome") == "unchanged":
+        return dict(first)
+
+    downtimes = [first["downtime"], second["downtime"]]
+    if second["outcome"] == "swapped":
+        error = ""
+    else:
+        error = first["error"] or second["error"]
     return {
         **second,
         "steps": [*first["steps"], *second["steps"]],
         "notes": [*first["notes"], *second["notes"]],
-        "downtime": None if None in times else sum(times),
-        "error": "" if second["outcome"] == "swapped" else first["error"] or second["error"],
+        "downtime": None if None in downtimes else sum(downtimes),
+        "error": error,
     }

@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Preflight checks common to all products."""
+"""Builds findings, decides which of them stop a run, and has the preflight checks common to all products.
+
+An error always stops a run. A blocker stops it unless its id is in fleet_accept. Warnings and infos never do.
+The checks here call no module: they judge the results that they are given.
+"""
 
 from __future__ import annotations
 
@@ -13,13 +17,16 @@ from ...module_utils._errors import name_list, problem_of
 from ...module_utils._verdict import accepted_ids
 from .._records import Facts, Finding, Severity
 
+_START_FAILS = ("restart-fails", "restart-prevented", "start-prevented")
+"""The findings that say that the service would not start again."""
+
 
 def finding(id_: str, severity: Severity, message: str, remedy: str) -> Finding:
     """Return a finding."""
     return {"id": id_, "severity": severity, "message": message, "remedy": remedy}
 
 
-def some(items: Iterable[Any]) -> str:
+def some(items: Iterable[object]) -> str:
     """Join the first three items, and count the rest."""
     return name_list([str(item) for item in items], 3)
 
@@ -27,33 +34,31 @@ def some(items: Iterable[Any]) -> str:
 def blocking_findings(findings: Sequence[Finding], accept: Any) -> list[Finding]:
     """Return the errors, and the blockers that are not in fleet_accept."""
     accepted = accepted_ids(accept)
-    return [
-        one
-        for one in findings
-        if one["severity"] == "error" or (one["severity"] == "blocker" and one["id"] not in accepted)
-    ]
+    return [finding for finding in findings if _blocks(finding, accepted)]
+
+
+def _blocks(finding: Finding, accepted: Sequence[str]) -> bool:
+    if finding["severity"] == "blocker":
+        return finding["id"] not in accepted
+    return finding["severity"] == "error"
 
 
 def blocker_messages(findings: Sequence[Finding], accept: Sequence[str]) -> list[str]:
     """Return the findings that stop a change, as sentences."""
-    return [
-        f"{one['id']}: {one['message']}. What to do: {one['remedy']}" for one in blocking_findings(findings, accept)
-    ]
+    blockers = blocking_findings(findings, accept)
+    return [f"{blocker['id']}: {blocker['message']}. What to do: {blocker['remedy']}" for blocker in blockers]
 
 
 def rollback_package_findings(package: Facts) -> list[Finding]:
-    """Return the finding if there is no rollback package; package is the result of node_package or fleet_package for it."""
+    """Return a blocker if there is no rollback package. package is its result of node_package or fleet_package."""
     if "source" in package:
         return []
-    why = problem_of(package.get("msg") or "No source for the package of the running version is known")
-    return [
-        finding(
-            "rollback-none",
-            "blocker",
-            why,
-            "give the package of the running version as fleet_rollback_package; without it, a failed upgrade cannot be rolled back",
-        )
-    ]
+    message = problem_of(package.get("msg") or "No source for the package of the running version is known")
+    remedy = (
+        "give the package of the running version as fleet_rollback_package;"
+        " without it, a failed upgrade cannot be rolled back"
+    )
+    return [finding("rollback-none", "blocker", message, remedy)]
 
 
 def of_signatures(packages: Iterable[Facts]) -> list[Finding]:
@@ -62,48 +67,53 @@ def of_signatures(packages: Iterable[Facts]) -> list[Finding]:
         "set signing_key to the vendor's current key file. If the key has expired there too, and was not revoked, add"
         " signature-expired to fleet_accept"
     )
-    return [
-        finding("signature-expired", "blocker", one["key_expired"], remedy)
-        for one in packages
-        if one.get("key_expired")
-    ]
+    messages = [package["key_expired"] for package in packages if package.get("key_expired")]
+    return [finding("signature-expired", "blocker", message, remedy) for message in messages]
 
 
 def of_unit(service: Facts) -> list[Finding]:
     """Return a finding if the service manager cannot start the service."""
-    if not (reasons := service["restart"]["prevented"]):
+    reasons = service["restart"]["prevented"]
+    if not reasons:
         return []
     problem = "is running but could not be restarted" if service["active"] else "cannot start"
+    message = f"The service {service['name']} {problem}: {'; '.join(reasons)}"
     remedy = "fix that first: systemctl unmask for a masked unit; or correct the unit, or restore the file and its mode"
-    return [
-        finding("restart-prevented", "error", f"The service {service['name']} {problem}: {'; '.join(reasons)}", remedy)
-    ]
+    return [finding("restart-prevented", "error", message, remedy)]
 
 
 def of_restart(service: Facts, settings: Sequence[str] = ()) -> list[Finding]:
-    """Return findings if a running service cannot restart, or would restart differently. settings: the product's own differences."""
+    """Return findings if a running service cannot restart, or would restart differently.
+
+    settings describes the differences that the product has found in its own configuration.
+    """
     if not service["active"]:
         return []
-    changes = [*service["restart"]["differs"], *settings]
-    differs = finding(
-        "restart-differs",
-        "blocker",
-        f"A restart of {service['name']} would apply changes made since its start: {'; '.join(changes)}",
-        "review them, and undo any that you do not want; then run systemctl daemon-reload, restart the service and check it,"
-        " or add restart-differs to fleet_accept to let an upgrade or rollback apply them",
-    )
     findings = of_unit(service)
+    changes = [*service["restart"]["differs"], *settings]
     if changes:
-        findings.append(differs)
+        message = f"A restart of {service['name']} would apply changes made since its start: {'; '.join(changes)}"
+        remedy = (
+            "review them, and undo any that you do not want; then run systemctl daemon-reload, restart the service and"
+            " check it, or add restart-differs to fleet_accept to let an upgrade or rollback apply them"
+        )
+        findings.append(finding("restart-differs", "blocker", message, remedy))
     return findings
 
 
 def without_restart_advice(findings: list[Finding], omit: bool = False) -> list[Finding]:
-    """The remedy of restart-differs is a restart, so it waits until one can succeed. A plan cannot omit the finding."""
-    fails = any(one["id"] in ("restart-fails", "restart-prevented", "start-prevented") for one in findings)
-    if fails and omit:
-        return [one for one in findings if one["id"] != "restart-differs"]
-    wait = "do not restart the service before its next start can succeed. Then: "
-    return [
-        {**one, "remedy": wait + one["remedy"]} if fails and one["id"] == "restart-differs" else one for one in findings
-    ]
+    """Return the findings, without advice to restart a service that would not start again.
+
+    That advice is the remedy of restart-differs. It gets a caution, or with omit the finding is dropped. A plan cannot
+    omit it.
+    """
+    if not any(finding["id"] in _START_FAILS for finding in findings):
+        return list(findings)
+    caution = "do not restart the service before its next start can succeed. Then: "
+    revised: list[Finding] = []
+    for original in findings:
+        if original["id"] != "restart-differs":
+            revised.append(original)
+        elif not omit:
+            revised.append({**original, "remedy": caution + original["remedy"]})
+    return revised

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Warnings about how clients find a container. found is the result of node_container."""
+"""Warnings about how clients find a container. The argument container is the result of node_container."""
 
 from __future__ import annotations
 
@@ -14,20 +14,23 @@ from .._records import Facts, Finding
 from .checks import finding
 
 
-def unhealthy_message(found: Facts) -> str:
-    return f"The engine reports the container {found['selection']['name']} as unhealthy"
+def unhealthy_message(container: Facts) -> str:
+    return f"The engine reports the container {container['selection']['name']} as unhealthy"
 
 
-def findings(found: Facts) -> Iterator[Finding]:
+def findings(container: Facts) -> Iterator[Finding]:
     """Yield the warnings for a failing health check, and for host ports that the engine chose."""
-    selection = found["selection"]
-    if found.get("health") == UNHEALTHY:
+    selection = container["selection"]
+    if container.get("health") == UNHEALTHY:
         remedy = (
             f"read the check's output under State.Health in {selection['engine']} inspect {selection['name']}."
             " While the check fails, it cannot show that a new version works"
         )
-        yield finding("container-unhealthy", "warning", unhealthy_message(found), remedy)
-    if moving := found.get("moving_ports"):
-        ports = name_list([f"{port} (now {host_port})" for port, host_port in sorted(moving.items())])
-        message = f"The engine chose the host's port for {ports}. A new container can get another, which clients must then look up"
+        yield finding("container-unhealthy", "warning", unhealthy_message(container), remedy)
+    if moving_ports := container.get("moving_ports"):
+        ports = name_list([f"{port} (now {host_port})" for port, host_port in sorted(moving_ports.items())])
+        message = (
+            f"The engine chose the host's port for {ports}."
+            " A new container can get another, which clients must then look up"
+        )
         yield finding("container-port-moves", "warning", message, "name the host's port in the container's definition")

@@ -10,6 +10,7 @@ import re
 from collections.abc import Mapping
 
 from ...module_utils._errors import FleetError
+from .._records import Result
 from .._versions import release
 from . import images
 from .fleet import Fleet
@@ -18,7 +19,15 @@ PROGRAMS = {"": ["beam.smp", "influxd"], "influxdb": ["influxd"], "influxdb2": [
 """The servers that each role can change in a container. A run without a role looks for all."""
 
 
+_CHANGED_BY_SWAP = ("address", "ports", "account", "reference")
+
+_OLDEST_COUCHDB = (3,)
+_OLDEST_INFLUXDB = (1,)
+"""The first versions that can be changed in a container."""
+
+
 def select(fleet: Fleet) -> None:
+    """Find the server's container, and set fleet_runtime. Refuse an upgrade that a container does not permit."""
     if fleet.role not in PROGRAMS:
         problem = f"The path {fleet.role} does not support containers"
         raise FleetError(problem, remedy="install the server from a package", reason="container-unsupported")
@@ -33,7 +42,7 @@ def select(fleet: Fleet) -> None:
         **images.comparison_options(fleet),
     )
     fleet.runtime = {**fleet.runtime, "first_account": fleet.runtime["account"]}
-    if fleet.machine:
+    if fleet.machine:  # to the planner, each container of a host is a machine of its own
         fleet.machine += "/" + fleet.runtime["selection"]["name"]
     if fleet.direction == "upgrade":
         _require_path(fleet)
@@ -56,36 +65,40 @@ def _start_variables(fleet: Fleet) -> dict[str, str]:
 
 
 def refresh(fleet: Fleet) -> None:
-    """A new container can have another address and user."""
-    if fleet.runtime:
-        found = fleet.host.attempt(
-            "node_container", name=fleet.runtime["selection"]["name"], survey=False, state_dir=fleet.state_dir
-        )
-        fleet.runtime = {
-            **fleet.runtime,
-            **{key: found[key] for key in ("address", "ports", "account", "reference") if key in found},
-        }
+    """Update fleet_runtime after a swap: a new container can have another address and user. A failure is ignored."""
+    if not fleet.runtime:
+        return
+    name = fleet.runtime["selection"]["name"]
+    container = fleet.host.attempt("node_container", name=name, survey=False, state_dir=fleet.state_dir)
+    current: Result = {key: container[key] for key in _CHANGED_BY_SWAP if key in container}
+    fleet.runtime = {**fleet.runtime, **current}
 
 
 def image_required(name: str) -> FleetError:
+    """Return the error for a package that was given for a container."""
+    problem = f"The server runs in the container {name}, which takes no package"
     remedy = """pass -e '{"fleet_package": {"image": "NAME:VERSION"}}', and no fleet_rollback_package"""
-    return FleetError(
-        f"The server runs in the container {name}, which takes no package", remedy=remedy, reason="image-required"
-    )
+    return FleetError(problem, remedy=remedy, reason="image-required")
 
 
 def _require_path(fleet: Fleet) -> None:
-    found, selection = fleet.runtime, fleet.runtime["selection"]
+    """Require an image as the only package, a target within the major version, and a server that is recent enough."""
+    selection = fleet.runtime["selection"]
     if not fleet.image or fleet.packages["old"]:
         raise image_required(selection["name"])
-    old, new = release(found["running"]), release(fleet.target_version)
-    if old[0] != new[0] and old < new:
+
+    running = fleet.runtime["running"]
+    old_major = release(running)[0]
+    new_major = release(fleet.target_version)[0]
+    if new_major > old_major:
+        problem = f"A container cannot be changed from {running} to {fleet.target_version}"
         remedy = (
             "do not just change the tag, which starts an empty server or converts the data one way. Stay within the major"
             " version, or move the data to a server from a package, which this collection can convert"
         )
-        problem = f"A container cannot be changed from {found['running']} to {fleet.target_version}"
         raise FleetError(problem, remedy=remedy, reason="container-path")
-    if old < ((3,) if selection["package"] == "couchdb" else (1,)):
-        problem = f"{found['running']} is too old to be changed in a container"
+
+    oldest = _OLDEST_COUCHDB if selection["package"] == "couchdb" else _OLDEST_INFLUXDB
+    if release(running) < oldest:
+        problem = f"{running} is too old to be changed in a container"
         raise FleetError(problem, remedy="move the data to a server from a package", reason="container-path")

@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The variables that the engine and the products share. meta/argument_specs.yml of the role fleet describes the settings."""
+"""The variables that the engine and the products share.
+
+meta/argument_specs.yml of the role fleet describes the settings. A fact is set only by assignment, as in
+fleet.findings += [finding]: a change in place, such as append(), does not reach later tasks.
+"""
 
 from __future__ import annotations
 
@@ -146,9 +150,11 @@ class Fleet(Scope):
 
     @property
     def direction(self) -> str:
-        """upgrade, rollback, recover or status."""
-        started = self.run.variables.get("fleet_run")  # a user's playbook may call a role's detect without it
-        return str(started["direction"] if started else "upgrade")
+        """The kind of run: upgrade, rollback, recover or status."""
+        run_info = self.run.variables.get("fleet_run")
+        if not run_info:  # a user's playbook may call a role's detect without starting a run
+            return "upgrade"
+        return str(run_info["direction"])
 
     @property
     def binary(self) -> str | None:
@@ -157,6 +163,7 @@ class Fleet(Scope):
 
     @property
     def image(self) -> str | None:
+        """The target image, if fleet_package names one."""
         return self.packages["new"].get("image")
 
     @property
@@ -166,7 +173,10 @@ class Fleet(Scope):
 
     def outer_port(self, port: int) -> int:
         """Return the port at which the controller reaches one of the server's."""
-        return port if self.runtime.get("address") else int(self.runtime.get("ports", {}).get(str(port), port))
+        if self.runtime.get("address"):  # the container is reached at its own address
+            return port
+        published_ports = self.runtime.get("ports", {})
+        return int(published_ports.get(str(port), port))
 
     @property
     def stage_dir(self) -> str:
@@ -186,10 +196,12 @@ class Fleet(Scope):
             raise FleetError("fleet_clients_read_time must be at least 1 second")
         options: Result = {"period": self.clients_period, "read_time": self.clients_read_time, "earlier": None}
         if self.usage:
-            counters = [use for use in self.usage.get("uses", ()) if "volume" in use]  # the node reads its log again
+            # Only the counters are passed on, because the node reads its log again.
+            counters = [use for use in self.usage.get("uses", ()) if "volume" in use]
             options["earlier"] = {**self.usage, "uses": counters, "before_upgrade": {}}
-        if self.direction == "rollback" and (upgrade := self.recovery.get("last")):
-            options["upgrade_dir"] = self.backup_dir_of(upgrade["id"])
+        if self.direction == "rollback":
+            if upgrade := self.recovery.get("last"):
+                options["upgrade_dir"] = self.backup_dir_of(upgrade["id"])
         return options
 
     def backup_dir_of(self, change: str) -> str:
@@ -201,15 +213,24 @@ class Fleet(Scope):
 
     def record_backup(self, kind: str, dump_bytes: int = 0, dump_files: int = 0, **details: object) -> None:
         """Describe the backup for the report: the copied files, and any dump that the product's own tool wrote."""
-        size = {"bytes": self.copies["bytes"] + dump_bytes, "files": len(self.copies["files"]) + dump_files}
-        self.backup = {"kind": kind, "path": self.backup_dir, **size, "verified": True, **details}
+        self.backup = {
+            "kind": kind,
+            "path": self.backup_dir,
+            "bytes": self.copies["bytes"] + dump_bytes,
+            "files": len(self.copies["files"]) + dump_files,
+            "verified": True,
+            **details,
+        }
 
     def record_open(self, role: str, details: Facts) -> None:
-        """Record on the node what a role needs to return it to service, before the step that takes it out. {} ends that."""
+        """Record on the node what a role needs to return it to service. Empty details end that.
+
+        Call this before the step that takes the node out of service.
+        """
         self.host.call("node_record", state_dir=self.state_dir, open={role: details})
 
     def has_finding(self, id_: str) -> bool:
-        return any(one["id"] == id_ for one in self.findings)
+        return any(finding["id"] == id_ for finding in self.findings)
 
     def is_at_target(self, version: str) -> bool:
         """Return whether a node that runs a version has nothing to upgrade, not even the package's revision."""

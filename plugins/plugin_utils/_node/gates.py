@@ -18,6 +18,10 @@ from .._steps.host import Host
 from .checks import blocker_messages
 from .fleet import Fleet
 
+_FIRST_SHOWN_RETRY = 2
+_SHOW_EVERY = 10
+"""poll() stays silent during a short wait, and then shows the error before every tenth retry."""
+
 
 def fail_on(problem: str | None) -> None:
     """Fail with a problem's text, unless it is empty."""
@@ -26,16 +30,15 @@ def fail_on(problem: str | None) -> None:
 
 
 def poll(host: Host, query: Callable[[], Result], error_of: Callable[[Result], str], retries: int) -> Result:
-    """Repeat a query every second while its result has an error, and return the last result.
-
-    Queries that time out must not multiply the wait, so it ends after twice as many seconds as retries.
-    """
+    """Repeat a query every second while its result has an error. Return the last result, even if it still has one."""
     result = query()
+    # Queries that time out must not multiply the wait.
     deadline = time.monotonic() + 2 * retries
-    for attempt in range(retries):
-        if not (error := error_of(result)) or time.monotonic() > deadline:
+    for retry in range(retries):
+        error = error_of(result)
+        if not error or time.monotonic() > deadline:
             break
-        if attempt % 10 == 2:
+        if retry % _SHOW_EVERY == _FIRST_SHOWN_RETRY:
             console.show(f"{host.name}  waiting: {problem_of(error)}")
         time.sleep(1)
         result = query()
@@ -43,6 +46,7 @@ def poll(host: Host, query: Callable[[], Result], error_of: Callable[[Result], s
 
 
 def require_no_blockers(fleet: Fleet, findings: Sequence[Finding]) -> None:
+    """Require that the findings have no error, and no blocker that is not accepted."""
     fail_on("; ".join(blocker_messages(findings, fleet.accept)))
 
 
@@ -60,7 +64,8 @@ def require_swapped(swap: Facts) -> None:
 
 def require_together(fleet: Fleet, step: str) -> None:
     """Require that an earlier task added a step to fleet_steps on every node that changes together with this one."""
-    if late := behind(turn(fleet.run.plan, fleet.host.name), fleet.host.hostvars, step):
+    together = turn(fleet.run.plan, fleet.host.name)
+    if late := behind(together, fleet.host.hostvars, step):
         raise FleetError(
             f"The nodes of the cluster change together, and {', '.join(late)} did not reach this step ({step})"
         )
@@ -74,8 +79,11 @@ def plan_node(plan: Facts, name: str) -> dict[str, Any]:
 def turn(plan: Facts, name: str) -> list[str]:
     """Return the nodes of a cluster that change together with name, including name, in the plan's order."""
     own = plan_node(plan, name)
-    same = ("cluster", "state", "wave")
-    return [node["name"] for node in plan["nodes"] if all(node[key] == own[key] for key in same)]
+    together = []
+    for node in plan["nodes"]:
+        if node["cluster"] == own["cluster"] and node["state"] == own["state"] and node["wave"] == own["wave"]:
+            together.append(node["name"])
+    return together
 
 
 def behind(hosts: Sequence[str], hostvars: HostVars, step: str) -> list[str]:

@@ -2,183 +2,204 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Findings about installing a package on a node."""
+"""Findings about installing a package on a node.
+
+The module node_install_info inspects the node without changing it, and this file turns its result into findings. What
+would make the installation fail is an error, and so is an inspection that failed. What would override a decision of the
+operator's, such as a pin or a replaced path, is a blocker or a warning. Nothing here calls a module.
+
+Throughout, survey is that module's result, candidate describes the new package, and package is its name and version.
+"""
 
 from __future__ import annotations
 
 import re
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
 
 from ...module_utils._errors import problem_of, split_remedy
 from .._records import Facts, Finding, Result
 from .checks import finding, some
 
-_REMEDIES: Mapping[str, str] = {
-    "mounted": "make it a plain file: cp -p {path} {path}.new && umount {path} && mv {path}.new {path}, and remove it from /etc/fstab"
-    " or whatever mounts it; a directory may be a mount",
-    "immutable": "chattr -i {path}",
-    "read-only": "mount its file system for writing: mount -o remount,rw $(stat -c %m {path})",
-    "noexec": "allow it for the run, as your apt hooks do: mount -o remount,exec $(stat -c %m {path})",
-}
-"""Remedies for a file or directory that cannot be replaced."""
 
-_FIXED: Mapping[str, str] = {
-    "mounted": "{path} is a mount point and cannot be replaced",
-    "immutable": "{path} is immutable (chattr +i)",
-    "read-only": "{path} is on a read-only file system",
-    "noexec": "{path} is mounted noexec, so dpkg cannot run package scripts",
-}
+class _Problem(NamedTuple):
+    description: str
+    remedy: str
 
 
-_REFUSED: Mapping[str, tuple[str, str]] = {
-    "unsigned": ("is not signed", "use a signed package, or sign it with a key that the node trusts (rpmsign)"),
-    "md5": ("has MD5 file digests", "use a package with SHA-256 digests"),
+class _Commands(NamedTuple):
+    """The commands of a package manager, with {0} for the packages."""
+
+    install: str
+    remove: str
+
+
+_UNREPLACEABLE: Mapping[str, _Problem] = {
+    "mounted": _Problem(
+        "{path} is a mount point and cannot be replaced",
+        "make it a plain file: cp -p {path} {path}.new && umount {path} && mv {path}.new {path}, and remove it from"
+        " /etc/fstab or whatever mounts it; a directory may be a mount",
+    ),
+    "immutable": _Problem("{path} is immutable (chattr +i)", "chattr -i {path}"),
+    "read-only": _Problem(
+        "{path} is on a read-only file system",
+        "mount its file system for writing: mount -o remount,rw $(stat -c %m {path})",
+    ),
+    "noexec": _Problem(
+        "{path} is mounted noexec, so dpkg cannot run package scripts",
+        "allow it for the run, as your apt hooks do: mount -o remount,exec $(stat -c %m {path})",
+    ),
 }
-_TOOLS: Mapping[str, tuple[str, str]] = {
-    "dpkg": ("apt-get update && apt-get install {0}", "apt-get remove {0}"),
-    "rpm": ("yum install {0} (zypper install {0} on SUSE)", "rpm -e {0}"),
+"""Why a file or directory cannot be replaced."""
+
+_REFUSED: Mapping[str, _Problem] = {
+    "unsigned": _Problem("is not signed", "use a signed package, or sign it with a key that the node trusts (rpmsign)"),
+    "md5": _Problem("has MD5 file digests", "use a package with SHA-256 digests"),
 }
-"""Commands that install and remove packages."""
+"""The traits of an rpm package that a node's policy may refuse."""
+
+_COMMANDS: Mapping[str, _Commands] = {
+    "dpkg": _Commands("apt-get update && apt-get install {0}", "apt-get remove {0}"),
+    "rpm": _Commands("yum install {0} (zypper install {0} on SUSE)", "rpm -e {0}"),
+}
+
+_MIB = 1024 * 1024
 
 
 def of_repositories(candidate: Facts) -> list[Finding]:
-    """Return the finding about a package that the node's repositories lack; candidate is the result of node_package_info."""
-    if "why" not in candidate and candidate.get("failed"):
-        message = (
-            f"Could not check which package the node's repositories offer: {problem_of(str(candidate.get('msg')))}"
-        )
+    """Return an error if the node's repositories lack the package, given the result of node_package_info."""
+    if "why" in candidate:
+        _problem, remedy = split_remedy(candidate.get("msg", ""))
+        if not remedy:
+            remedy = "refresh the node's package lists, or give the package as a file or URL"
+        return [finding("package-repository", "error", candidate["why"], remedy)]
+    if candidate.get("failed"):
+        cause = problem_of(str(candidate.get("msg")))
+        message = f"Could not check which package the node's repositories offer: {cause}"
         return [finding("package-unchecked", "error", message, "fix the cause and run again")]
-    if "why" not in candidate:
-        return []
-    remedy = (
-        split_remedy(candidate.get("msg", ""))[1]
-        or "refresh the node's package lists, or give the package as a file or URL"
-    )
-    return [finding("package-repository", "error", candidate["why"], remedy)]
+    return []
 
 
 def of_conffiles(unprotected: Mapping[str, Sequence[str]]) -> list[Finding]:
-    """Return a finding for each package in node_info's unprotected_conffiles.
-
-    The remedy preserves modification times: a configuration newer than the running process is the blocker restart-differs.
-    """
-    return [
-        finding(
-            "config-unprotected",
-            "warning",
-            f"{name} was installed from a rebuilt package that recorded its configuration as unedited. A package update outside"
-            f" this collection would discard any edits to {', '.join(paths)} without a backup",
-            "upgrade with this collection, which keeps the files, or mark them as edited by appending a blank line:"
-            f' for f in {shlex.join(paths)}; do t=$(stat -Lc %y "$f"); echo >> "$f"; touch -d "$t" "$f"; done',
+    """Return a warning for each package in node_info's unprotected_conffiles."""
+    findings = []
+    for name, paths in sorted(unprotected.items()):
+        message = (
+            f"{name} was installed from a rebuilt package that recorded its configuration as unedited. A package update"
+            f" outside this collection would discard any edits to {', '.join(paths)} without a backup"
         )
-        for name, paths in sorted(unprotected.items())
-    ]
-
-
-def of_installation(found: Facts, candidate: Facts) -> list[Finding]:
-    """Return the findings; found is the result of node_install_info, candidate that of fleet_package or node_package_info."""
-    package = f"{candidate['name']} {candidate['package_version']}"
-    if "unmet" not in found:
-        why = str(found.get("msg") or "no reason was given").rstrip(".")
-        message = f"Could not check whether {package} can be installed: {why}"
-        return [finding("package-unchecked", "error", message, "fix the cause and run again")]
-    if candidate.get("manager", found["manager"]) != found["manager"]:
-        message = f"{package} is a package for {candidate['manager']}, but the node uses {found['manager']}"
-        return [finding("package-manager", "error", message, "give each node a package of its kind with fleet_package")]
-    check_status = _check_rpm_status if found["manager"] == "rpm" else _check_status
-    findings = check_status(candidate["name"], found["status"])
-    if found["unmet"]:
-        findings += _check_relations(package, found["unmet"], _TOOLS[found["manager"]])
-    findings += [_check_compression(members, candidate) for members in found.get("unreadable", ())]
-    findings += [_check_displaced(package, other) for other in found["displaced"]]
-    for diversion in found["diverted"]:
-        if not _is_configuration(diversion["path"], candidate):
-            findings.append(_check_diverted(diversion))
-    findings += [_check_reset(package, path) for path in found.get("reset", ())]
-    findings += [_check_overlay(overlay) for overlay in found.get("overlays", ())]
-    findings += _check_rules(package, found, candidate)
-    findings += _check_service_files(package, found)
-    findings += [finding("link-unsafe", "blocker", *split_remedy(error)) for error in found.get("unsafe_links", ())]
-    for file in found["fixed"]:
-        problem, remedy = _FIXED[file["why"]], _REMEDIES[file["why"]]
-        findings.append(finding("file-fixed", "error", problem.format(**file), remedy.format(**file)))
+        # The command preserves modification times: a configuration newer than the running process is the blocker
+        # restart-differs.
+        remedy = (
+            "upgrade with this collection, which keeps the files, or mark them as edited by appending a blank line:"
+            f' for f in {shlex.join(paths)}; do t=$(stat -Lc %y "$f"); echo >> "$f"; touch -d "$t" "$f"; done'
+        )
+        findings.append(finding("config-unprotected", "warning", message, remedy))
     return findings
 
 
-def without_package(found: Facts, name: str) -> Result:
-    """Return a result of node_install_info without the conflicts with a package, unless another one needs that."""
+def of_installation(survey: Facts, candidate: Facts) -> list[Finding]:
+    """Return all findings about an installation. candidate is the result of fleet_package or node_package_info."""
+    package = f"{candidate['name']} {candidate['package_version']}"
+    if "unmet" not in survey:  # the module failed
+        cause = str(survey.get("msg") or "no reason was given").rstrip(".")
+        message = f"Could not check whether {package} can be installed: {cause}"
+        return [finding("package-unchecked", "error", message, "fix the cause and run again")]
+    manager = survey["manager"]
+    if candidate.get("manager", manager) != manager:
+        message = f"{package} is a package for {candidate['manager']}, but the node uses {manager}"
+        return [finding("package-manager", "error", message, "give each node a package of its kind with fleet_package")]
+
+    if manager == "rpm":
+        findings = _check_rpm_status(candidate["name"], survey["status"])
+    else:
+        findings = _check_dpkg_status(candidate["name"], survey["status"])
+    if survey["unmet"]:
+        findings += _check_relations(package, survey["unmet"], _COMMANDS[manager])
+    findings += [_compression_finding(members, candidate) for members in survey.get("unreadable", ())]
+    findings += [_displaced_finding(package, other) for other in survey["displaced"]]
+    for diversion in survey["diverted"]:
+        # The operator's configuration stays whether or not it is diverted.
+        if not _is_configuration(diversion["path"], candidate):
+            findings.append(_diversion_finding(diversion))
+    findings += [_replaced_path_finding(package, path) for path in survey.get("reset", ())]
+    findings += [_overlay_finding(overlay) for overlay in survey.get("overlays", ())]
+    findings += _check_policy(package, survey, candidate)
+    findings += _check_pins(package, survey)
+    findings += _check_service_files(package, survey)
+    findings += [finding("link-unsafe", "blocker", *split_remedy(error)) for error in survey.get("unsafe_links", ())]
+    findings += [_unreplaceable_finding(file) for file in survey["fixed"]]
+    return findings
+
+
+def without_package(survey: Facts, name: str) -> Result:
+    """Return a survey without the conflicts with a package. It still counts as displaced if another one needs it."""
     conflict = re.compile(rf"conflicts with {re.escape(name)}(?: |-\d|$)")
-    unmet = [problem for problem in found["unmet"] if not conflict.match(problem["relation"])]
-    displaced = [other for other in found["displaced"] if other["name"] != name or other["needed"]]
-    return {**found, "unmet": unmet, "displaced": displaced}
+    unmet = [problem for problem in survey["unmet"] if not conflict.match(problem["relation"])]
+    displaced = [other for other in survey["displaced"] if other["name"] != name or other["needed"]]
+    return {**survey, "unmet": unmet, "displaced": displaced}
 
 
-def _check_rules(package: str, found: Facts, candidate: Facts) -> Iterator[Finding]:
-    """A package from a repository has passed that repository's rule when it was downloaded."""
-    for trait in [one for one in candidate.get("rpm_traits", ()) if one in found.get("refused", {})]:
-        problem, remedy = _REFUSED[trait]
-        yield finding("package-refused", "error", f"{package} {problem}, and {found['refused'][trait]}", remedy)
-    if found["status"].startswith("hold "):
+def _check_policy(package: str, survey: Facts, candidate: Facts) -> Iterator[Finding]:
+    """Yield an error for each trait of an rpm package that the node refuses."""
+    policies = survey.get("refused", {})
+    # A package from a repository has passed that repository's rule when it was downloaded.
+    for trait in candidate.get("rpm_traits", ()):
+        if trait in policies:
+            problem = _REFUSED[trait]
+            message = f"{package} {problem.description}, and {policies[trait]}"
+            yield finding("package-refused", "error", message, problem.remedy)
+
+
+def _check_pins(package: str, survey: Facts) -> Iterator[Finding]:
+    """Yield a blocker for each pin or lock that excludes the new version, unless the package is on apt's hold."""
+    if survey["status"].startswith("hold "):
         return
-    for pin in found.get("pins", ()):
-        remedy = "change the pin or lock to the new version, or add package-pinned to fleet_accept and do so afterwards"
+    remedy = "change the pin or lock to the new version, or add package-pinned to fleet_accept and do so afterwards"
+    for pin in survey.get("pins", ()):
         yield finding("package-pinned", "blocker", f"The node is not meant to have {package}: {pin}", remedy)
 
 
-def _check_service_files(package: str, found: Facts) -> Iterator[Finding]:
-    for one in found.get("dangling", ()):
-        message = f"{one['file']} was edited and stays, but it uses {one['path']}, which {package} does not have"
+def _check_service_files(package: str, survey: Facts) -> Iterator[Finding]:
+    """Yield the findings about the files that start the service and rotate its log."""
+    for reference in survey.get("dangling", ()):
+        message = (
+            f"{reference['file']} was edited and stays, but it uses {reference['path']}, which {package} does not have"
+        )
         remedy = (
             "restore the packaged file and move your settings to a drop-in, or copy the script to a path of your own"
         )
         yield finding("service-file-dangling", "error", message, remedy)
-    for path in found.get("overwritten", ()):
+    for path in survey.get("overwritten", ()):
         message = f"{path} was edited, and {package} replaces it, as any update would"
         remedy = "move the change to a drop-in or to the service's environment file, or save the script now"
         yield finding("service-script-replaced", "warning", message, remedy)
-    for path in found.get("unrotated", ()):
+    for path in survey.get("unrotated", ()):
         message = f"{package} removes {path}, but the service still logs to a file"
         yield finding("logrotate-removed", "warning", message, "save it now, and put it back afterwards")
 
 
-def _check_compression(members: str, candidate: Facts) -> Finding:
-    variable = "fleet_package" if members == candidate.get("deb_members") else "fleet_rollback_package"
-    return finding(
-        "package-compression",
-        "error",
-        f"The node's dpkg does not support the compression of {variable} ({members})",
-        "update dpkg, or repack the file as root on a newer system: dpkg-deb -R FILE tree && dpkg-deb -Zgzip -b tree FILE",
-    )
-
-
-def _check_status(name: str, status: str) -> list[Finding]:
-    selection, error, state = [*status.split(), "", "", ""][:3]
-    if state in ("", "not-installed", "config-files"):
+def _check_dpkg_status(name: str, status: str) -> list[Finding]:
+    """Return the finding about the installed package, given a status such as "install ok installed"."""
+    try:
+        selection, error_flag, state = status.split()[:3]
+    except ValueError:  # dpkg does not know the package
         return []
-    if error != "ok" or state == "half-installed":
+    if state in ("not-installed", "config-files"):
+        return []
+    if error_flag != "ok" or state == "half-installed":
+        message = f"{name} is incompletely installed: its dpkg status is {status!r}"
         remedy = f"reinstall the running version: apt-get install --reinstall {name}, or dpkg --install with its file"
-        return [
-            finding(
-                "package-unfinished",
-                "error",
-                f"{name} is incompletely installed: its dpkg status is {status!r}",
-                remedy,
-            )
-        ]
+        return [finding("package-unfinished", "error", message, remedy)]
     if state != "installed":
+        message = f"The installation of {name} is unfinished: its dpkg status is {state}"
         remedy = "run dpkg --configure -a and fix what it reports"
-        return [
-            finding(
-                "package-unfinished",
-                "error",
-                f"The installation of {name} is unfinished: its dpkg status is {state}",
-                remedy,
-            )
-        ]
+        return [finding("package-unfinished", "error", message, remedy)]
     if selection == "hold":
+        message = f"The package {name} is on hold, and is upgraded anyway"
         remedy = "no action is needed; the apt hold is preserved"
-        return [finding("package-held", "info", f"The package {name} is on hold, and is upgraded anyway", remedy)]
+        return [finding("package-held", "info", message, remedy)]
     return []
 
 
@@ -186,84 +207,102 @@ def _check_rpm_status(name: str, status: str) -> list[Finding]:
     """Return the finding about a package of which rpm has more than one version on record."""
     if "," not in status:
         return []
-    remedy = "keep the one whose files are installed (see rpm -V), and remove the other records: rpm -e --justdb --noscripts NAME-VERSION"
-    message = f"rpm has several versions of {name} on record ({status}): an installation was interrupted, or a script of the old one failed"
+    message = (
+        f"rpm has several versions of {name} on record ({status}):"
+        " an installation was interrupted, or a script of the old one failed"
+    )
+    remedy = (
+        "keep the one whose files are installed (see rpm -V), and remove the other records:"
+        " rpm -e --justdb --noscripts NAME-VERSION"
+    )
     return [finding("package-unfinished", "error", message, remedy)]
 
 
-def _check_relations(package: str, unmet: Sequence[Facts], tools: tuple[str, str]) -> list[Finding]:
+def _check_relations(package: str, unmet: Sequence[Facts], commands: _Commands) -> list[Finding]:
     """Return one finding for all that is missing, so that one command fixes it, and one for each other problem."""
-    missing = [one for one in unmet if one["relation"].startswith("depends on ")]
-    found = []
+    missing = [problem for problem in unmet if problem["relation"].startswith("depends on ")]
+    conflicts = [problem for problem in unmet if problem not in missing]
+    findings = []
     if missing:
-        problem = "; ".join(f"it {one['relation']}, but {one['found']}" for one in missing)
-        names = " ".join(one["relation"].split()[2] for one in missing)
-        found.append(
-            finding(
-                "package-needs",
-                "error",
-                f"{package} cannot be installed: {problem}",
-                tools[0].format(names),
-            )
-        )
-    for one in unmet:
-        if one not in missing:
-            problem = f"it {one['relation']}, and {one['found']}" if one["relation"] else one["found"]
-            remedy = (
-                f"{tools[1].format(re.split(r'[ :]', one['found'])[0])}, if the node does not need it"
-                if one["relation"]
-                else "check that the package is made for this system"
-            )
-            found.append(finding("package-conflicts", "error", f"{package} cannot be installed: {problem}", remedy))
-    return found
+        findings.append(_dependency_finding(package, missing, commands))
+    findings += [_conflict_finding(package, conflict, commands) for conflict in conflicts]
+    return findings
 
 
-def _check_displaced(package: str, other: Facts) -> Finding:
-    """Return the finding about a package that has files of the new one, as Debian's influxdb-client has /usr/bin/influx."""
+def _dependency_finding(package: str, missing: Sequence[Facts], commands: _Commands) -> Finding:
+    cause = "; ".join(f"it {dependency['relation']}, but {dependency['found']}" for dependency in missing)
+    names = [dependency["relation"].split()[2] for dependency in missing]  # "depends on NAME ..."
+    remedy = commands.install.format(" ".join(names))
+    return finding("package-needs", "error", f"{package} cannot be installed: {cause}", remedy)
+
+
+def _conflict_finding(package: str, conflict: Facts, commands: _Commands) -> Finding:
+    """Return the error for a conflict with an installed package or, if there is no relation, with the system."""
+    if conflict["relation"]:
+        cause = f"it {conflict['relation']}, and {conflict['found']}"
+        other_package = re.split(r"[ :]", conflict["found"])[0]
+        remedy = f"{commands.remove.format(other_package)}, if the node does not need it"
+    else:
+        cause = conflict["found"]
+        remedy = "check that the package is made for this system"
+    return finding("package-conflicts", "error", f"{package} cannot be installed: {cause}", remedy)
+
+
+def _compression_finding(members: str, candidate: Facts) -> Finding:
+    """Return the error for a .deb file that dpkg cannot unpack. Its members tell which of the two packages it is."""
+    variable = "fleet_package" if members == candidate.get("deb_members") else "fleet_rollback_package"
+    message = f"The node's dpkg does not support the compression of {variable} ({members})"
+    remedy = (
+        "update dpkg, or repack the file as root on a newer system:"
+        " dpkg-deb -R FILE tree && dpkg-deb -Zgzip -b tree FILE"
+    )
+    return finding("package-compression", "error", message, remedy)
+
+
+def _displaced_finding(package: str, other: Facts) -> Finding:
+    """Return the finding about a package that has files of the new one, such as Debian's influxdb-client."""
     problem = f"{package} contains {some(other['files'])}, owned here by the package {other['name']}"
     if other["needed"]:
-        return finding(
-            "package-displaces",
-            "error",
-            f"{problem}, which cannot be removed: {other['needed']}",
-            f"first remove what depends on {other['name']}, if the node does not need it",
-        )
-    return finding(
-        "package-displaces",
-        "warning",
-        f"{problem}. The upgrade removes {other['name']}; a rollback reinstalls it",
-        "nothing, unless something else on the node needs the old one",
+        message = f"{problem}, which cannot be removed: {other['needed']}"
+        remedy = f"first remove what depends on {other['name']}, if the node does not need it"
+        return finding("package-displaces", "error", message, remedy)
+    message = f"{problem}. The upgrade removes {other['name']}; a rollback reinstalls it"
+    remedy = "nothing, unless something else on the node needs the old one"
+    return finding("package-displaces", "warning", message, remedy)
+
+
+def _replaced_path_finding(package: str, path: str) -> Finding:
+    message = f"{path} was replaced on this node, and {package} would overwrite it"
+    remedy = "save it if you need it, and add path-replaced to fleet_accept"
+    return finding("path-replaced", "blocker", message, remedy)
+
+
+def _overlay_finding(overlay: Facts) -> Finding:
+    """Return the finding about an overlay that may fill up. It is only a warning if the need is an upper bound."""
+    needed = f"{overlay['needed'] // _MIB} MiB"
+    if not overlay["exact"]:
+        needed = f"up to {needed}"
+    message = (
+        f"The data is on the overlay {overlay['path']}, which has {overlay['free'] // _MIB} MiB free."
+        f" The package's recursive chown, or a snapshot, copies {needed} from its lower layer"
     )
-
-
-def _check_reset(package: str, path: str) -> Finding:
-    return finding(
-        "path-replaced",
-        "blocker",
-        f"{path} was replaced on this node, and {package} would overwrite it",
-        "save it if you need it, and add path-replaced to fleet_accept",
-    )
-
-
-def _check_overlay(one: Facts) -> Finding:
-    return finding(
-        "overlay-space",
-        "blocker" if one["exact"] else "warning",
-        f"The data is on the overlay {one['path']}, which has {one['free'] >> 20} MiB free. The package's recursive chown, or a"
-        f" snapshot, copies {'' if one['exact'] else 'up to '}{one['needed'] >> 20} MiB from its lower layer",
-        "enlarge the file system of the upper layer, or move the data off the overlay",
-    )
+    remedy = "enlarge the file system of the upper layer, or move the data off the overlay"
+    return finding("overlay-space", "blocker" if overlay["exact"] else "warning", message, remedy)
 
 
 def _is_configuration(path: str, candidate: Facts) -> bool:
-    """The operator's configuration stays whether or not it is diverted."""
-    return (path in candidate.get("conffiles", ()) or path.startswith("/etc/")) and "/init.d/" not in path
+    if "/init.d/" in path:
+        return False
+    return path in candidate.get("conffiles", ()) or path.startswith("/etc/")
 
 
-def _check_diverted(one: Facts) -> Finding:
-    return finding(
-        "file-diverted",
-        "warning",
-        f"The new {one['path']} is diverted to {one['to']} by dpkg-divert, so the existing {one['path']} stays",
-        f"check that it is a wrapper around {one['to']}, or otherwise works with the new version",
-    )
+def _diversion_finding(diversion: Facts) -> Finding:
+    path = diversion["path"]
+    message = f"The new {path} is diverted to {diversion['to']} by dpkg-divert, so the existing {path} stays"
+    remedy = f"check that it is a wrapper around {diversion['to']}, or otherwise works with the new version"
+    return finding("file-diverted", "warning", message, remedy)
+
+
+def _unreplaceable_finding(file: Facts) -> Finding:
+    problem = _UNREPLACEABLE[file["why"]]
+    return finding("file-fixed", "error", problem.description.format(**file), problem.remedy.format(**file))

@@ -25,33 +25,45 @@ ALIASES = {
 
 def playbook_group(variables: Facts) -> str:
     """Return the group that the playbook is for. A migration selects only its first host, as GROUP[0]."""
-    return str(variables.get("fleet_group", "all")).partition("[")[0]
+    pattern = str(variables.get("fleet_group", "all"))
+    return pattern.partition("[")[0]
 
 
 def possible_peers(selected: Sequence[str], variables: Facts) -> list[str]:
     """Return the playbook's group, or all hosts if fleet_hosts has selected any outside it."""
     groups = variables["groups"]
     group = groups.get(playbook_group(variables), [])
-    return list(group if set(group).issuperset(selected) else groups["all"])
+    if set(group).issuperset(selected):
+        return list(group)
+    return list(groups["all"])
 
 
 def name_for(name: str, variables: Facts) -> str:
-    """Return the name of a group or playbook as it applies to a host: its alias, or the name itself.
-
-    The playbook's group decides, so an unrelated group that is named like an alias has no effect. In a playbook for all hosts,
-    the host's own groups decide.
-    """
-    selected = playbook_group(variables)
-    own, groups = variables.get("group_names", ()), variables.get("groups", {})
+    """Return the name of a group or playbook as it applies to a host: its alias, or the name itself."""
     for group, aliases in ALIASES.items():
-        if name not in aliases:
-            continue
-        if selected != "all":
-            return aliases[name] if selected == aliases[group] else name
-        exists, alias_exists = bool(groups.get(name)), bool(groups.get(aliases[name]))
-        if aliases[group] in own and (group not in own if exists == alias_exists else alias_exists):
+        if name in aliases and _uses_alias(name, group, variables):
             return aliases[name]
     return name
+
+
+def _uses_alias(name: str, group: str, variables: Facts) -> bool:
+    """Return whether a host uses the alias of a name. group is the key of ALIASES that has the name."""
+    aliases = ALIASES[group]
+    # The playbook's group decides, so an unrelated group that is named like an alias has no effect.
+    selected = playbook_group(variables)
+    if selected != "all":
+        return selected == aliases[group]
+
+    # In a playbook for all hosts, the host's own groups decide.
+    own_groups = variables.get("group_names", ())
+    if aliases[group] not in own_groups:
+        return False
+    groups = variables.get("groups", {})
+    name_has_hosts = bool(groups.get(name))
+    alias_has_hosts = bool(groups.get(aliases[name]))
+    if name_has_hosts != alias_has_hosts:
+        return alias_has_hosts
+    return group not in own_groups
 
 
 def cluster_of(name: str, facts: Facts) -> str:
@@ -62,26 +74,33 @@ def cluster_of(name: str, facts: Facts) -> str:
 def members(name: str, hostvars: HostVars, hosts: Sequence[str]) -> list[str]:
     """Return the hosts in the same cluster as name, with name first."""
     cluster = cluster_of(name, hostvars[name])
-    return [name, *(host for host in hosts if host != name and cluster_of(host, hostvars[host]) == cluster)]
+    others = [host for host in hosts if host != name and cluster_of(host, hostvars[host]) == cluster]
+    return [name, *others]
 
 
 def clusters(hosts: Sequence[str], hostvars: HostVars) -> dict[str, list[str]]:
     """Return the hosts of each cluster."""
-    found: dict[str, list[str]] = {}
+    by_cluster: dict[str, list[str]] = {}
     for host in hosts:
-        found.setdefault(cluster_of(host, hostvars[host]), []).append(host)
-    return found
+        cluster = cluster_of(host, hostvars[host])
+        by_cluster.setdefault(cluster, []).append(host)
+    return by_cluster
 
 
 def in_slice(hosts: Sequence[str], hostvars: HostVars, wanted: str) -> list[str]:
     """Return the hosts of slice "K/N". Slices hold whole clusters, and do not depend on the inventory's order."""
-    match = re.fullmatch(r"([1-9]\d{0,3})/([1-9]\d{0,3})", wanted)
-    if not match or int(match[1]) > int(match[2]):
+    match = re.fullmatch(r"(?P<number>[1-9]\d{0,3})/(?P<count>[1-9]\d{0,3})", wanted)
+    if not match or int(match["number"]) > int(match["count"]):
         raise FleetError(f"fleet_slice is {wanted!r}", "the number of this slice and of all slices, such as 2/4")
-    found = clusters(hosts, hostvars)
-    if len(found) < int(match[2]):
-        raise FleetError(f"fleet_slice is {wanted}", f"no more slices than clusters ({len(found)})")
-    slices: list[set[str]] = [set() for _number in range(int(match[2]))]
-    for name in sorted(found, key=lambda cluster: (-len(found[cluster]), cluster)):
-        min(slices, key=len).update(found[name])
-    return [host for host in hosts if host in slices[int(match[1]) - 1]]
+    number = int(match["number"])
+    count = int(match["count"])
+    by_cluster = clusters(hosts, hostvars)
+    if len(by_cluster) < count:
+        raise FleetError(f"fleet_slice is {wanted}", f"no more slices than clusters ({len(by_cluster)})")
+
+    slices: list[set[str]] = [set() for _index in range(count)]
+    largest_first = sorted(by_cluster, key=lambda cluster: (-len(by_cluster[cluster]), cluster))
+    for cluster in largest_first:
+        smallest_slice = min(slices, key=len)
+        smallest_slice.update(by_cluster[cluster])
+    return [host for host in hosts if host in slices[number - 1]]

@@ -2,9 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Adds up the time in which a node refused its clients or was out of rotation, over an upgrade, its retries and its rollback.
+"""Adds up the time in which a node refused its clients or was out of rotation, over an upgrade, retries and a rollback.
 
-Every swap counts by itself. A product that keeps clients away for longer calls begin() and end() around that time.
+Every swap counts by itself. A product that keeps clients away for longer calls begin() and end() around that time, and
+a swap within it is not counted twice. The total is marked as a lower bound if the start of an outage is unknown, or if
+one has not ended. The fact fleet_outage is {} until something is counted, and can then have these keys:
+
+    seconds   the sum of the outages that have ended
+    since     when the open outage began, by the controller's clock; 0 if none is open
+    at_least  an outage began earlier than is known
+    is_held   the open outage lasts until end(), not until a swap ends
+    watched   seconds and at_least as measured at the address that clients use; they replace the other keys
 """
 
 from __future__ import annotations
@@ -13,6 +21,9 @@ import time
 
 from .._records import Facts, Outcome
 from .fleet import Fleet
+
+_CHECK_STABLE = "stay"
+"""How the name of a swap's step ends if it waits to see that the server stays up."""
 
 
 def begin(fleet: Fleet, is_exact: bool = True, ends_with_swap: bool = False) -> None:
@@ -29,52 +40,82 @@ def resume(fleet: Fleet, since: float) -> None:
 
 
 def _open(fleet: Fleet, since: float, is_exact: bool) -> None:
-    known = fleet.outage
-    at_least = bool(known.get("at_least") or not (is_exact or known.get("since")))
-    fleet.outage = {**known, "since": min(since, known.get("since") or since), "at_least": at_least}
+    """Open an outage. If one is open already, the earlier start counts."""
+    outage = fleet.outage
+    is_lower_bound = bool(outage.get("at_least"))
+    if outage.get("since"):
+        since = min(since, outage["since"])
+    elif not is_exact:
+        is_lower_bound = True
+    fleet.outage = {**outage, "since": since, "at_least": is_lower_bound}
 
 
 def end(fleet: Fleet, seconds: float | None = None) -> None:
     """End the open outage, if there is one. seconds is its length, if the node has measured it."""
-    if since := fleet.outage.get("since"):
-        total = fleet.outage.get("seconds", 0.0) + (time.time() - since if seconds is None else seconds)
-        fleet.outage = {**fleet.outage, "seconds": total, "since": 0.0, "is_held": False}
+    outage = fleet.outage
+    if not outage.get("since"):
+        return
+    if seconds is None:
+        seconds = time.time() - outage["since"]
+    fleet.outage = {**outage, "seconds": outage.get("seconds", 0.0) + seconds, "since": 0.0, "is_held": False}
 
 
 def add_swap(fleet: Fleet, swap: Facts) -> None:
-    """Count a result of node_swap or cloudant_install. An unchanged node repeats the figure of its last swap."""
-    seconds = 0.0 if fleet.outage and swap.get("outcome") == "unchanged" else swap.get("downtime")
-    until = time.time() - (0.0 if swap.get("is_down") else _seconds_since_ready(swap))
-    _open(fleet, until - (seconds or 0.0), is_exact=seconds is not None and not swap.get("was_down"))
+    """Count a result of node_swap or cloudant_install. If it leaves the server down, the outage stays open."""
+    downtime = swap.get("downtime")  # None if unknown
+    if fleet.outage and swap.get("outcome") == "unchanged":  # it repeats the figure of the last swap
+        downtime = 0.0
+    ended = time.time()
+    if not swap.get("is_down"):
+        ended -= _seconds_since_ready(swap)
+    began = ended - (downtime or 0.0)
+
+    is_exact = downtime is not None and not swap.get("was_down")
+    _open(fleet, began, is_exact)
     if not swap.get("is_down") and not fleet.outage.get("is_held"):
-        end(fleet, until - fleet.outage["since"])
+        end(fleet, ended - fleet.outage["since"])
 
 
 def _seconds_since_ready(swap: Facts) -> float:
-    return float(sum(step["seconds"] for step in swap.get("steps", [])[-1:] if step["name"].endswith("stay")))
+    """Return how long the swap went on after the server responded, to check that it stays up."""
+    steps = swap.get("steps", [])
+    if steps and steps[-1]["name"].endswith(_CHECK_STABLE):
+        return float(steps[-1]["seconds"])
+    return 0.0
 
 
 def add_watch(fleet: Fleet, watch: Facts) -> None:
     """Count a result of http_watch for the address that clients use. It takes the place of the node's own outages."""
-    if "requests" in watch:
-        is_open = not watch["finished"] or any(one["seconds"] is None for one in watch["outages"])
-        known = fleet.outage.get("watched", {"seconds": 0.0, "at_least": False})
-        watched = {"seconds": known["seconds"] + watch["away"], "at_least": known["at_least"] or is_open}
-        fleet.outage = {**fleet.outage, "watched": watched}
+    if "requests" not in watch:
+        return
+    is_open = not watch["finished"] or any(outage["seconds"] is None for outage in watch["outages"])
+    earlier = fleet.outage.get("watched", {"seconds": 0.0, "at_least": False})
+    watched = {"seconds": earlier["seconds"] + watch["away"], "at_least": earlier["at_least"] or is_open}
+    fleet.outage = {**fleet.outage, "watched": watched}
 
 
 def total(fleet: Fleet) -> Outcome:
     """Return the outcome's downtime so far. It is None if nothing is known, or the service was not touched."""
-    known = fleet.outage.get("watched", fleet.outage)
-    seconds = known.get("seconds", 0.0) + (time.time() - known["since"] if known.get("since") else 0.0)
-    at_least = known.get("at_least") or known.get("since")
-    if not known or (at_least and not seconds):
+    outage = fleet.outage.get("watched", fleet.outage)
+    if not outage:
         return {"downtime": None}
-    return {"downtime": round(seconds, 4), "downtime_at_least": True} if at_least else {"downtime": round(seconds, 4)}
+    seconds = outage.get("seconds", 0.0)
+    is_lower_bound = bool(outage.get("at_least"))
+    if outage.get("since"):
+        seconds += time.time() - outage["since"]
+        is_lower_bound = True
+
+    if not is_lower_bound:
+        return {"downtime": round(seconds, 4)}
+    if not seconds:
+        return {"downtime": None}
+    return {"downtime": round(seconds, 4), "downtime_at_least": True}
 
 
 def describe(fleet: Fleet) -> str:
-    found = total(fleet)
-    if found["downtime"] is None:
+    """Return the downtime so far as text."""
+    outcome = total(fleet)
+    if outcome["downtime"] is None:
         return "an unknown time"
-    return f"{'at least ' if found.get('downtime_at_least') else ''}{found['downtime']:.2f} s"
+    prefix = "at least " if outcome.get("downtime_at_least") else ""
+    return f"{prefix}{outcome['downtime']:.2f} s"

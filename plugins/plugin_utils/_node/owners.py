@@ -2,9 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Describes what else manages a node. The functions take a role's record of the node, which has the keys of node_info."""
+"""Describes what else manages a node. The argument node is a role's record, which has the keys of node_info."""
 
 from __future__ import annotations
+
+from typing import NamedTuple
 
 from ...module_utils._release import canonical
 from .._records import Facts, Finding
@@ -23,6 +25,14 @@ _EFFECTS = {
     "pin": ("can force another version of the package", "keep the pin at the version that the run leaves"),
     "watchdog": ("can restart the service", "pause it for the run if it would interrupt a slow start"),
 }
+"""For each kind of owner, what it can do and the remedy."""
+
+
+class UncheckedUpdate(NamedTuple):
+    """A version that automatic updates may install."""
+
+    version: str  # with the package's revision only if nothing else differs from the installed version
+    finding: Finding
 
 
 def _owners(node: Facts) -> Facts:
@@ -31,27 +41,31 @@ def _owners(node: Facts) -> Facts:
 
 def owner_names(node: Facts) -> list[str]:
     """Return the names of the owners that are visible on the node."""
-    return list(dict.fromkeys(one["name"] for one in _owners(node)["found"]))
+    names = [owner["name"] for owner in _owners(node)["found"]]
+    return list(dict.fromkeys(names))
 
 
-def unchecked_update(node: Facts) -> tuple[str, Finding] | None:
-    """Return the version that automatic updates may install, and the finding for it."""
-    if not (update := _owners(node)["update"]):
+def unchecked_update(node: Facts) -> UncheckedUpdate | None:
+    """Return what automatic updates may install, or None."""
+    update = _owners(node)["update"]
+    if not update:
         return None
+    package = node["package"]
     version = canonical(update["version"])
-    remedy = "hold the package (fleet_hold=true)" if node["managed_by"]["hold_tool"] else "exclude the package there"
-    message = (
-        f"{update['name']} may install {node['package']['name']} {update['version']} without a backup or verification"
-    )
-    found = finding("update-unchecked", "warning", message, f"upgrade with this collection first, or {remedy}")
-    return update["version"] if version == node["package"]["upstream"] else version, found
+    if version == package["upstream"]:
+        version = update["version"]
+    message = f"{update['name']} may install {package['name']} {update['version']} without a backup or verification"
+    prevent = "hold the package (fleet_hold=true)" if node["managed_by"]["hold_tool"] else "exclude the package there"
+    remedy = f"upgrade with this collection first, or {prevent}"
+    return UncheckedUpdate(version, finding("update-unchecked", "warning", message, remedy))
 
 
-def owner_findings(node: Facts, holds: bool) -> list[Finding]:
-    """Return a finding for each owner. holds: the run will hold the package."""
-    found = []
-    for one in _owners(node)["found"]:
-        effect, remedy = _EFFECTS[one["kind"]]
-        remedy = "nothing; the package will be held" if holds and one["kind"] == "updates" else remedy
-        found.append(finding("host-managed", "info", f"{one['name']} ({one['source']}) {effect}", remedy))
-    return found
+def owner_findings(node: Facts, will_hold: bool) -> list[Finding]:
+    """Return an info for each owner. will_hold: the run will hold the package."""
+    findings = []
+    for owner in _owners(node)["found"]:
+        effect, remedy = _EFFECTS[owner["kind"]]
+        if will_hold and owner["kind"] == "updates":
+            remedy = "nothing; the package will be held"
+        findings.append(finding("host-managed", "info", f"{owner['name']} ({owner['source']}) {effect}", remedy))
+    return findings

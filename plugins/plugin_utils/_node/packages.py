@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Steps that check, stage and install packages, for every product."""
+"""Steps that check, stage and install packages, for every product.
+
+Preflight finds the rollback package and checks the installation, without changing the node. Staging then puts the
+target, the rollback package and any displaced packages into the state directory. It omits the rollback package only
+after the finding rollback-none, which the user must have accepted. A swap installs what was staged, and its downtime is
+counted even if it fails. Stopping, starting and undoing are done on the node, by node_swap.
+"""
 
 from __future__ import annotations
 
@@ -24,12 +30,14 @@ def swap_package(staged: Facts) -> dict[str, str]:
     return {key: staged[key] for key in ("path", "name", "version", "sha256")}
 
 
-def rollback_summary(staged: Facts, given: Facts) -> dict[str, str]:
-    """Return the rollback package as the report shows it."""
-    return {"path": staged["path"], "version": staged["version"], "source": "given" if given else staged["source"]}
+def rollback_summary(staged: Facts, requested: Facts) -> dict[str, str]:
+    """Return the rollback package as the report shows it. requested is fleet_rollback_package."""
+    source = "given" if requested else staged["source"]
+    return {"path": staged["path"], "version": staged["version"], "source": source}
 
 
 def _options(fleet: Fleet, name: str, version: str) -> Result:
+    """Return the options of node_package that name a package and where it is staged."""
     return {"name": name, "binary": fleet.binary, "version": version, "dest": fleet.stage_dir}
 
 
@@ -41,10 +49,13 @@ def find_rollback_package(fleet: Fleet, name: str, version: str) -> Facts:
 
 
 def _old_sources(fleet: Fleet) -> list[str]:
-    """A package that was replaced under its running server cannot be rebuilt."""
+    """Return where node_package looks for the rollback package."""
     if fleet.packages["old"].get("source") == "repository":
         return ["repository"]
-    return ["cache", "repository" if fleet.state.get("name") == "replaced" and not fleet.binary else "installed"]
+    # A package that was replaced under its running server cannot be rebuilt.
+    if fleet.state.get("name") == "replaced" and not fleet.binary:
+        return ["cache", "repository"]
+    return ["cache", "installed"]
 
 
 def check_installation(
@@ -55,27 +66,38 @@ def check_installation(
     succeeds: str = "",
     **options: Any,
 ) -> None:
-    """Record what prevents the installation of a package. options: directories, service and keep_unit of node_install_info.
+    """Record what prevents the installation of a package, and which packages it displaces.
 
-    replaced lists the files that the change replaces besides the package's. If it resumes, its leftovers cause no findings.
-    succeeds names the installed package if the new one has another name. The swap removes it.
+    replaced: the files that the change replaces besides the package's.
+    resumes: the change was interrupted, so its leftovers must cause no findings.
+    succeeds: the installed package, if the new one has another name. The swap removes it.
+    options: directories, service and keep_unit of node_install_info.
     """
     if "relations" not in package:  # it could not be read
         return
-    members = (one.get("deb_members") for one in (package, fleet.packages["old"]))
-    fleet.installation = found = fleet.host.attempt(
+    both_packages = (package, fleet.packages["old"])
+    deb_members = [deb["deb_members"] for deb in both_packages if deb.get("deb_members")]
+    survey = fleet.host.attempt(
         "node_install_info",
-        **{key: package[key] for key in ("name", "arch", "relations", "files")},
+        name=package["name"],
+        arch=package["arch"],
+        relations=package["relations"],
+        files=package["files"],
         binary=fleet.binary,
         version=package["package_version"],
-        deb_members=list(dict.fromkeys(filter(None, members))),
+        deb_members=list(dict.fromkeys(deb_members)),
         replaced=list(dict.fromkeys([*replaced, *package["conffiles"]])),
         state_dir=fleet.state_dir,
         **options,
     )
-    found = without_package(found, succeeds) if succeeds and "unmet" in found else found
-    fleet.findings += [] if resumes else of_installation(found, package)
-    fleet.displaced = found.get("displaced", [])
+    fleet.installation = survey
+    if succeeds and "unmet" in survey:
+        survey = without_package(survey, succeeds)
+    findings = []
+    if not resumes:
+        findings = of_installation(survey, package)
+    fleet.findings += findings
+    fleet.displaced = survey.get("displaced", [])
 
 
 def stage_packages(fleet: Fleet, name: str, installed: str, sha256: str = "", old_name: str = "") -> None:
@@ -83,40 +105,63 @@ def stage_packages(fleet: Fleet, name: str, installed: str, sha256: str = "", ol
 
     sha256 is the plan's, for a repository. old_name is that of the installed package, if it differs.
     """
-    host, new, old = fleet.host, fleet.packages["new"], fleet.packages["old"]
-    fleet.new_package = host.call(
-        "node_package",
-        **_options(fleet, name, fleet.target_version),
-        src=new.get("path"),
-        image=fleet.image,
-        sources=["repository"],
-        sha256=new.get("sha256", sha256) or None,
-        backup_id=fleet.plan_node.get("backup_id") if fleet.image else None,
-    )
+    _stage_target(fleet, name, sha256)
     if fleet.image and not fleet.recovery.get("unfinished"):  # before the trial, which can take hours
         findings = list(images.start_findings(fleet))
         fleet.findings += findings
         require_no_blockers(fleet, findings)
-    fleet.old_package, fleet.rollback_staged = {}, {}
+
+    fleet.old_package = {}
+    fleet.rollback_staged = {}
     if not fleet.has_finding("rollback-none"):
-        fleet.old_package = host.call(
-            "node_package",
-            **_options(fleet, old_name or name, installed),
-            src=old.get("path"),
-            sources=_old_sources(fleet),
-            sha256=old.get("sha256"),
-            backup_id=fleet.plan_node.get("backup_id"),
-        )
-        fleet.rollback_staged = rollback_summary(fleet.old_package, fleet.rollback_package)
-    displaced = ({"name": one["name"], "version": one["version"], "dest": fleet.stage_dir} for one in fleet.displaced)
-    fleet.displaced_packages = [
-        swap_package(host.call("node_package", **one, sources=["cache", "installed"])) for one in displaced
-    ]
-    source = fleet.rollback_staged.get("source", "none")
+        _stage_rollback_package(fleet, old_name or name, installed)
+    fleet.displaced_packages = [_stage_displaced(fleet, package) for package in fleet.displaced]
+    fleet.staged_detail = _describe_staged(fleet)
+
+
+def _stage_target(fleet: Fleet, name: str, planned_sha256: str) -> None:
+    package = fleet.packages["new"]
+    fleet.new_package = fleet.host.call(
+        "node_package",
+        **_options(fleet, name, fleet.target_version),
+        src=package.get("path"),
+        image=fleet.image,
+        sources=["repository"],
+        sha256=package.get("sha256", planned_sha256) or None,
+        backup_id=fleet.plan_node.get("backup_id") if fleet.image else None,
+    )
+
+
+def _stage_rollback_package(fleet: Fleet, name: str, version: str) -> None:
+    package = fleet.packages["old"]
+    fleet.old_package = fleet.host.call(
+        "node_package",
+        **_options(fleet, name, version),
+        src=package.get("path"),
+        sources=_old_sources(fleet),
+        sha256=package.get("sha256"),
+        backup_id=fleet.plan_node.get("backup_id"),
+    )
+    fleet.rollback_staged = rollback_summary(fleet.old_package, fleet.rollback_package)
+
+
+def _stage_displaced(fleet: Fleet, package: Facts) -> dict[str, str]:
+    """Stage a package that the upgrade removes and a rollback reinstalls. Return it as an argument of node_swap."""
+    staged = fleet.host.call(
+        "node_package",
+        name=package["name"],
+        version=package["version"],
+        dest=fleet.stage_dir,
+        sources=["cache", "installed"],
+    )
+    return swap_package(staged)
+
+
+def _describe_staged(fleet: Fleet) -> str:
     if fleet.image:
-        fleet.staged_detail = f"{fleet.image} ({fleet.new_package['digests'][0]}), running image saved"
-        return
-    fleet.staged_detail = f"{posixpath.basename(fleet.new_package['path'])}, rollback package {source}"
+        return f"{fleet.image} ({fleet.new_package['digests'][0]}), running image saved"
+    file_name = posixpath.basename(fleet.new_package["path"])
+    return f"{file_name}, rollback package {fleet.rollback_staged.get('source', 'none')}"
 
 
 def stage_installer(fleet: Fleet) -> None:
@@ -129,7 +174,7 @@ def stage_installer(fleet: Fleet) -> None:
 
 
 def locate_rollback_package(fleet: Fleet, name: str, service: str | None = None) -> None:
-    """Find the package that the upgrade staged for its rollback. With a service, also check that it can be installed."""
+    """Find the package that the upgrade staged for its rollback. With a service, check that it can be installed."""
     options = _options(fleet, name, fleet.plan_node["from"])
     fleet.old_package = fleet.host.call(
         "node_package", **options, sources=["cache"], backup_id=fleet.plan_node["backup_id"], service=service
@@ -147,7 +192,7 @@ def upgrade_options(fleet: Fleet) -> Result:
 
 
 def swap_to_new(fleet: Fleet, **options: Any) -> Result:
-    """Change to the staged version, add the result to fleet_swap, and return it. options are the product's, of node_swap."""
+    """Change to the staged version, add the result to fleet_swap, and return it. options go to node_swap."""
     return _swap(fleet, {**upgrade_options(fleet), **options})
 
 
@@ -158,6 +203,7 @@ def swap_to_old(fleet: Fleet, **options: Any) -> Result:
 
 
 def _swap(fleet: Fleet, options: Facts) -> Result:
+    """Run a swap, and merge its result into fleet_swap."""
     result = run_swap(fleet, **options)
     earlier = fleet.swap if "steps" in fleet.swap else {}  # otherwise it only says that a change began
     fleet.swap = swaps(earlier, result)
@@ -181,9 +227,11 @@ def run_swap(fleet: Fleet, **options: Any) -> Result:
 
 def call_swap(fleet: Fleet, dry_run: bool = False, **options: Any) -> Result:
     """Call node_swap, by default for the planned change."""
-    return (fleet.host.dry_run if dry_run else fleet.host).call(
+    host = fleet.host.dry_run if dry_run else fleet.host
+    options = {"id": fleet.plan_node["backup_id"], **options}
+    return host.call(
         "node_swap",
-        **{"id": fleet.plan_node["backup_id"], **options},
+        **options,
         binary=fleet.binary,
         state_dir=fleet.state_dir,
         stall_timeout=fleet.swap_timeout,

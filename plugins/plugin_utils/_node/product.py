@@ -42,6 +42,13 @@ class StartNeeds(TypedDict, total=False):
     hosts: list[str]
 
 
+class Crossing(NamedTuple):
+    """Whether the versions before and after a change are at least a certain one. An unknown version is not."""
+
+    before: bool
+    after: bool
+
+
 def degraded_by(problem: str | None) -> Health:
     return Health("degraded", problem) if problem else Health("ok")
 
@@ -50,7 +57,9 @@ def api_health(node: Facts) -> Health:
     """Return the health of a node whose record has server and api."""
     if node["server"]:
         return Health("ok")
-    return Health("unknown", str(node.get("config_error") or node["api"]["message"] or "The API did not respond"))
+    if node.get("config_error"):
+        return Health("unknown", str(node["config_error"]))
+    return Health("unknown", str(node["api"]["message"] or "The API did not respond"))
 
 
 @dataclass(frozen=True)
@@ -58,7 +67,7 @@ class Product(Role[S]):
     """A role that upgrades or migrates a product. _plan/paths.py has its versions."""
 
     footprint: Callable[[Facts], Iterable[str]]
-    """Lists what a change installs, edits, starts or leaves besides the package, given the host's variables after preflight."""
+    """Lists what a change installs, edits, starts or leaves besides the package, given the facts after preflight."""
     installations: Sequence[Installation] = ()
     health: Callable[[Facts], Health] = api_health
     """Judges a running node for the playbook status, given the fact ROLE_node."""
@@ -70,30 +79,40 @@ class Product(Role[S]):
     """Returns why the host's inventory entry does not identify one node, given its variables."""
 
 
-def crosses(facts: Facts, first: Release) -> tuple[bool, bool]:
+def crosses(facts: Facts, first: Release) -> Crossing:
     """Return whether the node's version and its target are at least a version."""
-    old, new = (parse(text) for text in (facts["fleet_node"].get("version") or "", target_version(facts)))
-    return bool(old and old.release >= first), bool(new and new.release >= first)
+    version = facts["fleet_node"].get("version") or ""
+    return Crossing(before=_is_at_least(version, first), after=_is_at_least(target_version(facts), first))
 
 
-def _container_footprint(found: Facts) -> Iterator[str]:
-    name = found["selection"]["name"]
+def _is_at_least(text: str, first: Release) -> bool:
+    version = parse(text)
+    return version is not None and version.release >= first
+
+
+def _container_footprint(container: Facts) -> Iterator[str]:
+    selection = container["selection"]
     yield "Pulls the image, and saves the running one in the state directory"
-    yield from (f"Edits the image in {path}" for path in found["edits"])
-    yield f"Replaces the container {name} in a detached process, and removes no volume"
+    for path in container["edits"]:
+        yield f"Edits the image in {path}"
+    yield f"Replaces the container {selection['name']} in a detached process, and removes no volume"
     yield "Gives the data to the new image's user, if that is another one"
-    yield f"Runs temporary containers, and keeps a copy of the configuration in {found['selection']['root']}"
+    yield f"Runs temporary containers, and keeps a copy of the configuration in {selection['root']}"
 
 
 def package_footprint(facts: Facts) -> Iterator[str]:
+    """Yield what the swap of a package or an image does to a node, for any product."""
     if facts.get("fleet_runtime"):
         yield from _container_footprint(facts["fleet_runtime"])
         return
-    found = facts.get("fleet_installation") or {}
-    if not (facts.get("fleet_packages") or {}).get("old"):
+    packages = facts.get("fleet_packages") or {}
+    installation = facts.get("fleet_installation") or {}
+    if not packages.get("old"):
         yield "Rebuilds the installed package for a rollback, unless it is staged or cached"
     yield "Runs the change as a detached process, with temporary drop-ins in /run/systemd; a slow start adds one to /etc/systemd"
-    yield from (f"Removes the package {one['name']}" for one in facts.get("fleet_displaced") or ())
-    yield from (f"Keeps {path} in place of the package's" for path in found.get("kept", ()))
-    if found.get("noexec"):
+    for package in facts.get("fleet_displaced") or ():
+        yield f"Removes the package {package['name']}"
+    for path in installation.get("kept", ()):
+        yield f"Keeps {path} in place of the package's"
+    if installation.get("noexec"):
         yield "Runs the new binary for its tests from a temporary copy in /usr/lib/dbfleet"

@@ -17,23 +17,31 @@ def query_record(before: Facts, result: Facts) -> Verification:
     totals = dict(before["totals"])
     if result.get("expired_values"):
         totals["values"] -= result["expired_values"]
+    is_only_counted = totals.get("values") and not result.get("verified_values")
+    additions = [f"{name} is new" for name in result["additions"]]
     record: Verification = {
         "level": before["level"],
-        "method": "counts" if totals.get("values") and not result.get("verified_values") else "query",
+        "method": "counts" if is_only_counted else "query",
         "before": totals,
         "after": result["fingerprint"]["totals"],
         "differences": result["differences"],
         "skipped": result.get("not_compared", []),
-        "notes": [*result.get("notes", []), *(f"{one} is new" for one in result["additions"])],
+        "notes": [*result.get("notes", []), *additions],
     }
     if result["difference_count"]:
-        sentence = plural(result["difference_count"], "difference")
-        return {**record, "differences": record["differences"] or [sentence], "sentence": sentence}
-    since = f" (new since then: {some(result['additions'])})" if result["additions"] else ""
-    return {**record, "sentence": _sentence(record, result) + since}
+        record["sentence"] = plural(result["difference_count"], "difference")
+        if not record["differences"]:  # the verdict reads only this list
+            record["differences"] = [record["sentence"]]
+        return record
+
+    record["sentence"] = _sentence(record, result)
+    if result["additions"]:
+        record["sentence"] += f" (new since then: {some(result['additions'])})"
+    return record
 
 
 def _sentence(record: Verification, result: Facts) -> str:
+    """Say how much was compared, for a comparison that found no difference."""
     totals = record["before"]
     databases = plural(totals["databases"], "database")
     if gaps(record):
@@ -41,12 +49,17 @@ def _sentence(record: Verification, result: Facts) -> str:
     if record["level"] == "metadata":
         return f"the metadata of {databases} is intact; no values were compared"
     if record["level"] == "series":
-        but = " beyond what expired" if result.get("notes") else ""
-        return f"none of {totals['series']} series in {databases} is missing{but}; no values were compared"
-    values, verified = totals["values"], result.get("verified_values", 0)
-    held = f"the 1 value in {databases} is there" if values == 1 else f"all {values} values in {databases} are there"
+        exception = " beyond what expired" if result.get("notes") else ""
+        return f"none of {totals['series']} series in {databases} is missing{exception}; no values were compared"
+
+    values = totals["values"]
+    verified = result.get("verified_values", 0)
+    if values == 1:
+        present = f"the 1 value in {databases} is there"
+    else:
+        present = f"all {values} values in {databases} are there"
     if values and not verified:
-        return f"{held}, compared by count only"
+        return f"{present}, compared by count only"
     if verified < values:
-        return f"{held}, {values - verified} of them compared by count only"
-    return f"{held} and unchanged"
+        return f"{present}, {values - verified} of them compared by count only"
+    return f"{present} and unchanged"

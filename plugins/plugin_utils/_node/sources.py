@@ -13,31 +13,44 @@ from ...module_utils._errors import FleetError
 from .._inputs.values import package_source
 from .._records import Facts
 
+_ANY_FORMAT = ""
+
 
 def package_sources(settings: Facts, name: str) -> Facts:
-    """Return the packages by format (deb, rpm), or the single package under the key ""."""
+    """Return the packages of one setting by format (deb, rpm), or its single package under the key _ANY_FORMAT."""
     package = package_source(settings[name], settings.get(f"{name}_checksum", ""))
-    return package if set(package) <= {"deb", "rpm"} else {"": package}
+    if set(package) <= {"deb", "rpm"}:  # also if there is no package
+        return package
+    return {_ANY_FORMAT: package}
 
 
 def packages_of(results: Sequence[Facts], settings: Facts, probe: str) -> dict[str, dict[str, Any]]:
-    """Return the node's packages as {new, old}, each {} if unknown. probe is the output of the connection probe."""
-    if "machine=" not in probe:
+    """Return the node's packages as {new, old}, each {} if unknown.
+
+    results are those of fleet_package for the whole run. probe is the output of the connection probe.
+    """
+    if "machine=" not in probe:  # the node was not reached
         return {"new": {}, "old": {}}
-    kind = "rpm" if "packages=rpm" in probe else "deb"
+    node_format = "rpm" if "packages=rpm" in probe else "deb"
     return {
-        name: _package_of(results, package_sources(settings, given), kind, given)
-        for name, given in (("new", "package"), ("old", "rollback_package"))
+        "new": _package_of(results, settings, "package", node_format),
+        "old": _package_of(results, settings, "rollback_package", node_format),
     }
 
 
-def _package_of(results: Sequence[Facts], kinds: Facts, kind: str, name: str) -> dict[str, Any]:
-    if results and kinds and kind not in kinds and "" not in kinds:
+def _package_of(results: Sequence[Facts], settings: Facts, name: str, node_format: str) -> dict[str, Any]:
+    """Return the result of fleet_package for one setting, or {}. Raises FleetError if it lacks the node's format."""
+    sources = package_sources(settings, name)
+    fits_node = node_format in sources or _ANY_FORMAT in sources
+    if results and sources and not fits_node:
         raise FleetError(
-            f"fleet_{name} has no {kind} package, which this node needs",
+            f"fleet_{name} has no {node_format} package, which this node needs",
             "a package for each kind of node: {deb: {file: ...}, rpm: {file: ...}}",
-            f"add {kind} to it",
+            f"add {node_format} to it",
         )
-    wanted = kinds.get(kind, kinds.get(""))
-    found = next((result for result in results if result["item"]["package"] == wanted), {})
-    return {key: value for key, value in found.items() if key not in ("item", "invocation")}  # these hold the URL
+    source = sources.get(node_format, sources.get(_ANY_FORMAT))
+    for result in results:
+        if result["item"]["package"] == source:
+            # These two keys hold the URL.
+            return {key: value for key, value in result.items() if key not in ("item", "invocation")}
+    return {}

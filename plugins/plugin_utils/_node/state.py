@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Applies the account of a node's state (module_utils/_node_state.py) to a run."""
+"""Applies a node's state to a run. module_utils/_node_state.py decides the state, and docs/status.md lists them.
+
+Every state but consistent and unfinished gets a finding. It is a warning if this run resolves the state. Otherwise it
+is an error if the state is not sound, or if the run is a rollback and would leave the state's change to be undone; else
+it is a warning. The exception is a package that was replaced under its running server, which stops only an upgrade.
+With an error, findings that are only symptoms are dropped. Nothing here calls a module: all rests on detection.
+"""
 
 from __future__ import annotations
 
@@ -12,6 +18,7 @@ from ...module_utils._node_state import FINDINGS, Evidence, state_of
 from ...module_utils._release import number
 from .._records import Facts, Finding, NodeState, Severity
 from .._versions import parse, same
+from .changes import path_of
 from .checks import finding
 from .fleet import Fleet
 
@@ -33,26 +40,41 @@ def node_state(
     installed: str | None = None,
     misreads: Callable[[str, str], bool] = lambda _reader, _writer: False,
 ) -> NodeState:
-    """Return the state of a role's node. paths are those that change its product.
+    """Return the state of a role's node.
 
-    answer is the version that the API reports: "" if it responds without one, and None if it does not respond.
+    paths: the ids of the paths that change its product.
+    answer: the version that the API reports; "" if it responds without one, and None if it does not respond.
+    installed: the installed version, if it is not that of the node's package.
+    misreads: whether a version starts on the files of a newer one, and silently serves less than they hold.
     """
-    installed = number((node["package"].get("upstream") or "") if installed is None else installed)
-    foreign = "" if answer is None else _foreign(node, answer, installed)
-    running = number(answer) if answer and parse(answer) and not foreign else ""
-    changes = [one for one in node["state"].get("changes", ()) if one["id"].partition("-")[0] in paths]
-    found = state_of(
-        Evidence(
-            installed, running, node.get("wrote"), foreign, bool(node["resume"]), changes, node["state"]["backups"]
-        ),
-        misreads,
+    if installed is None:
+        installed = node["package"].get("upstream") or ""
+    installed = number(installed)
+    foreign = ""
+    if answer is not None:
+        foreign = _foreign_responder(node, answer, installed)
+    running = ""
+    if answer and parse(answer) and not foreign:
+        running = number(answer)
+    all_changes = node["state"].get("changes", ())
+    changes = [change for change in all_changes if path_of(change["id"]) in paths]
+
+    evidence = Evidence(
+        installed=installed,
+        running=running,
+        wrote=node.get("wrote"),
+        foreign=foreign,
+        unfinished=bool(node["resume"]),
+        changes=changes,
+        backups=node["state"]["backups"],
     )
+    state = state_of(evidence, misreads)
     return NodeState(
-        name=found.name,
-        message=found.message,
-        remedy=found.remedy,
-        is_sound=found.is_sound,
-        undo=found.undo,
+        name=state.name,
+        message=state.message,
+        remedy=state.remedy,
+        is_sound=state.is_sound,
+        undo=state.undo,
         installed=installed,
         running=running,
         latest=changes[-1]["id"] if changes else "",
@@ -60,26 +82,43 @@ def node_state(
 
 
 def api_answer(node: Facts) -> str | None:
-    """Return the answer of a node whose record has server and api."""
+    """Return the argument answer of node_state(), for a node whose record has server and api."""
     if node["server"]:
         return str(node["server"]["version"])
-    return node["api"].get("version") or ("" if node["api"]["reason"] == "credentials" else None)
+    if node["api"].get("version"):
+        return node["api"]["version"]
+    if node["api"]["reason"] == "credentials":  # a server has refused the login
+        return ""
+    return None
 
 
-def _foreign(node: Facts, answer: str, installed: str) -> str:
-    """A published port also takes the requests for a running service, whose binary then has another version than the answer."""
-    own = [one for one in node["processes"] if one["service"]]
-    containers = [f"the container {name}" for name in node.get("containers", ())]
-    if own or node["service"]["active"]:
-        is_other = containers and answer and not same(answer, installed) and not any(one["deleted"] for one in own)
-        return " or ".join(containers) if is_other else ""
-    others = [f"the service {one['unit']}" if one["unit"] else f"process {one['pid']}" for one in node["processes"]]
-    return " or ".join([*containers, *others]) or "another process (ss -ltnp names it)"
+def _foreign_responder(node: Facts, answer: str, installed: str) -> str:
+    """Describe what may have responded in place of the node's service, or return "" if the service did."""
+    own_processes = [process for process in node["processes"] if process["service"]]
+    suspects = [f"the container {name}" for name in node.get("containers", ())]
+    if own_processes or node["service"]["active"]:
+        # A container's published port also takes the requests for a running service. That shows as another version
+        # than the installed one, unless the service's binary was replaced while it ran.
+        if not suspects or not answer or same(answer, installed):
+            return ""
+        if any(process["deleted"] for process in own_processes):
+            return ""
+        return " or ".join(suspects)
+
+    for process in node["processes"]:
+        if process["unit"]:
+            suspects.append(f"the service {process['unit']}")
+        else:
+            suspects.append(f"process {process['pid']}")
+    if not suspects:
+        return "another process (ss -ltnp names it)"
+    return " or ".join(suspects)
 
 
 def record_state(fleet: Fleet, state: NodeState, restores: bool = False) -> None:
-    """End a role's detection. The state decides which change a rollback undoes."""
+    """End a role's detection: set fleet_state, and correct what the planner reads. For restores, see resolves()."""
     fleet.state = {**state, "is_resolved": resolves(state, fleet.direction, fleet.target_version, restores)}
+    # Here the installed version does not show which change a rollback must undo.
     if state["name"] == "downgraded" or (state["name"] == "diverged" and not state["is_sound"]):
         fleet.recovery = {**fleet.recovery, "last": state["undo"]}
         if state["undo"] and fleet.direction == "rollback":  # the planner skips a node that has the old version
@@ -89,10 +128,13 @@ def record_state(fleet: Fleet, state: NodeState, restores: bool = False) -> None
 
 
 def adopts(fleet: Fleet) -> bool:
-    """Return whether the run's target is a version that was installed from outside, and that only needs to be recorded."""
+    """Return whether the run's target was installed from outside, and only needs to be recorded."""
     state = fleet.state
-    is_open = state.get("name") in ("bypassed", "downgraded") and state["is_sound"] and not state["undo"]
-    return is_open and fleet.direction == "upgrade" and same(state["running"], fleet.target_version)
+    if state.get("name") not in ("bypassed", "downgraded"):
+        return False
+    if not state["is_sound"] or state["undo"]:
+        return False
+    return fleet.direction == "upgrade" and same(state["running"], fleet.target_version)
 
 
 def state_finding(state: NodeState, severity: Severity) -> Finding:
@@ -107,27 +149,45 @@ def resolves(state: NodeState, direction: str, target: str, restores: bool) -> b
         return False
     if state["name"] == "replaced":  # the planner refuses a downgrade
         return same(state["installed"], target)
-    return state["is_sound"] and not (state["undo"] and same(state["installed"], target))
+    if not state["is_sound"]:
+        return False
+    # An upgrade to the installed version changes nothing, so it leaves a change that is still to be undone.
+    return not state["undo"] or not same(state["installed"], target)
 
 
 def with_state(findings: list[Finding], state: NodeState, direction: str) -> list[Finding]:
     """Put the finding of the state before a product's findings, and drop those that it explains."""
     if state.get("name") not in FINDINGS:
         return findings
-    name, ids = state["name"], {one["id"] for one in findings}
+    name = state["name"]
+    ids = {finding["id"] for finding in findings}
+    # These two findings name the variable for another service.
     if name == "foreign" and "container" not in state["message"] and ids & {"service-unknown", "process-foreign"}:
-        return findings  # they name the variable for another service
-    others = [one for one in findings if one["id"] != "package-mismatch"]
+        return findings
+
+    others = [finding for finding in findings if finding["id"] != "package-mismatch"]
     if state["is_resolved"]:
-        remedy = "correct the version in whatever manages this host, so that it keeps the result of this run"
-        return [state_finding(state if name == "diverged" else {**state, "remedy": remedy}, "warning"), *others]
+        warning = state_finding(state, "warning")
+        if name != "diverged":
+            warning["remedy"] = (
+                "correct the version in whatever manages this host, so that it keeps the result of this run"
+            )
+        return [warning, *others]
     if not _stops(state, direction):
         return [state_finding(state, "warning"), *others]
-    return [state_finding(state, "error"), *(one for one in others if name != "foreign" and one["id"] not in SYMPTOMS)]
+
+    error = state_finding(state, "error")
+    if name == "foreign":  # the other checks may have queried the wrong server
+        return [error]
+    unexplained = [finding for finding in others if finding["id"] not in SYMPTOMS]
+    return [error, *unexplained]
 
 
 def _stops(state: NodeState, direction: str) -> bool:
-    """A rollback installs its own package, whichever has replaced the running one. That of a conversion needs a single history."""
-    if state["name"] == "replaced":
+    """Return whether a state refuses a run that does not resolve it."""
+    if state["name"] == "replaced":  # a rollback installs its own package, whichever has replaced the running one
         return direction == "upgrade"
-    return not state["is_sound"] or (direction == "rollback" and bool(state["undo"]))
+    if not state["is_sound"]:
+        return True
+    # The rollback of a conversion needs a single history.
+    return direction == "rollback" and bool(state["undo"])
