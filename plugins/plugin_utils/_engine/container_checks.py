@@ -2,11 +2,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Findings about a container. found is the result of node_container."""
+"""Preflight findings about a container. The argument container is the result of node_container.
+
+An upgrade replaces the container with a new one, so these checks ask what that would lose or change. Data outside a
+lasting, writable mount is an error, as is a CouchDB node whose identity would change. Edited files and dependent
+containers are blockers. A definition that no longer matches the container is one or the other, by the setting that
+differs. These are the severities for a run that changes the node; steps/container.py adapts them to other runs.
+Nothing here calls a module, and only the paths that the product names are checked as its data.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from ...module_utils._container.discovery import shared_state
 from ...module_utils._container.reference import parse
@@ -22,127 +29,186 @@ from .._records import Facts, Finding
 
 def without_package(node: Facts) -> list[Finding]:
     """Return the finding for a host that has its server only in a container."""
-    if not node.get("containers") or node["package"]["installed"] or node["processes"] or node["resume"]:
+    if not node.get("containers"):
         return []
-    return [finding("image-required", "error", *split_remedy(image_required(" or ".join(node["containers"]))))]
+    if node["package"]["installed"] or node["processes"] or node["resume"]:
+        return []
+    message, remedy = split_remedy(image_required(" or ".join(node["containers"])))
+    return [finding("image-required", "error", message, remedy)]
 
 
 def of_state(node: Facts, state_dir: str) -> list[Finding]:
-    """The change of a package would replace a container's backup."""
+    """Return an error if the state directory belongs to a container, whose backup a package's change would replace."""
     name = node.get("state", {}).get("container")
-    return (
-        [finding("container-ambiguous", "error", *split_remedy(shared_state(state_dir, {"name": name})))]
-        if name
-        else []
-    )
+    if not name:
+        return []
+    message, remedy = split_remedy(shared_state(state_dir, {"name": name}))
+    return [finding("container-ambiguous", "error", message, remedy)]
 
 
-def with_container_paths(findings: Sequence[Finding], found: Facts) -> list[Finding]:
-    """Write the paths of the view as docker cp takes them."""
-    names = found["selection"]["root"] + "/", found["selection"]["name"] + ":/"
+def with_container_paths(findings: Sequence[Finding], container: Facts) -> list[Finding]:
+    """Return the findings with NAME:/PATH, as docker cp takes it, in place of the host's copy of a container's file."""
+    on_host = container["selection"]["root"] + "/"
+    in_container = container["selection"]["name"] + ":/"
+    rewritten: list[Finding] = []
+    for original in findings:
+        message = original["message"].replace(on_host, in_container)
+        remedy = original["remedy"].replace(on_host, in_container)
+        rewritten.append({**original, "message": message, "remedy": remedy})
+    return rewritten
+
+
+def of_container(container: Facts, kept: StartNeeds, is_clustered: bool) -> list[Finding]:
+    """Return all findings about replacing a container. kept has the host paths of what the server writes and reads."""
+    storage_problems = _storage_problems(Layout.of(container["selection"]), kept)
     return [
-        {**one, "message": one["message"].replace(*names), "remedy": one["remedy"].replace(*names)} for one in findings
+        *_check_storage(storage_problems),
+        *_check_edited_files(container, storage_problems),
+        *_check_definition(container),
+        *_check_pending_changes(container),
+        *_check_dependents(container),
+        *_check_erlang_identity(container, is_clustered),
+        *_check_moving_tag(container),
+        *container_clients.findings(container),
     ]
 
 
-def of_container(found: Facts, kept: StartNeeds, is_clustered: bool) -> list[Finding]:
-    """kept: the host paths of what the server writes and reads."""
-    obstacle = [finding("container-definition", "error", *split_remedy(found["obstacle"]))] if found["obstacle"] else []
-    return [
-        *_storage(found, kept),
-        *obstacle,
-        *_pending(found),
-        *_dependents(found),
-        *_identity(found, is_clustered),
-        *_owners(found),
-        *container_clients.findings(found),
-    ]
+def _storage_problems(layout: Layout, kept: StartNeeds) -> dict[str, str]:
+    """Return the places that cannot keep the server's files: what each is, by its path in the container."""
+    written_paths = [layout.resolve(path) for path in kept.get("write", ())]
+    read_paths = [layout.resolve(path) for path in kept.get("read", ())]
+    problems = {}
+    for path in written_paths + read_paths:
+        mount = layout.mount_of(path)
+        problem = _mount_problem(mount)
+        if not problem:
+            continue
+        # For a file that is only read, only an anonymous volume counts.
+        if path in written_paths or "anonymous" in problem:
+            place = mount["target"] if mount else layout.server_path(path)
+            problems[place] = problem
+    return problems
 
 
-def _storage(found: Facts, kept: StartNeeds) -> Iterator[Finding]:
-    selection = found["selection"]
-    layout, problems = Layout.of(selection), {}
-    for path in map(layout.resolve, [*kept.get("write", ()), *kept.get("read", ())]):
-        mount, is_written = layout.mount_of(path), path in map(layout.resolve, kept.get("write", ()))
-        problem = mount["problem"] if mount else "the container's own file system, which ends with it"
-        problem = problem or ("" if mount["is_writable"] else "a read-only mount")
-        if problem and (is_written or "anonymous" in problem):
-            problems[mount["target"] if mount else layout.server_path(path)] = problem
-    copy = f"{selection['engine']} cp -a {selection['name']}:"
-    for problem in dict.fromkeys(problems.values()):
-        paths = [path for path in problems if problems[path] == problem]
-        remedy = 'do not stop or remove the container yet. Follow "Moving data into a mount" in docs/containers.md'
+def _mount_problem(mount: Facts) -> str:
+    """Describe a place that cannot keep written data, or return "". mount is empty for a path outside all mounts."""
+    if not mount:
+        return "the container's own file system, which ends with it"
+    if mount["problem"]:
+        return mount["problem"]
+    if not mount["is_writable"]:
+        return "a read-only mount"
+    return ""
+
+
+def _check_storage(storage_problems: Mapping[str, str]) -> Iterator[Finding]:
+    paths_by_problem: dict[str, list[str]] = {}
+    for path, problem in storage_problems.items():
+        paths_by_problem.setdefault(problem, []).append(path)
+    remedy = 'do not stop or remove the container yet. Follow "Moving data into a mount" in docs/containers.md'
+    for problem, paths in paths_by_problem.items():
         yield finding("container-storage", "error", f"The server keeps {name_list(paths)} in {problem}", remedy)
-    if edited := [path for path in found["edited"] if not any(is_below(path, top) for top in problems)]:
-        remedy = (
-            f"copy each file out ({copy}{edited[0]} .), and recreate the container from the same image with it mounted. If the entry"
-            " point writes them at each start, add container-edited to fleet_accept"
-        )
-        yield finding(
-            "container-edited", "blocker", f"A new container would lose the changes to {some(edited)}", remedy
-        )
 
 
-def _pending(found: Facts) -> Iterator[Finding]:
+def _check_edited_files(container: Facts, reported_paths: Collection[str]) -> Iterator[Finding]:
+    """Yield a blocker for the files that were edited in the container, except those below a path already reported."""
+    edited = []
+    for path in container["edited"]:
+        if not any(is_below(path, directory) for directory in reported_paths):
+            edited.append(path)
+    if not edited:
+        return
+    selection = container["selection"]
+    command = f"{selection['engine']} cp -a {selection['name']}:{edited[0]} ."
+    remedy = (
+        f"copy each file out ({command}), and recreate the container from the same image with it mounted. If the entry"
+        " point writes them at each start, add container-edited to fleet_accept"
+    )
+    yield finding("container-edited", "blocker", f"A new container would lose the changes to {some(edited)}", remedy)
+
+
+def _check_definition(container: Facts) -> Iterator[Finding]:
+    if container["obstacle"]:
+        message, remedy = split_remedy(container["obstacle"])
+        yield finding("container-definition", "error", message, remedy)
+
+
+def _check_pending_changes(container: Facts) -> Iterator[Finding]:
     """Yield the findings about the container that the definition would create now."""
-    if differences := found["pending"] + found["pending_others"]:
+    vital_differences = container["pending"]
+    if differences := vital_differences + container["pending_others"]:
         message = f"The definition would now create another container, with differences in {', '.join(differences)}"
-        remedy = f"make the definition match the container, or apply it with the image of {found['running']} and check the server"
-        if variables := found["pending_variables"]:
-            remedy = f"if a start script sets {', '.join(variables)}, give its values in fleet_container_variables. Otherwise {remedy}"
-        if found["pending"]:
+        remedy = (
+            "make the definition match the container,"
+            f" or apply it with the image of {container['running']} and check the server"
+        )
+        if variables := container["pending_variables"]:
+            remedy = (
+                f"if a start script sets {', '.join(variables)}, give its values in fleet_container_variables."
+                f" Otherwise {remedy}"
+            )
+        if vital_differences:
             yield finding("container-pending", "error", message, remedy)
         else:
             remedy += "; or add container-pending to fleet_accept"
             yield finding("container-pending", "blocker", message, remedy)
-    if found["pending_defaults"]:
-        message = f"A new container will differ in {name_list(found['pending_defaults'])}"
+    if container["pending_defaults"]:
+        message = f"A new container will differ in {name_list(container['pending_defaults'])}"
         remedy = "to keep these as they are, state them in the definition"
         yield finding("container-defaults", "warning", message, remedy)
-    if found["not_compared"]:
-        yield not_checked("whether a new container would be the same", found["not_compared"])
+    if container["not_compared"]:
+        yield not_checked("whether a new container would be the same", container["not_compared"])
 
 
-def _dependents(found: Facts) -> Iterator[Finding]:
-    if found["dependents"]:
-        message = (
-            f"These containers share its network or are linked to it, and would lose it: {some(found['dependents'])}"
+def _check_dependents(container: Facts) -> Iterator[Finding]:
+    """Yield the findings about containers and clients that would not reach a new container."""
+    if dependents := container["dependents"]:
+        message = f"These containers share its network or are linked to it, and would lose it: {some(dependents)}"
+        remedy = (
+            "connect them through a user-defined network;"
+            " or add container-dependents to fleet_accept, and recreate them afterwards"
         )
-        remedy = "connect them through a user-defined network; or add container-dependents to fleet_accept, and recreate them afterwards"
         yield finding("container-dependents", "blocker", message, remedy)
-    networks, neighbors = found["moving_address"]["networks"], found["moving_address"]["neighbors"]
+
+    networks = container["moving_address"]["networks"]
+    neighbors = container["moving_address"]["neighbors"]
     message = f"A new container gets another IP address on the network {name_list(networks)}"
     if neighbors:
         message += f", and these containers would keep using the old one: {some(neighbors)}"
-        remedy = "give it a fixed address; or add container-dependents to fleet_accept, and restart them in fleet_hook_always"
+        remedy = (
+            "give it a fixed address;"
+            " or add container-dependents to fleet_accept, and restart them in fleet_hook_always"
+        )
         yield finding("container-dependents", "blocker", message, remedy)
     elif networks:
         remedy = "afterwards, restart any client that knows it by its address, or looks its name up only once"
         yield finding("container-dependents", "warning", message, remedy)
-    if ports := found["stranded_udp_ports"]:
+
+    if ports := container["stranded_udp_ports"]:
         message = f"Podman would keep forwarding any steady sender on UDP port {name_list(ports)} to the old address"
-        remedy = "give the container a fixed address; or add container-dependents to fleet_accept, and restart the senders after the change"
+        remedy = (
+            "give the container a fixed address;"
+            " or add container-dependents to fleet_accept, and restart the senders after the change"
+        )
         yield finding("container-dependents", "blocker", message, remedy)
 
 
-def _identity(found: Facts, is_clustered: bool) -> Iterator[Finding]:
-    if found["changing"].get("name"):
+def _check_erlang_identity(container: Facts, is_clustered: bool) -> Iterator[Finding]:
+    if container["changing"].get("name"):
         message = "The Erlang node name has the container's id, so a new container would not find its shards"
-        yield finding(
-            "container-identity", "error", message, "recreate the container with its present host name as --hostname"
-        )
-    if found["changing"].get("cookie") and is_clustered:
+        remedy = "recreate the container with its present host name as --hostname"
+        yield finding("container-identity", "error", message, remedy)
+    if container["changing"].get("cookie") and is_clustered:
         message = "The Erlang cookie exists only in the container, so a new one could not join the cluster"
         remedy = "recreate the container with the content of /opt/couchdb/.erlang.cookie as COUCHDB_ERLANG_COOKIE"
         yield finding("container-identity", "error", message, remedy)
 
 
-def _owners(found: Facts) -> Iterator[Finding]:
-    if found["reference"] and parse(found["reference"]).is_moving:
-        who = " or ".join(name for name, _source in found["selection"]["updaters"]) or "the next pull"
-        message = (
-            f"{found['reference']} is a moving tag, so {who} can change the version without a backup or verification"
-        )
-        yield finding(
-            "image-moving", "warning", message, "name the full version, as an upgrade with this collection does"
-        )
+def _check_moving_tag(container: Facts) -> Iterator[Finding]:
+    reference = container["reference"]
+    if not reference or not parse(reference).is_moving:
+        return
+    updaters = [name for name, _source in container["selection"]["updaters"]]
+    updater = " or ".join(updaters) or "the next pull"
+    message = f"{reference} is a moving tag, so {updater} can change the version without a backup or verification"
+    yield finding("image-moving", "warning", message, "name the full version, as an upgrade with this collection does")

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Turns what was detected on each node into the planner's input."""
+"""Interprets what was detected on a host: which role handles it, and what the planner is told about it.
+
+role_of() prefers the role that an earlier run left at work on the host to that of an installed package, because an
+interrupted change may have uninstalled or replaced its product. Of several installed products, the first one counts.
+
+plan_nodes() leaves out no host. One with neither a summary nor findings counts as unreachable, because Ansible runs no
+rescue for a lost connection. Nothing here calls a module.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +21,7 @@ from ...module_utils._node_state import APPLIED
 from ...module_utils._release import number as release_number
 from ...module_utils._verdict import accepted_ids
 from .._inputs.values import target_version
-from .._node.changes import is_over, read_note
+from .._node.changes import is_over, path_of, read_note
 from .._node.inventory import cluster_of
 from .._plan.paths import PATHS
 from .._products.registry import BY_ROLE
@@ -29,10 +36,10 @@ _MACHINE = re.compile(r"machine=([0-9a-f-]{36}:\d+:\d+)")
 """The boot id, and the device and inode of the root directory."""
 
 
-def machine(reached: Facts) -> str:
-    """Return the machine's identity from the connection probe, whose output may start with a login banner; "" if unknown."""
-    found = _MACHINE.search(str(reached.get("stdout") or ""))
-    return found[1] if found else ""
+def machine(probe: Facts) -> str:
+    """Return the machine's identity from the result of the connection probe, or "" if unknown."""
+    match = _MACHINE.search(str(probe.get("stdout") or ""))  # the output may start with a login banner
+    return match[1] if match else ""
 
 
 def plan_nodes(hosts: Sequence[str], hostvars: HostVars) -> list[dict[str, Any]]:
@@ -42,10 +49,21 @@ def plan_nodes(hosts: Sequence[str], hostvars: HostVars) -> list[dict[str, Any]]
 
 def _plan_node(host: str, facts: Facts) -> dict[str, Any]:
     node: NodeSummary = facts.get("fleet_node") or {}
-    kept: Recovery = facts.get("fleet_kept") or {}
+    recovery: Recovery = facts.get("fleet_kept") or {}
     findings = list(facts.get("fleet_findings") or [])
-    seen = bool(node or findings)
-    needed = (node.get("disk_needed") or 0) + (facts.get("fleet_runtime") or {}).get("unsaved_bytes", 0)
+    version = node.get("version") or ""
+
+    container = facts.get("fleet_runtime") or {}
+    disk_needed = node.get("disk_needed") or 0
+    disk_needed += container.get("unsaved_bytes", 0)  # the running image is saved for a rollback
+    machine_id = ""
+    if facts.get("fleet_machine"):
+        machine_id = facts["fleet_machine"] + node.get("instance", "")
+    is_reachable = bool(node or findings)
+    unreachable_reason = ""
+    if not is_reachable:
+        unreachable_reason = str(facts.get("fleet_unreachable") or LOST)
+
     return {
         # A path that moves data takes the version of the destination cluster.
         "target_version": str(node.get("target_version") or target_version(facts)),
@@ -54,105 +72,160 @@ def _plan_node(host: str, facts: Facts) -> dict[str, Any]:
         "hooks": configured(facts["fleet_wish"]),
         "role": facts.get("fleet_role") or "",
         "path": node.get("path") or "",
-        "unfinished": kept.get("unfinished"),
-        "last": kept.get("last"),
-        "rollback_removed": _rollback_removed(facts, node.get("version") or ""),
+        "unfinished": recovery.get("unfinished"),
+        "last": recovery.get("last"),
+        "rollback_removed": _rollback_removed(facts, version),
         "snapshot_bytes": node.get("snapshot_bytes") or 0,
         "revision": list(node.get("revision") or ()),
         "footprint": footprint(facts) if node else [],
         "hold": facts.get("fleet_hold_state") or "",
         "moved": bool(node.get("moved")),
         "name": host,
-        "machine": facts["fleet_machine"] + node.get("instance", "") if facts.get("fleet_machine") else "",
+        "machine": machine_id,
         "cluster": str(node.get("cluster") or cluster_of(host, facts)),
         "rank": int(node.get("rank") or 0),
         "product": node.get("product") or "",
-        "version": node.get("version") or "",
+        "version": version,
         "arch": node.get("arch") or "",
         "package_manager": node.get("package_manager") or "",
-        "disk": {"state_dir_free": node.get("state_dir_free") or 0, "needed": needed},
+        "disk": {"state_dir_free": node.get("state_dir_free") or 0, "needed": disk_needed},
         "findings": findings,
-        "reachable": seen,
-        "reason": "" if seen else str(facts.get("fleet_unreachable") or LOST),
+        "reachable": is_reachable,
+        "reason": unreachable_reason,
     }
 
 
 def footprint(facts: Facts) -> list[str]:
     """List what an upgrade installs, edits, starts or leaves besides the package. docs/security.md has the reasons."""
-    product = BY_ROLE.get(facts.get("fleet_role") or "")
-    return [
-        "Keeps its state, backups and packages in the state directory (fleet_state_dir)",
-        *(product.footprint(facts) if product else ()),
-    ]
+    lines = ["Keeps its state, backups and packages in the state directory (fleet_state_dir)"]
+    if product := BY_ROLE.get(facts.get("fleet_role") or ""):
+        lines += product.footprint(facts)
+    return lines
 
 
 def _rollback_removed(facts: Facts, version: str) -> bool:
     """Return whether the cleanup playbook removed the backup of the change that led to this version."""
-    removed = read_note(facts.get("fleet_cleanup_record") or {}).get("changes", ())
-    return any(
-        change.count("-") == 2 and change.split("-")[2].partition("_")[0] == release_number(version)
-        for change in removed
-    )
-
-
-def role_of(seen: Facts, products: Sequence[Facts], direction: str = "", groups: Sequence[str] = ()) -> str:
-    """Return the role of an interrupted change, which may have uninstalled its product, else of the first installed product."""
-    state = seen["node"]["state"]
-    lock = state["lock"] or {}
-    packages = [one["package"] for one in (seen["node"], *seen["others"])]
-    installed = [
-        str(one["role"]) for one, package in zip(products, packages, strict=True) if _is_installed(one, package)
-    ]
-    joining = _role_of_join(state.get("join") or {}, direction, groups)
-    locker = lock.get("path") if lock.get("path") in BY_ROLE else ""  # a rehearsal locks the node too
-    roles = [locker, _role_of_change(state), joining, _role_of_unverified(state, installed)]
-    roles += [_role_of_record(state, installed), *installed]
-    return next((str(role) for role in roles if role and not (direction == "status" and moves(role))), "")
-
-
-def is_in_container(seen: Facts, role: str) -> bool:
-    """Return whether to look for a container. role is that of the host's packages: one that is stopped may be a leftover."""
-    products, state = [seen["node"], *seen["others"]], seen["node"]["state"]
-    if not state.get("container"):
-        return not role and any(one["containers"] for one in products)
-    serving = [one["service"]["name"] for one in products if one["processes"] and one["package"]["installed"]]
-    return set(serving) <= {"haproxy"} and _role_of_change(state) != "cloudant_lb"
-
-
-def _role_of_change(state: Facts) -> str:
-    """Return the role of an unfinished change, or "". A change is named PATH-FROM-TO."""
-    changes = [state.get("swap") or {}, state.get("installation") or {}]
-    begun = {str(one["id"]).partition("-")[0] for one in changes if one.get("id") and not is_over(one)}
-    return next((path.role for path in PATHS if path.id in begun), "")
-
-
-def _role_of_unverified(state: Facts, installed: Sequence[str]) -> str:
-    """Return the role of an unverified change that has returned the node to the product of another role."""
-    unverified = {str(one["id"]).partition("-")[0] for one in state.get("unproved", ())}
-    return next((path.role for path in PATHS if path.id in unverified and path.playbook in installed), "")
-
-
-def _role_of_record(state: Facts, installed: Sequence[str]) -> str:
-    """Return the role of the last upgrade if its package was since removed, or replaced by that of the earlier major version."""
-    applied = [one for one in state.get("changes", ()) if one["phase"] == APPLIED][-1:]
-    names = {one["id"].partition("-")[0] for one in applied if not one.get("adopted")}
-    return next((path.role for path in PATHS if path.id in names and (not installed or path.playbook in installed)), "")
-
-
-def _is_installed(product: Facts, package: Facts) -> bool:
-    """Return whether the package is installed, and older than the product's "before" version if it has one."""
-    end, found = parse(product.get("before") or ""), parse(package.get("upstream") or "")
-    return bool(package["installed"]) and (end is None or (found is not None and found.release < end.release))
+    cleanup_record = read_note(facts.get("fleet_cleanup_record") or {})
+    for change_id in cleanup_record.get("changes", ()):
+        if change_id.count("-") != 2:
+            continue
+        _path, _source, target = change_id.split("-")
+        without_revision = target.partition("_")[0]
+        if without_revision == release_number(version):
+            return True
+    return False
 
 
 def detected(node: NodeSummary, findings: Sequence[Finding]) -> str:
     """Return the product, version and blockers of a node as one line."""
-    what = f"{node.get('product', 'unknown')} {node.get('version') or '?'}"
+    line = f"{node.get('product', 'unknown')} {node.get('version') or '?'}"
     blockers = [str(finding["id"]) for finding in findings if finding["severity"] in ("error", "blocker")]
-    return f"{what}: {', '.join(blockers)}" if blockers else what
+    if blockers:
+        line += f": {', '.join(blockers)}"
+    return line
+
+
+def role_of(info: Facts, products: Sequence[Facts], direction: str = "", groups: Sequence[str] = ()) -> str:
+    """Return the role that handles a host, or "". info is the result of node_info for the products, in their order."""
+    state = info["node"]["state"]
+    installed_roles = []
+    for product, inspected in zip(products, _inspected_products(info), strict=True):
+        if _is_installed(product, inspected["package"]):
+            installed_roles.append(str(product["role"]))
+
+    by_priority = [
+        _role_of_lock(state["lock"] or {}),
+        _role_of_change(state),
+        _role_of_join(state.get("join") or {}, direction, groups),
+        _role_of_unverified(state, installed_roles),
+        _role_of_record(state, installed_roles),
+        *installed_roles,
+    ]
+    roles = [role for role in by_priority if role]
+    if direction == "status":  # it describes the server, not a migration
+        roles = [role for role in roles if not moves(role)]
+    return roles[0] if roles else ""
+
+
+def is_in_container(info: Facts, role: str) -> bool:
+    """Return whether to look for the server in a container. role is that of the host's packages, or ""."""
+    products = _inspected_products(info)
+    state = info["node"]["state"]
+    if not state.get("container"):
+        return not role and any(product["containers"] for product in products)
+
+    # The state directory belongs to a container. A package whose server is stopped may be a leftover.
+    for product in products:
+        is_serving = product["processes"] and product["package"]["installed"]
+        if is_serving and product["service"]["name"] != "haproxy":
+            return False
+    return _role_of_change(state) != "cloudant_lb"
+
+
+def _inspected_products(info: Facts) -> list[Facts]:
+    return [info["node"], *info["others"]]
+
+
+def _role_of_lock(lock: Facts) -> str:
+    """Return the role of the run that has locked the node, or ""."""
+    if lock.get("path") in BY_ROLE:  # a rehearsal locks the node too
+        return str(lock["path"])
+    return ""
+
+
+def _role_of_change(state: Facts) -> str:
+    """Return the role of an unfinished change, or ""."""
+    unfinished_paths = set()
+    for kind in ("swap", "installation"):
+        change = state.get(kind) or {}
+        if change.get("id") and not is_over(change):
+            unfinished_paths.add(path_of(str(change["id"])))
+    for path in PATHS:
+        if path.id in unfinished_paths:
+            return path.role
+    return ""
 
 
 def _role_of_join(join: Facts, direction: str, groups: Sequence[str]) -> str:
-    """A server that joined a cluster rolls back to InfluxDB OSS, unless the inventory now lists it as a cluster node."""
-    is_undone = join.get("phase") == "joined" and direction == "rollback" and "influxdb_enterprise" not in groups
-    return "influxdb_to_enterprise" if is_undone or (join and not join["finished"]) else ""
+    """Return the role that joins a server to a cluster, if that is unfinished or is to be rolled back; otherwise ""."""
+    # A server that has joined rolls back to InfluxDB OSS, unless the inventory now lists it as a cluster node.
+    if join.get("phase") == "joined" and direction == "rollback" and "influxdb_enterprise" not in groups:
+        return "influxdb_to_enterprise"
+    if join and not join["finished"]:
+        return "influxdb_to_enterprise"
+    return ""
+
+
+def _role_of_unverified(state: Facts, installed_roles: Sequence[str]) -> str:
+    """Return the role of an unverified change that has returned the node to the product of another role, or ""."""
+    unverified_paths = {path_of(str(change["id"])) for change in state.get("unproved", ())}
+    for path in PATHS:
+        if path.id in unverified_paths and path.playbook in installed_roles:
+            return path.role
+    return ""
+
+
+def _role_of_record(state: Facts, installed_roles: Sequence[str]) -> str:
+    """Return the role of the last upgrade if its package was since removed or replaced, or "".
+
+    Replaced means by the package of the earlier major version. A version that a run has adopted does not count.
+    """
+    applied = [change for change in state.get("changes", ()) if change["phase"] == APPLIED]
+    if not applied or applied[-1].get("adopted"):
+        return ""
+    last_path = path_of(applied[-1]["id"])
+    for path in PATHS:
+        if path.id == last_path and (not installed_roles or path.playbook in installed_roles):
+            return path.role
+    return ""
+
+
+def _is_installed(product: Facts, package: Facts) -> bool:
+    """Return whether the package is installed, and older than the product's "before" version if it has one."""
+    if not package["installed"]:
+        return False
+    limit = parse(product.get("before") or "")
+    if limit is None:
+        return True
+    version = parse(package.get("upstream") or "")
+    return version is not None and version.release < limit.release

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
-from typing import Any, get_args
+from typing import get_args
 
 from .._node.checks import finding
 from .._plan.catalogue import ID, finding_ids
@@ -21,39 +21,48 @@ def hook_failure(message: str) -> Finding:
     return finding("hook-failed", "error", message, "fix the hook, or run without it: -e fleet_hook_preflight=")
 
 
-def read_findings(value: Any) -> list[Finding]:
+def read_findings(value: object) -> list[Finding]:
     """Return the findings in fleet_hook_findings, with an error in place of each invalid one."""
     if not isinstance(value, list):
         return [hook_failure("fleet_hook_findings must be a list of findings")]
-    return [
-        hook_failure(f"Item {number} of fleet_hook_findings {problem}")
-        if (problem := _problem(item))
-        else finding(item["id"], item["severity"], _line(item["message"]), _line(item.get("remedy", "")))
-        for number, item in enumerate(value, 1)
-    ]
+    findings = []
+    for number, entry in enumerate(value, 1):
+        if problem := _problem(entry):
+            findings.append(hook_failure(f"Item {number} of fleet_hook_findings {problem}"))
+            continue
+        message = _single_line(entry["message"])
+        remedy = _single_line(entry.get("remedy", ""))
+        findings.append(finding(entry["id"], entry["severity"], message, remedy))
+    return findings
 
 
-def _problem(item: Any) -> str:
-    if not isinstance(item, Mapping):
+def _problem(entry: object) -> str:
+    """Return why an entry is not a valid finding, as the end of a sentence; or ""."""
+    if not isinstance(entry, Mapping):
         return f"must be a mapping with {', '.join(_KEYS)}"
-    if unknown := [str(key) for key in item if key not in _KEYS]:
-        return f"has the unknown key {unknown[0]!r}; the keys are {', '.join(_KEYS)}"
+    for key in entry:
+        if key not in _KEYS:
+            return f"has the unknown key {str(key)!r}; the keys are {', '.join(_KEYS)}"
     for key in _KEYS:
-        value, is_optional = item.get(key, ""), key == "remedy" and item["severity"] in ("warning", "info")
-        if not isinstance(value, str) or not (_line(value) or is_optional):
+        value = entry.get(key, "")
+        may_be_empty = key == "remedy" and entry["severity"] in ("warning", "info")
+        is_valid = isinstance(value, str) and (may_be_empty or _single_line(value))
+        if not is_valid:
             return f"needs a string as its {key}"
         if key == "severity" and value not in get_args(Severity):
             return f"has the severity {value!r}; choose from {', '.join(get_args(Severity))}"
-    return _id_problem(item["id"])
+    return _id_problem(entry["id"])
 
 
 def _id_problem(name: str) -> str:
-    """Accepting a shared id would also accept the collection's finding."""
     if not re.fullmatch(ID, name):
         return f"has the id {name!r}; use a lowercase letter, followed by such letters, digits, - and _"
-    return f"has the id {name}, which the collection uses; choose another" if name in finding_ids() else ""
+    if name in finding_ids():  # accepting it would also accept the collection's finding
+        return f"has the id {name}, which the collection uses; choose another"
+    return ""
 
 
-def _line(text: str) -> str:
-    """A message may quote a command's output, with line breaks and terminal codes."""
-    return " ".join("".join(one if one.isprintable() else " " for one in text).split())
+def _single_line(text: str) -> str:
+    """Return a text without line breaks and control characters. A message may quote a command's output."""
+    printable = "".join(character if character.isprintable() else " " for character in text)
+    return " ".join(printable.split())

@@ -20,27 +20,34 @@ _SUCCESS = ("done", "nothing", "waiting")
 def hook_files(hosts: Sequence[str], hostvars: HostVars) -> dict[str, dict[str, str]]:
     """Return the absolute path of each hook, by host and hook name. Hosts without hooks are left out."""
     # In an imported playbook, playbook_dir is the collection's directory.
-    playbooks = [Path(name).parent for name in command_line().playbooks]
-    found = {}
+    playbook_dirs = [Path(playbook).parent for playbook in command_line().playbooks]
+    files_by_host = {}
     for host in hosts:
         hooks = configured(requested(host, hostvars))
-        if hooks:
-            directories = [*playbooks, Path(), Path(hostvars[host].get("inventory_dir") or "")]
-            found[host] = {name: _find(name, file, directories) for name, file in hooks.items()}
-    return found
+        if not hooks:
+            continue
+        inventory_dir = Path(hostvars[host].get("inventory_dir") or "")
+        directories = [*playbook_dirs, Path(), inventory_dir]
+        files_by_host[host] = {name: _find(name, file, directories) for name, file in hooks.items()}
+    return files_by_host
 
 
-def configured(wanted: Facts) -> dict[str, str]:
+def configured(settings: Facts) -> dict[str, str]:
     """Return the hooks in a host's settings, as the user wrote them."""
-    return {name: str(file) for name, file in (wanted.get("hooks") or {}).items() if file}
+    hooks = settings.get("hooks") or {}
+    return {name: str(file) for name, file in hooks.items() if file}
 
 
 def _find(name: str, file: str, directories: Sequence[Path]) -> str:
-    candidates = dict.fromkeys((directory / Path(file).expanduser()).absolute() for directory in directories)
-    for candidate in candidates:
+    """Return a hook's file in the first directory that has it. Raises FleetError if none does."""
+    searched = []
+    for directory in directories:
+        candidate = (directory / Path(file).expanduser()).absolute()
         if candidate.is_file():
             return str(candidate)
-    raise FleetError(f"fleet_hook_{name} was not found", f"a task file at {' or '.join(map(str, candidates))}")
+        if str(candidate) not in searched:
+            searched.append(str(candidate))
+    raise FleetError(f"fleet_hook_{name} was not found", f"a task file at {' or '.join(searched)}")
 
 
 def succeeded(outcome: Outcome) -> bool:
@@ -57,4 +64,6 @@ def after_hook_failure(outcome: Outcome, hook: str, reason: str) -> Outcome:
 
 def hooks_finished(outcome: Outcome, failed: Sequence[str]) -> bool:
     """Return whether the next run has no hook to repeat on this node."""
-    return "always" not in failed and (succeeded(outcome) or outcome["status"] == "rolled_back")
+    if "always" in failed:
+        return False
+    return succeeded(outcome) or outcome["status"] == "rolled_back"

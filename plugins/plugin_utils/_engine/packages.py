@@ -23,27 +23,43 @@ def moves(path: str) -> bool:
 
 
 def packages(hosts: Sequence[str], hostvars: HostVars, path: str) -> list[dict[str, Any]]:
-    """Return each distinct {package, version} that the hosts request. A rollback package has no expected version."""
-    found: list[dict[str, Any]] = []
+    """Return each distinct {package, version} that the hosts request. version is the one to expect, or "" for any."""
+    distinct = []
     for host in hosts:
-        settings = requested(host, hostvars)
-        if moves(path) and not (settings.get("joins") and settings["package"]):
-            continue
-        new, old = package_sources(settings, "package").values(), package_sources(settings, "rollback_package").values()
-        if not new:
-            raise FleetError(f"fleet_package is not set for {host}", remedy="pass -e fleet_package=PATH_OR_URL")
-        found += [
-            {"package": one, "version": "" if moves(path) else _expected_version(host, settings, one)} for one in new
-        ]
-        found += [{"package": one, "version": ""} for one in old]
-    return [one for number, one in enumerate(found) if one not in found[:number]]
+        for request in _requests_of(host, requested(host, hostvars), path):
+            if request not in distinct:
+                distinct.append(request)
+    return distinct
+
+
+def _requests_of(host: str, settings: Facts, path: str) -> list[dict[str, Any]]:
+    """Return the {package, version} of a host's target packages, and then of its rollback packages."""
+    is_migration = moves(path)
+    joins_with_package = settings.get("joins") and settings["package"]
+    if is_migration and not joins_with_package:
+        return []
+    targets = package_sources(settings, "package")
+    rollback_packages = package_sources(settings, "rollback_package")
+    if not targets:
+        raise FleetError(f"fleet_package is not set for {host}", remedy="pass -e fleet_package=PATH_OR_URL")
+
+    requests = []
+    for source in targets.values():
+        version = "" if is_migration else _expected_version(host, settings, source)
+        requests.append({"package": source, "version": version})
+    for source in rollback_packages.values():
+        requests.append({"package": source, "version": ""})
+    return requests
 
 
 def _expected_version(host: str, settings: Facts, source: Facts) -> str:
+    """Return the version that a target package must have, or "" if the package decides it."""
     target = str(settings["target_version"] or "")
-    if not target or (target == FROM_PACKAGE and source.get("repository")):
-        raise FleetError(
-            f"fleet_target_version is {'not set' if target else 'empty'} for {host}",
-            remedy="pass -e fleet_target_version=VERSION, or leave it undefined to use the version of a package file or URL",
-        )
-    return "" if target == FROM_PACKAGE else target
+    remedy = "pass -e fleet_target_version=VERSION, or leave it undefined to use the version of a package file or URL"
+    if not target:
+        raise FleetError(f"fleet_target_version is empty for {host}", remedy=remedy)
+    if target != FROM_PACKAGE:
+        return target
+    if source.get("repository"):
+        raise FleetError(f"fleet_target_version is not set for {host}", remedy=remedy)
+    return ""

@@ -4,8 +4,11 @@
 
 """Checks the cluster members that are outside a run.
 
-A run locks its own nodes first, and reads the locks of these peers before each change. Of two runs on one cluster, at least one
-therefore sees the other.
+A run locks its own nodes first, and reads the locks of these peers before each change. Of two runs on one cluster, at
+least one therefore sees the other. A peer that another run has locked is an error. A peer that cannot be checked, has
+an unfinished change or runs no server blocks an upgrade if it is required, and is otherwise a warning.
+
+Only the inventory and fleet_cluster_members name the peers. Their processes are inspected, but not their APIs.
 """
 
 from __future__ import annotations
@@ -24,70 +27,104 @@ from .settings import requested
 
 
 def outside_peers(hosts: Sequence[str], hostvars: HostVars, selection: Facts) -> dict[str, list[dict[str, Any]]]:
-    """Return the peers of each host as {name, required}. A peer that fleet_hosts excludes is not required to be healthy."""
-    in_run, matched, group = set(hosts), set(selection["matched"]), set(selection["group"])
-    others = clusters([host for host in selection["group"] if host not in in_run], hostvars)
-    found = {}
-    for cluster, own in clusters(hosts, hostvars).items():
-        declared = [name for host in own for name in as_list(requested(host, hostvars)["cluster_members"])]
-        if selection["awx_sliced"] and own != [cluster] and not declared:
+    """Return the peers of each host that has any, as {name, required}. start() describes selection."""
+    in_run = set(hosts)
+    # A peer that fleet_hosts excludes is not required to be healthy.
+    excluded = set(selection["group"]) - set(selection["matched"])
+    outside = [host for host in selection["group"] if host not in in_run]
+    outside_by_cluster = clusters(outside, hostvars)
+
+    peers_by_host = {}
+    for cluster, members in clusters(hosts, hostvars).items():
+        declared = _declared_members(members, hostvars)
+        is_single_host = members == [cluster]  # a host without fleet_cluster
+        if selection["awx_sliced"] and not is_single_host and not declared:
             raise FleetError(
                 f"AWX job slicing may hide members of the cluster {cluster} from this job",
                 remedy="set Job Slicing to 1 and split the fleet with fleet_slice, or list the members in fleet_cluster_members",
             )
-        names = [name for name in dict.fromkeys([*others.get(cluster, ()), *declared]) if name not in in_run]
-        peers = [{"name": name, "required": name in matched or name not in group} for name in names]
-        found.update({host: peers for host in own if peers})
-    return found
+        names = dict.fromkeys([*outside_by_cluster.get(cluster, ()), *declared])
+        peers = [{"name": name, "required": name not in excluded} for name in names if name not in in_run]
+        if peers:
+            for host in members:
+                peers_by_host[host] = peers
+    return peers_by_host
+
+
+def _declared_members(hosts: Sequence[str], hostvars: HostVars) -> list[str]:
+    """Return the names that these hosts list in fleet_cluster_members."""
+    names = []
+    for host in hosts:
+        names += as_list(requested(host, hostvars)["cluster_members"])
+    return names
 
 
 def peers_to_check(outside: Sequence[Facts], soaked: Sequence[str]) -> list[Facts]:
     """Return the outside peers, and the earlier nodes that must have survived the soak time."""
-    return [*outside, *({"name": name, "required": True} for name in soaked)]
+    soaked_peers = [{"name": name, "required": True} for name in soaked]
+    return [*outside, *soaked_peers]
 
 
-def peer_findings(locks: Sequence[Facts], states: Sequence[Facts], direction: str) -> list[Finding]:
-    """Return findings from the results of node_lock and node_info on the peers. An unhealthy peer does not block a rollback."""
-    found = []
-    for lock, state in zip(locks, states, strict=True):
-        name = lock["item"]["name"]
+def peer_findings(locks: Sequence[Facts], infos: Sequence[Facts], direction: str) -> list[Finding]:
+    """Return the findings from the results of node_lock and node_info on the peers."""
+    findings = []
+    for lock, info in zip(locks, infos, strict=True):
+        peer = lock["item"]
+        name = peer["name"]
         if lock.get("reason") == "lock-held":
             message = f"{name}, a member of the same cluster, is locked by run {lock['held_by']['run_id']}"
             remedy = (
                 f"Wait for that run to end. If it is dead, include {name} in this run, or set fleet_break_lock=true"
             )
-            found.append(finding("cluster-busy", "error", message, remedy))
-        elif problem := _problem(lock, state):
-            severity: Severity = "blocker" if lock["item"]["required"] and direction == "upgrade" else "warning"
-            found.append(
-                finding("peer-unhealthy", severity, f"{name} {problem}", f"Repair {name} before another node goes down")
-            )
-    return found
+            findings.append(finding("cluster-busy", "error", message, remedy))
+        elif problem := _problem(lock, info):
+            # An unhealthy peer does not block a rollback.
+            severity: Severity = "blocker" if peer["required"] and direction == "upgrade" else "warning"
+            remedy = f"Repair {name} before another node goes down"
+            findings.append(finding("peer-unhealthy", severity, f"{name} {problem}", remedy))
+    return findings
 
 
-def _problem(lock: Facts, state: Facts) -> str:
-    if "lock" not in lock or "node" not in state:
-        return f"could not be checked: {reason(state if 'lock' in lock else lock).rstrip('.')}"
-    changes = [state["node"]["state"].get(kind) for kind in ("swap", "installation")]
-    if any(change and not is_over(change) for change in changes):
-        return "has an unfinished change"
-    products = [state["node"], *state["others"]]
-    databases = [one for one in products if one["service"]["exists"] and one["service"]["name"] != "haproxy"]
-    return (
-        ""
-        if any(one["processes"] for one in databases or products) or _has_container(state, databases)
-        else "is not running its server"
-    )
+def _problem(lock: Facts, info: Facts) -> str:
+    """Return why a peer is unhealthy, as the end of a sentence; or ""."""
+    if "lock" not in lock:
+        return f"could not be checked: {reason(lock).rstrip('.')}"
+    if "node" not in info:
+        return f"could not be checked: {reason(info).rstrip('.')}"
+    for kind in ("swap", "installation"):
+        change = info["node"]["state"].get(kind)
+        if change and not is_over(change):
+            return "has an unfinished change"
+    if not _runs_server(info):
+        return "is not running its server"
+    return ""
 
 
-def _has_container(state: Facts, databases: Sequence[Facts]) -> bool:
-    names = {name for one in (state["node"], *state["others"]) for name in one.get("containers", ())}
-    bound = state["node"]["state"].get("container")
-    return bound in names if bound else bool(names) and not databases
+def _runs_server(info: Facts) -> bool:
+    """Return whether a peer runs its server, as a process of the host or in a container."""
+    products = [info["node"], *info["others"]]
+    databases = [product for product in products if _is_database(product["service"])]
+    # A running HAProxy must not hide that the database beside it has stopped.
+    servers = databases or products
+    if any(server["processes"] for server in servers):
+        return True
+
+    containers = set()
+    for product in products:
+        containers.update(product.get("containers", ()))
+    if own_container := info["node"]["state"].get("container"):
+        return own_container in containers
+    return bool(containers) and not databases
+
+
+def _is_database(service: Facts) -> bool:
+    return service["exists"] and service["name"] != "haproxy"
 
 
 def peer_gate(findings: Sequence[Finding], accept: Any) -> Outcome:
     """Return the outcome of a node that its peers hold back, or {}."""
-    blocking = blocking_findings(findings, accept)
-    why = " ".join(f"{one['message']} ({one['id']}). {one['remedy']}." for one in blocking)
-    return {"status": "held", "phase": "gate", "reason": f"Not started: {why}"} if blocking else {}
+    blockers = blocking_findings(findings, accept)
+    if not blockers:
+        return {}
+    causes = " ".join(f"{blocker['message']} ({blocker['id']}). {blocker['remedy']}." for blocker in blockers)
+    return {"status": "held", "phase": "gate", "reason": f"Not started: {causes}"}

@@ -12,36 +12,42 @@ from typing import Any
 from .._products.registry import PRODUCTS
 from .._records import Facts
 
-INSTALLATIONS = [
-    {
-        "name": one.label,
-        "role": product.name,
-        "before": one.before,
-        "product": {"package": one.package, "program": one.program, "service": one.service},
-    }
-    for product in PRODUCTS
-    for one in product.installations
-]
+
+def _installations() -> list[Facts]:
+    rows: list[Facts] = []
+    for product in PRODUCTS:
+        for installation in product.installations:
+            names = {"package": installation.package, "program": installation.program, "service": installation.service}
+            rows.append(
+                {"name": installation.label, "role": product.name, "before": installation.before, "product": names}
+            )
+    return rows
+
+
+INSTALLATIONS = _installations()
+"""Every way in which a product can be installed, in the order of the registry."""
 
 
 def inspection_options(products: Sequence[Facts], host: Facts, own: Facts, effective: Facts) -> dict[str, Any]:
     """Return products and state_dir for a host, with its custom package and service names.
 
-    host and own are the hostvars of the inspected host and of the task's host. effective holds the variables as the task sees them.
-    A value that is not from the inventory, such as a play variable, applies to every host.
+    host and own are the hostvars of the inspected host and of the task's host. effective holds the variables as the
+    task sees them.
     """
 
-    def value(name: str, default: str) -> str:
+    def value_for_host(name: str, default: str) -> str:
+        # A value that is not from the inventory, such as a play variable, applies to every host.
         shared = effective.get(name) if effective.get(name) != own.get(name) else None
-        return str((shared if name in own else None) or host.get(name) or shared or default)
+        if shared and name in own:  # it has outranked the inventory, so it is more than a role's default
+            return str(shared)
+        if host.get(name):
+            return str(host[name])
+        return str(shared or default)
 
-    return {
-        "products": [
-            {
-                **row["product"],
-                **{key: value(f"{row['role']}_{key}", row["product"][key]) for key in ("package", "service")},
-            }
-            for row in products
-        ],
-        "state_dir": value("fleet_state_dir", "/var/lib/dbfleet"),
-    }
+    options = []
+    for row in products:
+        names = dict(row["product"])
+        names["package"] = value_for_host(f"{row['role']}_package", names["package"])
+        names["service"] = value_for_host(f"{row['role']}_service", names["service"])
+        options.append(names)
+    return {"products": options, "state_dir": value_for_host("fleet_state_dir", "/var/lib/dbfleet")}

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from .._records import Facts, HostVars
+from .._records import Facts, HostVars, Outcome
 from .outcome import accepted_ids, comparison
 from .waves import is_verified, nothing_to_do
 
@@ -44,15 +44,17 @@ def unfinished_nodes(hosts: Sequence[str]) -> list[dict[str, Any]]:
     return [{"name": host, "outcome": {"status": "unknown", "reason": UNFINISHED}} for host in hosts]
 
 
-def _report_node(host: str, facts: Facts, entry: Facts) -> dict[str, Any]:
+def _report_node(host: str, facts: Facts, plan_entry: Facts) -> dict[str, Any]:
     node: dict[str, Any] = {"name": host}
-    node.update({key: entry[key] for key in ("cluster", "wave", "from", "to") if key in entry})
-    node.update({key: facts[fact] for key, fact in REPORTED.items() if facts.get(fact)})
+    for key in ("cluster", "wave", "from", "to"):
+        if key in plan_entry:
+            node[key] = plan_entry[key]
+    for key, fact in REPORTED.items():
+        if facts.get(fact):
+            node[key] = facts[fact]
+
     if "findings" in node:  # the plan marks only its own
-        accept = accepted_ids((facts.get("fleet_wish") or {}).get("accept"))
-        node["findings"] = [
-            {**one, "accepted": one["severity"] == "blocker" and one["id"] in accept} for one in node["findings"]
-        ]
+        node["findings"] = _marked_findings(facts)
     if facts.get("fleet_fingerprint"):
         node["fingerprint"] = comparison(facts)
     if source := node.get("outcome", {}).get("source"):  # an earlier run made the change that this one verified
@@ -62,23 +64,45 @@ def _report_node(host: str, facts: Facts, entry: Facts) -> dict[str, Any]:
         node["service"] = {key: service[key] for key in SERVICE_KEYS if key in service}
         if "clients" in service:
             node["clients"] = service["clients"]
-    if facts.get("fleet_entered") and "outcome" not in node:
-        node["outcome"] = {
-            "status": "unreachable",
-            "phase": facts.get("fleet_phase_entered") or "gate",
-            "reason": UNREACHABLE,
-        }
-    if "outcome" not in node and entry.get("state") == "nothing" and is_verified(facts):
-        node["outcome"] = nothing_to_do(entry)
+
+    if "outcome" not in node:
+        if outcome := _implied_outcome(facts, plan_entry):
+            node["outcome"] = outcome
     node["timeline"] = latest_timeline(facts)
     return node
 
 
+def _marked_findings(facts: Facts) -> list[Facts]:
+    """Return the host's findings, each with the key accepted."""
+    settings = facts.get("fleet_wish") or {}
+    accepted = accepted_ids(settings.get("accept"))
+    marked: list[Facts] = []
+    for finding in facts["fleet_findings"]:
+        is_accepted = finding["severity"] == "blocker" and finding["id"] in accepted
+        marked.append({**finding, "accepted": is_accepted})
+    return marked
+
+
+def _implied_outcome(facts: Facts, plan_entry: Facts) -> Outcome:
+    """Return the outcome of a host that has recorded none, or {} if its facts imply none."""
+    if facts.get("fleet_entered"):  # Ansible runs no rescue for a lost connection
+        return {"status": "unreachable", "phase": facts.get("fleet_phase_entered") or "gate", "reason": UNREACHABLE}
+    if plan_entry.get("state") == "nothing" and is_verified(facts):
+        return nothing_to_do(plan_entry)
+    return {}
+
+
 def latest_timeline(facts: Facts) -> list[Facts]:
-    """Return fleet_timeline. A task of node_journal leaves it in ansible_facts, and a step in a variable."""
-    timelines = [list(source.get("fleet_timeline") or ()) for source in (facts.get("ansible_facts") or {}, facts)]
-    return max(timelines, key=_event_times)
+    """Return the newer copy of fleet_timeline: a task of node_journal sets ansible_facts, and a step a variable."""
+    ansible_facts = facts.get("ansible_facts") or {}
+    from_task = list(ansible_facts.get("fleet_timeline") or ())
+    from_step = list(facts.get("fleet_timeline") or ())
+    return max(from_task, from_step, key=_event_times)
 
 
 def _event_times(timeline: Sequence[Facts]) -> list[float]:
-    return sorted((phase[key] for phase in timeline for key in ("started", "ended") if phase.get(key)), reverse=True)
+    """Return the times at which phases started and ended, newest first."""
+    times = []
+    for phase in timeline:
+        times += [phase[key] for key in ("started", "ended") if phase.get(key)]
+    return sorted(times, reverse=True)

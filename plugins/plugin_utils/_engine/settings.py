@@ -14,8 +14,8 @@ from typing import Any
 from ...module_utils._errors import FleetError, name_list
 from .._records import Facts, HostVars
 
-_UNITS = {"": 1, "s": 1, "m": 60, "h": 3600}
-_DURATION = re.compile(r"(\d{1,9}) ?([smh]?)")
+_SECONDS_PER_UNIT = {"": 1, "s": 1, "m": 60, "h": 3600}
+_DURATION = re.compile(r"(?P<number>\d{1,9}) ?(?P<unit>[smh]?)")
 
 
 def settings(hosts: Sequence[str], hostvars: HostVars) -> dict[str, Any]:
@@ -25,8 +25,12 @@ def settings(hosts: Sequence[str], hostvars: HostVars) -> dict[str, Any]:
             "The run has no nodes: fleet_hosts matches no host of the inventory",
             remedy="check the inventory (-i), fleet_hosts, fleet_slice and --limit",
         )
-    by_host = {host: requested(host, hostvars)["run"] for host in hosts}
-    return {name: _common_value(name, {host: run[name] for host, run in by_host.items()}) for name in by_host[hosts[0]]}
+    settings_by_host = {host: requested(host, hostvars)["run"] for host in hosts}
+    common = {}
+    for name in settings_by_host[hosts[0]]:
+        value_by_host = {host: values[name] for host, values in settings_by_host.items()}
+        common[name] = _common_value(name, value_by_host)
+    return common
 
 
 def requested(host: str, hostvars: HostVars) -> Facts:
@@ -51,36 +55,41 @@ def _not_collected(host: str) -> FleetError:
     )
 
 
-def _common_value(name: str, by_host: Facts) -> Any:
-    values: dict[str, list[str]] = {}
-    for host, value in by_host.items():
-        values.setdefault(repr(value), []).append(host)
-    if len(values) > 1:
-        found = "; ".join(f"{value} for {name_list(names, 3)}" for value, names in values.items())
+def _common_value(name: str, value_by_host: Facts) -> Any:
+    """Return the value that all hosts have for a setting. Raises FleetError if they disagree."""
+    hosts_by_value: dict[str, list[str]] = {}
+    for host, value in value_by_host.items():
+        hosts_by_value.setdefault(repr(value), []).append(host)
+    if len(hosts_by_value) > 1:
+        values = "; ".join(f"{value} for {name_list(hosts, 3)}" for value, hosts in hosts_by_value.items())
         raise FleetError(
-            f"fleet_{name} is {found}",
+            f"fleet_{name} is {values}",
             "one value for all hosts of a run",
             f"set fleet_{name} where all of them see it, for example in group_vars/all or with -e",
         )
-    return next(iter(by_host.values()))
+    return next(iter(value_by_host.values()))
 
 
-def soak_seconds(value: Any) -> int:
+def _seconds(duration: re.Match[str]) -> int:
+    return int(duration["number"]) * _SECONDS_PER_UNIT[duration["unit"]]
+
+
+def soak_seconds(value: object) -> int:
     """Return fleet_soak_time in seconds."""
-    match = _DURATION.fullmatch(str(value or 0).strip())
-    if not match:
+    duration = _DURATION.fullmatch(str(value or 0).strip())
+    if not duration:
         raise FleetError(f"fleet_soak_time is {str(value)!r}", "seconds, or a duration such as 90s, 10m or 2h")
-    return int(match[1]) * _UNITS[match[2]]
+    return _seconds(duration)
 
 
-def deadline_time(value: Any, now: float) -> int:
-    """Return fleet_deadline in seconds since 1970, or 0 for none. A bare number is refused: YAML reads 23:30 as 1410."""
+def deadline_time(value: object, now: float) -> int:
+    """Return fleet_deadline in seconds since 1970, or 0 for none. It is a time, or a duration from now."""
     text = str(value or "").strip()
     if not text:
         return 0
-    match = _DURATION.fullmatch(text)
-    if match and match[2]:
-        return int(now) + int(match[1]) * _UNITS[match[2]]
+    duration = _DURATION.fullmatch(text)
+    if duration and duration["unit"]:  # a bare number is no duration: YAML reads 23:30 as 1410
+        return int(now) + _seconds(duration)
     try:
         moment = datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
     except (ValueError, OverflowError) as error:

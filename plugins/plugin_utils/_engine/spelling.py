@@ -20,42 +20,60 @@ from .._steps.scope import Scope
 _ROOT = Path(__file__).parents[3]
 _PREFIXES = ("fleet", "influxdb", "cloudant", "cleanup")
 _NAME = rf"(?:{'|'.join(_PREFIXES)})_\w+"
+_MIN_SIMILARITY = 0.65
 
 
 def spelling_warning(names: Iterable[str], hostvars: Mapping[str, Iterable[str]], hosts: Iterable[str]) -> str:
     """Return the warning about the play's variable names and those of its hosts, or ""."""
-    found = misspelled({*names, *(name for host in hosts for name in hostvars[host])})
-    return " ".join(f"WARNING: {name} is ignored. Did you mean {nearest}?" for name, nearest in found.items())
+    all_names = set(names)
+    for host in hosts:
+        all_names.update(hostvars[host])
+    corrections = misspelled(all_names)
+    return " ".join(f"WARNING: {name} is ignored. Did you mean {nearest}?" for name, nearest in corrections.items())
 
 
 def misspelled(names: Iterable[str]) -> dict[str, str]:
-    """Return the nearest documented name for each name that is probably a mistake.
-
-    Other roles use influxdb_* too, so only a slip of one character counts there. Under fleet_*, a similar name is enough.
-    """
-    unknown = sorted(set(names) - _used())
-    return {name: nearest for name in unknown if name[:1] != "_" and (nearest := _nearest(name.lower()))}
+    """Return the nearest documented name for each name that is probably a mistake."""
+    corrections = {}
+    for name in sorted(set(names) - _used()):
+        if name.startswith("_"):
+            continue
+        if nearest := _nearest(name.lower()):
+            corrections[name] = nearest
+    return corrections
 
 
 def _nearest(name: str) -> str:
-    slip = next((known for known in _documented() if _is_slip(name, known)), "")
-    if slip or not name.startswith("fleet_"):
-        return slip
+    """Return the documented name that was probably meant, or ""."""
+    for known in _documented():
+        if _is_slip(name, known):
+            return known
+    # Other roles use influxdb_* too, so only a slip counts there. Under fleet_*, a similar name is enough.
+    if not name.startswith("fleet_"):
+        return ""
     stems = [known.removeprefix("fleet_") for known in _documented() if known.startswith("fleet_")]
-    return "".join(f"fleet_{stem}" for stem in get_close_matches(name.removeprefix("fleet_"), stems, 1, 0.65))
+    similar = get_close_matches(name.removeprefix("fleet_"), stems, n=1, cutoff=_MIN_SIMILARITY)
+    return f"fleet_{similar[0]}" if similar else ""
 
 
 def _is_slip(name: str, known: str) -> bool:
     """Return whether one insertion, deletion, substitution or transposition explains the difference."""
     if abs(len(name) - len(known)) > 1:
         return False
-    if name.endswith("s") and name[:-1] == known and name.startswith("influxdb_"):
+    if name.startswith("influxdb_") and name == known + "s":
         return False  # other roles have lists such as influxdb_packages
-    start = next((index for index, pair in enumerate(zip(name, known, strict=False)) if pair[0] != pair[1]), None)
-    if start is None:
-        return True
-    left, right = name[start:], known[start:]
-    return left[1:] in (right, right[1:]) or right in (right[0] + left, left[1::-1] + left[2:])
+
+    # Compare the two from their first difference on.
+    typed = name
+    meant = known
+    while typed and meant and typed[0] == meant[0]:
+        typed = typed[1:]
+        meant = meant[1:]
+    is_inserted = typed[1:] == meant
+    is_deleted = typed == meant[1:]
+    is_substituted = typed[1:] == meant[1:]
+    is_transposed = typed[1:2] + typed[:1] + typed[2:] == meant
+    return is_inserted or is_deleted or is_substituted or is_transposed
 
 
 @cache
@@ -67,15 +85,20 @@ def _documented() -> list[str]:
 @cache
 def _used() -> set[str]:
     """Return every name in the roles, their steps and the playbooks, which includes their facts."""
-    scopes: tuple[type[Scope], ...] = (Fleet, Run, *(role.scope for role in (*PRODUCTS, *UTILITIES)))
-    declared = {name for scope in scopes for name, _variable in scope.declared()}
-    return (
-        declared
-        | {*RELEASED_NAMES.values(), "fleet_timeline", "fleet_status"}
-        | _search(_NAME, "roles/*/*/*.yml")
-        | _search(_NAME, "playbooks/*.yml")
-    )
+    names = {"fleet_timeline", "fleet_status"}  # facts that no scope declares
+    names.update(RELEASED_NAMES.values())
+    scopes: list[type[Scope]] = [Fleet, Run]
+    scopes += [role.scope for role in (*PRODUCTS, *UTILITIES)]
+    for scope in scopes:
+        names.update(name for name, _variable in scope.declared())
+    names.update(_search(_NAME, "roles/*/*/*.yml"))
+    names.update(_search(_NAME, "playbooks/*.yml"))
+    return names
 
 
 def _search(pattern: str, files: str) -> set[str]:
-    return {name for path in _ROOT.glob(files) for name in re.findall(pattern, path.read_text(encoding="utf-8"))}
+    """Return the matches of a regular expression in the collection's files that match a glob."""
+    matches = set()
+    for path in _ROOT.glob(files):
+        matches.update(re.findall(pattern, path.read_text(encoding="utf-8")))
+    return matches

@@ -19,52 +19,73 @@ from .settings import deadline_time, require_current, settings, soak_seconds
 
 
 def start(run: Facts, hostvars: HostVars, selection: Facts) -> dict[str, Any]:
-    """Return the run's hosts, settings, packages, hooks and peers. Bad input is returned in "error", so that it reaches the report.
+    """Return the run's hosts, settings, packages, hooks, peers and job name.
 
-    selection: matched (the hosts of the pattern), limit (the hosts that --limit leaves, or None), group (the playbook's whole group),
-    named (whether the user chose hosts), default_group (its name, unless fleet_hosts is set), awx_sliced,
-    previous_run (the id of the playbook's run before this one), and report_dir (used if the settings cannot be read).
+    Bad input is returned in "error", so that it reaches the report; hooks and peers may then be missing. selection has:
+
+        matched        the hosts of the pattern
+        limit          the hosts that --limit leaves; empty or None without a limit
+        group          the playbook's whole group
+        named          whether the user chose hosts
+        default_group  the group's name, unless fleet_hosts is set
+        awx_sliced     whether AWX has split the inventory among several jobs
+        previous_run   the id of the playbook's run before this one
+        report_dir     used if the settings cannot be read
     """
     allowed = set(selection["limit"] or selection["matched"])
-    found: dict[str, Any] = {
+    result: dict[str, Any] = {
         "hosts": [host for host in selection["matched"] if host in allowed],
         "settings": {"report_dir": selection["report_dir"], "plan_only": False, "slice": ""},
         "packages": [],
         "error": "",
     }
     try:
-        _validate(found, run, hostvars, selection)
+        _read_input(result, run, hostvars, selection)
     except FleetError as error:
-        found["error"] = str(error)
-    return {**found, "job": job_name(run["path"], run["direction"], found["hosts"])}
+        result["error"] = str(error)
+    result["job"] = job_name(run["path"], run["direction"], result["hosts"])
+    return result
 
 
-def _validate(found: dict[str, Any], run: Facts, hostvars: HostVars, selection: Facts) -> None:
+def _read_input(result: dict[str, Any], run: Facts, hostvars: HostVars, selection: Facts) -> None:
+    """Fill in the result of start(). Each part is stored once it is read, so that the report of an error can use it."""
+    direction = run["direction"]
     if not selection["matched"] and selection.get("default_group"):
         raise FleetError(
             f"The group {selection['default_group']} matches no host of the inventory",
             remedy="check the inventory (-i), or select another group with -e fleet_hosts=GROUP",
         )
-    for host in found["hosts"]:
+    for host in result["hosts"]:
         require_current(host, hostvars, selection.get("previous_run", ""))
-    wanted = found["settings"] = settings(found["hosts"], hostvars)
-    if run["direction"] == "rollback" and not selection["named"]:
+    run_settings = settings(result["hosts"], hostvars)
+    result["settings"] = run_settings
+    if direction == "rollback" and not selection["named"]:
         raise FleetError(
             "No nodes were selected for the rollback",
             remedy="use --limit PATTERN or -e fleet_hosts=PATTERN; all selects every node",
         )
-    if wanted["slice"]:
-        own = set(in_slice(selection["matched"], hostvars, str(wanted["slice"])))
-        found["hosts"] = [host for host in found["hosts"] if host in own]
-    upgrades = run["direction"] == "upgrade"
-    wanted["soak_time"] = soak_seconds(wanted["soak_time"]) if upgrades else 0
-    wanted["deadline"] = deadline_time(wanted["deadline"], float(run["started"])) if upgrades else 0
-    found["hooks"] = hook_files(found["hosts"], hostvars)
-    found["peers"] = {} if run["direction"] == "recover" else outside_peers(found["hosts"], hostvars, selection)
-    found["packages"] = packages(found["hosts"], hostvars, run["path"]) if upgrades else []
+    if run_settings["slice"]:
+        # Slices divide all hosts of the pattern, so --limit moves none to another slice.
+        slice_hosts = set(in_slice(selection["matched"], hostvars, str(run_settings["slice"])))
+        result["hosts"] = [host for host in result["hosts"] if host in slice_hosts]
+    hosts = result["hosts"]
+
+    if direction == "upgrade":
+        run_settings["soak_time"] = soak_seconds(run_settings["soak_time"])
+        run_settings["deadline"] = deadline_time(run_settings["deadline"], float(run["started"]))
+    else:
+        run_settings["soak_time"] = 0
+        run_settings["deadline"] = 0
+    result["hooks"] = hook_files(hosts, hostvars)
+    if direction == "recover":
+        result["peers"] = {}
+    else:
+        result["peers"] = outside_peers(hosts, hostvars, selection)
+    if direction == "upgrade":
+        result["packages"] = packages(hosts, hostvars, run["path"])
 
 
-def refusal(why: str, direction: str) -> dict[str, Any]:
+def refusal(reason: str, direction: str) -> dict[str, Any]:
     """Return the plan of a run that was refused before any node was contacted."""
     return {
         "direction": direction,
@@ -72,5 +93,5 @@ def refusal(why: str, direction: str) -> dict[str, Any]:
         "waves": [],
         "findings": [],
         "verdict": "refused",
-        "verdict_reason": why,
+        "verdict_reason": reason,
     }

@@ -21,54 +21,97 @@ _UNTAGGED = {"all", "untagged"}
 
 
 def check_command(command: CommandLine, has_hosts: Callable[[], bool]) -> None:
-    """Raise FleetError if the command skips a playbook that it names. The user's own playbook may skip one that it imports."""
-    is_named = any(name.startswith(_PREFIX) or Path(name).resolve().parent == _PLAYBOOKS for name in command.playbooks)
-    if command.start_at_task and (is_named or command.start_at_task.startswith(_PREFIX)):
+    """Raise FleetError if the command skips a playbook that it names. A user's playbook may skip one it imports."""
+    names_our_playbook = any(_is_our_playbook(playbook) for playbook in command.playbooks)
+    if command.start_at_task and (names_our_playbook or command.start_at_task.startswith(_PREFIX)):
         raise FleetError(
             "This playbook cannot start at a task",
             remedy="run it without --start-at-task. It resumes an interrupted run by itself",
         )
-    if is_named and (_UNTAGGED.isdisjoint(command.tags) or _UNTAGGED.intersection(command.skip_tags)):
+    if not names_our_playbook:
+        return
+    if not _runs_untagged_tasks(command):
         raise FleetError(
             "This playbook has no tags, so the tag selection skips all of it",
             remedy="run it without --tags and --skip-tags. Use --check for a dry run, and --limit to select hosts",
         )
-    if is_named and not has_hosts():
+    if not has_hosts():
         raise FleetError(
             "No host is selected for this playbook",
             remedy="check the inventory (-i) and its group names, fleet_hosts and --limit",
         )
 
 
+def _is_our_playbook(name: str) -> bool:
+    return name.startswith(_PREFIX) or Path(name).resolve().parent == _PLAYBOOKS
+
+
+def _runs_untagged_tasks(command: CommandLine) -> bool:
+    is_selected = any(tag in _UNTAGGED for tag in command.tags)
+    is_skipped = any(tag in _UNTAGGED for tag in command.skip_tags)
+    return is_selected and not is_skipped
+
+
 def entry_point_error(full_name: str, entry: str, fleet: Fleet) -> str:
     """Return the usage error of an entry point that lacks the results of the earlier ones, or ""."""
+    if not full_name.startswith(_PREFIX):  # the user's own role, or none
+        return ""
     role = full_name.removeprefix(_PREFIX)
-    if role == full_name or _is_prepared(role, entry, fleet):
+    if _is_prepared(role, entry, fleet):
         return ""
     subject = f"The role {full_name}" if entry == "main" else f"The entry point {entry} of the role {full_name}"
-    playbook = "rehearse" if role == "influxdb_rehearse" else playbook_of(role)
-    playbook = "rollback" if "rollback" in entry else {"remote": "recover", "status": "status"}.get(entry, playbook)
+    playbook = _playbook_for(role, entry)
     return (
         f"{subject} cannot run alone. What to do: use 'ansible-playbook {_PREFIX}{playbook}'"
         f" or 'import_playbook: {_PREFIX}{playbook}', without --start-at-task."
     )
 
 
+def _playbook_for(role: str, entry: str) -> str:
+    """Return the playbook that runs an entry point."""
+    if "rollback" in entry:
+        return "rollback"
+    if entry == "remote":
+        return "recover"
+    if entry == "status":
+        return "status"
+    if role == "influxdb_rehearse":
+        return "rehearse"
+    return playbook_of(role)
+
+
 def _is_prepared(role: str, entry: str, fleet: Fleet) -> bool:
-    """Only tests for names where it can, because every step calls this, and reading a variable renders it."""
-    known = fleet.variables
+    """Return whether the variables and facts that an entry point needs are there."""
+    # Where possible, only names are tested: every step calls this, and reading a variable renders it.
     if role in BY_ROLE:
-        if entry in ("detect", "remote"):
-            return "fleet_wish" in known
-        return entry != "main" and bool(fleet.node if entry == "preflight" else fleet.plan_node)
+        return _is_product_prepared(entry, fleet)
     if role == "fleet":
-        if entry in ("main", "spelling", "rewrite", "package"):
-            return entry != "main"
-        if entry in ("settings", "wish", "start", "validate", "ask", "status"):
-            return "fleet_path" in known
-        if entry in ("installer", "installable", "packages"):
-            return "fleet_packages" in known
-    return role not in ("fleet", "influxdb_rehearse") or "fleet_run" in fleet.run.variables
+        return _is_engine_prepared(entry, fleet)
+    if role == "influxdb_rehearse":
+        return "fleet_run" in fleet.run.variables
+    return True
+
+
+def _is_product_prepared(entry: str, fleet: Fleet) -> bool:
+    if entry == "main":
+        return False
+    if entry in ("detect", "remote"):
+        return "fleet_wish" in fleet.variables
+    if entry == "preflight":
+        return bool(fleet.node)
+    return bool(fleet.plan_node)
+
+
+def _is_engine_prepared(entry: str, fleet: Fleet) -> bool:
+    if entry == "main":
+        return False
+    if entry in ("spelling", "rewrite", "package"):
+        return True
+    if entry in ("settings", "wish", "start", "validate", "ask", "status"):
+        return "fleet_path" in fleet.variables
+    if entry in ("installer", "installable", "packages"):
+        return "fleet_packages" in fleet.variables
+    return "fleet_run" in fleet.run.variables
 
 
 def check_usage(_fleet: Fleet) -> None:

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps around a node's phases, its rollback and its hooks. They record its outcome."""
+"""The steps around a node's phases, its rollback and its hooks. They record its outcome.
+
+roles/fleet/tasks/upgrade.yml runs them, and steers by fleet_outcome: the phases start only while it is empty, and a
+node that still has none after them is rolled back. A node succeeds only if nothing objects after its last phase.
+A failure is left to the automatic rollback only if the node may have changed, fleet_rollback is auto, the role has not
+declared the node's state safe, and more is wrong than an incomplete comparison.
+
+Ansible runs no rescue for a lost connection, so such a node gets no outcome here. results.py reports it as unreachable.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +18,7 @@ from ....module_utils._errors import FleetError
 from ..._node import outage
 from ..._node.fleet import Fleet
 from ..._node.gates import fail_on, require_together, turn
-from ..._records import Facts
+from ..._records import Facts, Outcome
 from ..._steps.errors import hook_reason, reason
 from .. import waves
 from ..hooks import after_hook_failure, hooks_finished
@@ -24,43 +32,49 @@ _HOOK_FAILED = "The after_node hook failed"
 def enter(fleet: Fleet) -> None:
     """Hold the node back unless the nodes before it succeeded."""
     fleet.entered = True
-    fleet.fingerprint, fleet.service = {}, {}  # a comparison from before the change says nothing about it
-    after = [name for name in fleet.plan_node["after"] if name in fleet.run.planned]  # detection verified the others
-    fleet.outcome = waves.held({"after": after}, fleet.host.hostvars, fleet.run.wave_timing["late"])
+    # A comparison from before the change says nothing about it.
+    fleet.fingerprint = {}
+    fleet.service = {}
+    # Detection has verified the nodes that are not planned.
+    awaited = [name for name in fleet.plan_node["after"] if name in fleet.run.planned]
+    fleet.outcome = waves.held({"after": awaited}, fleet.host.hostvars, fleet.run.wave_timing["late"])
     if fleet.direction != "upgrade" and not fleet.outcome:
         fleet.phase_entered = "rollback"
 
 
 def enter_phase(fleet: Fleet) -> None:
-    former = {"phase": fleet.phase_entered, "detail": fleet.phase_detail} if fleet.phase_entered else None
+    """Record that the phase fleet_phase starts, which ends the one before it."""
+    previous_phase = None
+    if fleet.phase_entered:
+        previous_phase = {"phase": fleet.phase_entered, "detail": fleet.phase_detail}
     fleet.phase_entered = fleet.variables["fleet_phase"]
     change = f"{fleet.plan_node['from']} to {fleet.plan_node['to']}"
-    started = journal(fleet, fleet.phase_entered, "started", change, former)
-    if not former:
+    journal_result = journal(fleet, fleet.phase_entered, "started", change, previous_phase)
+    if not previous_phase:
         record_baseline(fleet)
     if fleet.phase_entered in ("backup", "upgrade"):  # a long wait after the backup would outdate its health checks
-        _wait_for_package_manager(fleet, fleet.phase_entered, started)
+        _wait_for_package_manager(fleet, fleet.phase_entered, journal_result)
     if fleet.phase_entered == "upgrade":
         fleet.steps += ["package manager idle"]
 
 
-def _wait_for_package_manager(fleet: Fleet, phase: str, started: Facts) -> None:
-    """Wait before a drain or a stop. started is the result of the phase's journal entry."""
-    if started.get("package_lock") and not fleet.binary:
-        announce(fleet, phase, "note", f"waiting for the package manager, which is locked by {started['package_lock']}")
+def _wait_for_package_manager(fleet: Fleet, phase: str, journal_result: Facts) -> None:
+    """Wait before a drain or a stop, if the phase's journal entry has found the package manager locked."""
+    holder = journal_result.get("package_lock")
+    if holder and not fleet.binary:  # an archive install does not use it
+        announce(fleet, phase, "note", f"waiting for the package manager, which is locked by {holder}")
         fleet.host.call("node_hold", state="idle", state_dir=fleet.state_dir)
 
 
 def finish_phases(fleet: Fleet) -> None:
+    """End the last phase. It fails if the data, the service or the package has an objection."""
     fail_on(node_objection(fleet.variables))
     journal(fleet, fleet.phase_entered, "ok", fleet.phase_detail)
 
 
 def record_success(fleet: Fleet) -> None:
-    """The after_node hook is part of the verification, also for the nodes that changed together with its node."""
-    together = turn(fleet.run.plan, fleet.host.name) if fleet.run.start["hooks"] else []
-    if any(fleet.host.hostvars[name]["fleet_hooks_failed"] for name in together):
-        raise FleetError(f"{_HOOK_FAILED}{'' if fleet.hooks_failed else ' on another node of the cluster'}")
+    """Record that the node is done, or waits for the user."""
+    _require_hooks_succeeded(fleet)
     fleet.outcome = {
         "status": "waiting" if fleet.waiting else "done",
         "phase": fleet.phase_entered,
@@ -70,19 +84,41 @@ def record_success(fleet: Fleet) -> None:
     hand_back(fleet)
 
 
+def _require_hooks_succeeded(fleet: Fleet) -> None:
+    """Fail if a hook failed here or on a node that changed together with this one: after_node verifies all of them."""
+    if not fleet.run.start["hooks"]:
+        return
+    together = turn(fleet.run.plan, fleet.host.name)
+    if not any(fleet.host.hostvars[name]["fleet_hooks_failed"] for name in together):
+        return
+    if fleet.hooks_failed:
+        raise FleetError(_HOOK_FAILED)
+    raise FleetError(f"{_HOOK_FAILED} on another node of the cluster")
+
+
 def record_failure(fleet: Fleet) -> None:
-    """Leave the outcome open if the node is to be rolled back. An incomplete comparison is no reason for a second restart."""
+    """Record why the upgrade failed. Leave the outcome empty if the node is to be rolled back."""
     failed = failure(fleet.variables, reason(fleet.variables["ansible_failed_result"]))
     if _HOOK_FAILED in failed["reason"]:  # the last phase has ended successfully
         failed["phase"] = "after_node"
     fleet.failure = failed
-    rolls_back = failed["status"] == "failed" and fleet.swap and fleet.rollback == "auto" and not fleet.safe_state
-    fleet.outcome = {} if rolls_back else {**failed, "reason": f"{failed['reason']} {fleet.safe_state}".strip()}
-    if not fleet.hooks_failed:
+    if _is_rollback_due(fleet, failed):
+        fleet.outcome = {}
+    else:
+        fleet.outcome = {**failed, "reason": f"{failed['reason']} {fleet.safe_state}".strip()}
+    if not fleet.hooks_failed:  # a hook's failure is in the journal already
         journal_failure(fleet, failed["phase"], failed["reason"])
     if fleet.outcome:
         _add_downtime(fleet)
         hand_back(fleet)
+
+
+def _is_rollback_due(fleet: Fleet, failed: Outcome) -> bool:
+    if failed["status"] != "failed":  # an incomplete comparison is no reason for a second restart
+        return False
+    if not fleet.swap:  # the node has not changed
+        return False
+    return fleet.rollback == "auto" and not fleet.safe_state
 
 
 def _add_downtime(fleet: Fleet) -> None:
@@ -91,21 +127,27 @@ def _add_downtime(fleet: Fleet) -> None:
 
 
 def enter_rollback(fleet: Fleet) -> None:
+    """Record that a rollback starts. The upgrade's comparison is set aside, so that it cannot verify the rollback."""
     entry = fleet.plan_node
     fleet.serving = entry["to"] if entry["one_way"] else entry["from"]  # a one-way change is finished instead
-    fleet.upgrade_fingerprint, fleet.fingerprint, fleet.service = fleet.fingerprint, {}, {}
-    started = journal(fleet, "rollback", "started", f"{entry['to']} back to {entry['from']}")
+    fleet.upgrade_fingerprint = fleet.fingerprint
+    fleet.fingerprint = {}
+    fleet.service = {}
+    journal_result = journal(fleet, "rollback", "started", f"{entry['to']} back to {entry['from']}")
     if fleet.direction == "rollback":  # after a failure, the node may only need to return to service
-        _wait_for_package_manager(fleet, "rollback", started)
+        _wait_for_package_manager(fleet, "rollback", journal_result)
     fleet.steps += ["package manager idle"]
-    if not fleet.failure:
+    if not fleet.failure:  # otherwise this run's upgrade came first
         record_baseline(fleet)
 
 
 def record_rollback(fleet: Fleet) -> None:
-    objection = node_objection(fleet.variables)
-    detail = ". ".join(filter(None, [f"{fleet.serving} serves again", objection]))
-    journal(fleet, "rollback", "failed" if objection else "ok", detail)
+    """Record the outcome of a rollback that raised no error. Its comparison can still object."""
+    detail = f"{fleet.serving} serves again"
+    if objection := node_objection(fleet.variables):
+        journal(fleet, "rollback", "failed", f"{detail}. {objection}")
+    else:
+        journal(fleet, "rollback", "ok", detail)
     fleet.outcome = rollback_outcome(fleet.variables)
     _add_downtime(fleet)
     hand_back(fleet)
@@ -119,14 +161,15 @@ def record_rollback_failure(fleet: Fleet) -> None:
 
 
 def wait_for_cluster(fleet: Fleet) -> None:
+    """Require that the nodes that change together have reached fleet_step. Ansible waits for them between tasks."""
     require_together(fleet, fleet.variables["fleet_step"])
 
 
 def enter_hook(fleet: Fleet) -> None:
     hook = fleet.variables["fleet_hook"]
-    started = journal(fleet, hook, "started", fleet.request["hooks"][hook])
+    journal_result = journal(fleet, hook, "started", fleet.request["hooks"][hook])
     if hook == "before_node" and "upgrade" in fleet.phases:  # it may drain the node
-        _wait_for_package_manager(fleet, hook, started)
+        _wait_for_package_manager(fleet, hook, journal_result)
 
 
 def record_hook(fleet: Fleet) -> None:
@@ -135,7 +178,8 @@ def record_hook(fleet: Fleet) -> None:
 
 
 def record_hook_failure(fleet: Fleet) -> None:
-    hook, task = fleet.variables["fleet_hook"], fleet.host.failed_task
+    hook = fleet.variables["fleet_hook"]
+    task = fleet.host.failed_task
     error = hook_reason(fleet.variables["ansible_failed_result"], hook, task["name"] or task["action"], task["no_log"])
     fleet.outcome = after_hook_failure(fleet.outcome, hook, error)
     fleet.hooks_failed += [hook]
@@ -143,5 +187,6 @@ def record_hook_failure(fleet: Fleet) -> None:
 
 
 def finish_hooks(fleet: Fleet) -> None:
+    """Remove the marker that makes the next run repeat the hooks, unless it has to."""
     if hooks_finished(fleet.outcome, fleet.hooks_failed):
         fleet.host.remove(f"{fleet.state_dir}/hooks-pending")

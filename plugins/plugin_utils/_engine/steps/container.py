@@ -2,77 +2,116 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks a server's container in preflight, and its new image after staging."""
+"""Checks a server's container in preflight, and its new image after staging.
+
+The findings about a container stop only a run that begins a change on it. Without one they are warnings, except in a
+status, and an unfinished change is not checked at all, because it must be able to end. After staging, nodes that name
+the same image must have got the same one.
+"""
 
 from __future__ import annotations
 
 from ....module_utils._errors import FleetError
 from ..._node import containers, images
-from ..._node.checks import blocking_findings
 from ..._node.fleet import Fleet
+from ..._node.product import StartNeeds
 from ..._products.registry import BY_ROLE
+from ..._records import Facts, Finding
 from .. import container_checks as checks
+
+_ONLY_FOR_A_CHANGE = ("container-definition", "container-dependents")
+"""The findings that a status leaves out."""
 
 
 def check(fleet: Fleet) -> None:
     """Add the findings about the container to those of its product."""
-    node = fleet.variables.get(f"{fleet.role}_node", {}) if fleet.node else {}
+    if not fleet.node:  # detection has failed
+        return
+    node = fleet.variables.get(f"{fleet.role}_node")
     if not node:
         return
     if not fleet.runtime:
-        fleet.findings = checks.without_package(node) or fleet.findings
-        if (
-            fleet.direction == "upgrade"
-            and fleet.role in containers.PROGRAMS
-            and not fleet.has_finding("image-required")
-        ):
-            fleet.findings += checks.of_state(node, fleet.state_dir)
+        _check_server_on_host(fleet, node)
         return
     fleet.findings = checks.with_container_paths(fleet.findings, fleet.runtime)
     if fleet.recovery.get("unfinished"):  # it must be able to end
         return
-    product = BY_ROLE[fleet.role]
+
+    findings = _container_findings(fleet, node)
+    if any(_is_storage_error(finding) for finding in findings):
+        # Without the data on the host, the product's checks only show symptoms.
+        fleet.findings = findings
+    else:
+        fleet.findings = findings + fleet.findings
+
+
+def _check_server_on_host(fleet: Fleet, node: Facts) -> None:
+    """Check a node without a selected container: neither its server nor its state directory may belong to one."""
+    image_required = checks.without_package(node)
+    fleet.findings = image_required or fleet.findings  # it replaces the product's findings
+    if fleet.direction == "upgrade" and fleet.role in containers.PROGRAMS and not fleet.has_finding("image-required"):
+        fleet.findings += checks.of_state(node, fleet.state_dir)
+
+
+def _container_findings(fleet: Fleet, node: Facts) -> list[Finding]:
+    """Return the findings about the container, as they apply to this run."""
     is_clustered = len(node.get("nodes", ())) > 1
-    found = checks.of_container(fleet.runtime, product.kept_paths(product.scope(fleet.host)), is_clustered)
+    findings = checks.of_container(fleet.runtime, _kept_paths(fleet), is_clustered)
     if fleet.direction == "status":
-        found = [one for one in found if one["id"] not in ("container-definition", "container-dependents")]
-    elif not _has_change(fleet):
-        found = [{**one, "severity": "warning"} if blocking_findings([one], []) else one for one in found]
-    elif fleet.direction == "upgrade" and fleet.image and fleet.runtime["reference"]:
-        found += images.variant_findings(fleet.runtime["reference"], fleet.image)
-    # Without the data on the host, the product's checks only show symptoms.
-    is_cause = any((one["id"], one["severity"]) == ("container-storage", "error") for one in found)
-    fleet.findings = found + ([] if is_cause else fleet.findings)
+        return [finding for finding in findings if finding["id"] not in _ONLY_FOR_A_CHANGE]
+    if not _begins_change(fleet):
+        return [_at_most_warning(finding) for finding in findings]
+    if fleet.direction == "upgrade" and fleet.image and fleet.runtime["reference"]:
+        findings += images.variant_findings(fleet.runtime["reference"], fleet.image)
+    return findings
 
 
-def _has_change(fleet: Fleet) -> bool:
+def _kept_paths(fleet: Fleet) -> StartNeeds:
+    product = BY_ROLE[fleet.role]
+    return product.kept_paths(product.scope(fleet.host))
+
+
+def _begins_change(fleet: Fleet) -> bool:
     if fleet.direction == "upgrade":
         return not fleet.is_at_target(fleet.node["version"])
     return fleet.direction == "rollback" and bool(fleet.recovery.get("last"))
 
 
+def _at_most_warning(finding: Finding) -> Finding:
+    if finding["severity"] in ("error", "blocker"):
+        return {**finding, "severity": "warning"}
+    return finding
+
+
+def _is_storage_error(finding: Finding) -> bool:
+    return finding["id"] == "container-storage" and finding["severity"] == "error"
+
+
 def check_image(fleet: Fleet) -> None:
+    """Check a staged image: whether its user can write to the mounts, and that the other nodes have the same one."""
     if fleet.runtime and not fleet.recovery.get("unfinished"):
-        product = BY_ROLE[fleet.role]
-        fleet.findings += images.owner_findings(fleet, product.kept_paths(product.scope(fleet.host)))
+        fleet.findings += images.owner_findings(fleet, _kept_paths(fleet))
     require_same_image(fleet)
 
 
 def require_same_image(fleet: Fleet) -> None:
-    """Require that a node has the first node's image: a digest in common, that of the registry or that of the content.
+    """Require that a node has the same image as the first one that has staged this reference.
 
     A tag can differ between mirrors, and move between two pulls.
     """
-    if not (own := fleet.new_package.get("digests")):
+    own_digests = fleet.new_package.get("digests")
+    if not own_digests:
         return
-    hosts = (fleet.host.hostvars[name] for name in fleet.run.planned)
-    first = next(
-        one
-        for one in hosts
-        if one.get("fleet_new_package") and one["fleet_packages"]["new"].get("image") == fleet.image
-    )
-    if not set(own).intersection(other := first["fleet_new_package"]["digests"]):
+    planned_hosts = (fleet.host.hostvars[name] for name in fleet.run.planned)
+    first = next(facts for facts in planned_hosts if _has_staged(facts, fleet.image))
+    first_digests = first["fleet_new_package"]["digests"]
+    # One digest in common is enough: that of the registry, or that of the content.
+    if set(own_digests).isdisjoint(first_digests):
         raise FleetError(
-            f"{fleet.image} is {own[0]} here, but {other[0]} on {first['inventory_hostname']}",
+            f"{fleet.image} is {own_digests[0]} here, but {first_digests[0]} on {first['inventory_hostname']}",
             remedy=f"give the one that you want as {fleet.image}@DIGEST, or load the same image on all nodes",
         )
+
+
+def _has_staged(facts: Facts, image: str | None) -> bool:
+    return bool(facts.get("fleet_new_package")) and facts["fleet_packages"]["new"].get("image") == image

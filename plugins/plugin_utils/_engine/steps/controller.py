@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps that run once for the whole fleet. Their tasks store the facts on localhost."""
+"""The steps that need no node: they collect the settings, start the run, plan it, and queue its waves.
+
+collect_settings runs for each host. The others run once for the whole fleet, and their tasks store the facts on
+localhost. Bad input and a failed planner do not fail their step: they are recorded, so that they reach the report.
+A dry run or a refused plan leaves no planned nodes, and the plays that change nodes then have no hosts to work on.
+"""
 
 from __future__ import annotations
 
@@ -36,23 +41,23 @@ HOOKS = ("preflight", "before_node", "after_node", "on_failure", "always")
 
 
 def collect_settings(fleet: Fleet) -> None:
-    """Copy a host's settings to where the other steps here can read them: hostvars has no role defaults or play variables."""
+    """Reset a host's facts, and copy its settings to a fact: hostvars has no role defaults or play variables."""
     variables = fleet.variables
     fleet.reset()
     fleet.role = "" if fleet.path == "auto" else fleet.path
-    fleet.request = {
-        **{name: variables[f"fleet_{name}"] for name in HOST_SETTINGS},
-        "hold": fleet.hold,
-        "joins": variables.get("influxdb_to_enterprise_method") == "join",
-        "hooks": {name: variables[f"fleet_hook_{name}"] for name in HOOKS},
-        "run": {name: variables[f"fleet_{name}"] for name in RUN_SETTINGS},
-        "previous_run": _latest_run_id(fleet),
-    }
+    request = {name: variables[f"fleet_{name}"] for name in HOST_SETTINGS}
+    request["hold"] = fleet.hold
+    request["joins"] = variables.get("influxdb_to_enterprise_method") == "join"
+    request["hooks"] = {name: variables[f"fleet_hook_{name}"] for name in HOOKS}
+    request["run"] = {name: variables[f"fleet_{name}"] for name in RUN_SETTINGS}
+    request["previous_run"] = _latest_run_id(fleet)
+    fleet.request = request
 
 
 def _latest_run_id(fleet: Fleet) -> str:
-    """Return the id of the run that this playbook started last, or "". It tells new settings from those of an earlier import."""
-    return str(fleet.run.variables.get("fleet_run", {}).get("id", ""))
+    """Return the id of the playbook's latest run, or "". It tells new settings from those of an earlier import."""
+    run_info = fleet.run.variables.get("fleet_run", {})
+    return str(run_info.get("id", ""))
 
 
 def check_spelling(fleet: Fleet) -> None:
@@ -61,9 +66,10 @@ def check_spelling(fleet: Fleet) -> None:
 
 
 def start_run(fleet: Fleet) -> None:
-    """Select the hosts, validate their settings and read the packages. Bad input is recorded, so that it reaches the report."""
+    """Select the hosts, validate their settings and read the packages. Bad input is recorded in fleet_input_error."""
     check_spelling(fleet)
-    run, now = fleet.run, datetime.now(timezone.utc)
+    run = fleet.run
+    now = datetime.now(timezone.utc)
     selection = _selection(fleet)  # before this run becomes the latest
     run.info = {
         "id": f"{now:%Y%m%dT%H%M%SZ}-{random.SystemRandom().randrange(99999)}",
@@ -73,23 +79,29 @@ def start_run(fleet: Fleet) -> None:
         "check": fleet.host.check_mode,
     }
     run.start = start(run.info, fleet.host.hostvars, selection)
-    run.selected_hosts, run.settings = run.start["hosts"], run.start["settings"]
-    run.planned, run.queue, run.locked = [], [], []
-    results = [{**_read_package(fleet, one), "item": one} for one in run.start["packages"]]
+    run.selected_hosts = run.start["hosts"]
+    run.settings = run.start["settings"]
+    run.planned = []
+    run.queue = []
+    run.locked = []
+    results = [_read_package(fleet, request) for request in run.start["packages"]]
     run.packages_read = {"results": results}
-    run.input_error = run.start["error"] or " ".join(
-        dict.fromkeys(reason(one) for one in results if "source" not in one)
-    )
+    run.input_error = run.start["error"] or _package_errors(results)
 
 
 def _selection(fleet: Fleet) -> Facts:
+    """Return how the hosts were selected, as start() takes it."""
     variables = fleet.variables
+    matched = variables["__fleet_matched"]
     is_limited = bool(variables.get("ansible_limit"))
-    is_migration = variables.get("fleet_group", "").endswith("[0]")  # one host acts for its cluster
+    is_migration = variables.get("fleet_group", "").endswith("[0]")
+    group = []
+    if not is_migration:  # there, one host acts for its cluster
+        group = possible_peers(matched, variables)
     return {
-        "matched": variables["__fleet_matched"],
+        "matched": matched,
         "limit": variables["ansible_play_hosts_all"] if is_limited else [],
-        "group": [] if is_migration else possible_peers(variables["__fleet_matched"], variables),
+        "group": group,
         "named": "fleet_hosts" in variables or is_limited,
         "default_group": "" if "fleet_hosts" in variables else playbook_group(variables),
         # AWX runs the slices of a job as a workflow that has the job template's name.
@@ -99,51 +111,83 @@ def _selection(fleet: Fleet) -> Facts:
     }
 
 
-def _read_package(fleet: Fleet, wanted: Facts) -> Result:
-    cache_dir = fleet.run.settings["cache_dir"]
-    return fleet.host.attempt(
+def _read_package(fleet: Fleet, request: Facts) -> Result:
+    """Return the result of fleet_package, also if it failed, with the request as its item."""
+    result = fleet.host.attempt(
         "fleet_package",
-        package=wanted["package"],
-        cache_dir=cache_dir,
-        expect_version=wanted["version"],
+        package=request["package"],
+        cache_dir=fleet.run.settings["cache_dir"],
+        expect_version=request["version"],
         allow_expired_key=True,  # preflight reports it
     )
+    return {**result, "item": request}
+
+
+def _package_errors(results: list[Result]) -> str:
+    """Return why packages could not be read, each reason once; or ""."""
+    errors = [reason(result) for result in results if "source" not in result]
+    return " ".join(dict.fromkeys(errors))
 
 
 def plan(fleet: Fleet) -> None:
-    run, hostvars, settings = fleet.run, fleet.host.hostvars, fleet.run.settings
-    is_artifact = settings["plan"] == "artifact"
-    result = fleet.host.attempt(
-        "fleet_plan",
-        nodes=plan_nodes(run.selected_hosts, hostvars),
-        options={
-            "direction": fleet.direction,
-            "path": None if fleet.path == "auto" else fleet.path,
-            **{name: settings[name] or 0 for name in SCHEDULE},
-        },
-        saved=None if is_artifact else settings["plan"] or None,
-        artifact=fleet.variables.get(run.start["job"], {}) if is_artifact else None,
-        dest=f"{settings['report_dir']}/plan.json",
+    """Compute the plan, and select the nodes that the rest of the run works on."""
+    run = fleet.run
+    result = _call_planner(fleet)
+    if "plan" in result:
+        run.planning = result
+    else:
+        run.planning = {"verdict": "refused", "plan": refusal(reason(result), fleet.direction)}
+
+    is_dry_run = fleet.host.check_mode or flag(run.settings["plan_only"])
+    if is_dry_run or run.planning["verdict"] == "refused":
+        run.planned = []
+    else:
+        run.planned = waves.planned(run.plan, fleet.host.hostvars)
+
+
+def _call_planner(fleet: Fleet) -> Result:
+    """Return the result of fleet_plan, also if it failed."""
+    run = fleet.run
+    settings = run.settings
+    nodes = plan_nodes(run.selected_hosts, fleet.host.hostvars)
+    options: Result = {"direction": fleet.direction, "path": None if fleet.path == "auto" else fleet.path}
+    for name in SCHEDULE:
+        options[name] = settings[name] or 0
+
+    # The setting fleet_plan names an approved plan: a file, or the artifact of an earlier job.
+    saved_file = None
+    artifact = None
+    if settings["plan"] == "artifact":
+        artifact = fleet.variables.get(run.start["job"], {})
+    elif settings["plan"]:
+        saved_file = settings["plan"]
+    dest = f"{settings['report_dir']}/plan.json"
+    return fleet.host.attempt(
+        "fleet_plan", nodes=nodes, options=options, saved=saved_file, artifact=artifact, dest=dest
     )
-    run.planning = (
-        result if "plan" in result else {"verdict": "refused", "plan": refusal(reason(result), fleet.direction)}
-    )
-    stops = fleet.host.check_mode or flag(settings["plan_only"]) or run.planning["verdict"] == "refused"
-    run.planned = [] if stops else waves.planned(run.plan, hostvars)
 
 
 def queue(fleet: Fleet) -> None:
-    """One node that is not ready stops an upgrade, but not a rollback: the other nodes may need it urgently."""
-    run, hostvars = fleet.run, fleet.host.hostvars
+    """Queue the nodes to change after staging, and note which nodes must be unlocked at the end."""
+    run = fleet.run
+    hostvars = fleet.host.hostvars
+    # One node that is not ready stops an upgrade, but not a rollback: the other nodes may need it urgently.
     is_blocked = fleet.direction == "upgrade" and waves.not_ready(run.planned, hostvars)
-    queued = {"waves": []} if is_blocked or not run.planned else run.plan
-    run.queue, run.batch_sizes = waves.queue(queued), waves.batch_sizes(queued)
+    if is_blocked or not run.planned:
+        run.queue = []
+        run.batch_sizes = []
+    else:
+        run.queue = waves.queue(run.plan)
+        run.batch_sizes = waves.batch_sizes(run.plan)
     run.locked = waves.locked(run.planned, hostvars)
 
 
 def start_wave(fleet: Fleet) -> None:
-    """The deadline is checked once, so that it cannot split nodes that change together."""
-    run, wave = fleet.run, fleet.plan_node["wave"]
+    """Announce a wave, unless it is too late for it."""
+    run = fleet.run
+    wave = fleet.plan_node["wave"]
+    # The deadline is checked once per wave, so that it cannot split nodes that change together.
     run.wave_timing = waves.wave_timing(wave, run.settings, time.time())
     if not run.wave_timing["late"]:
-        console.show(f"Wave {wave} of {len(run.plan['waves'])}: {', '.join(run.plan['waves'][wave - 1])}")
+        all_waves = run.plan["waves"]
+        console.show(f"Wave {wave} of {len(all_waves)}: {', '.join(all_waves[wave - 1])}")

@@ -2,9 +2,17 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Hands a node back to whatever else manages it: names those owners, holds the package, and records what the run changed."""
+"""Hands a node back to whatever else manages it: names those owners, holds the package, and records what changed.
+
+check() runs in preflight, and decides whether fleet_hold can be applied. record_baseline() runs before the change, and
+hand_back() compares with that once the node has its outcome. The package of a node that has failed is not held.
+A hold that cannot be set fails the node, but does not roll it back. hand_back() only reports any other error.
+A container gets no hold, and a migration that installs nothing only names the service that must stay stopped.
+"""
 
 from __future__ import annotations
+
+from typing import NamedTuple
 
 from ansible.errors import AnsibleConnectionFailure
 
@@ -12,7 +20,7 @@ from ....module_utils._errors import FleetError
 from ..._node.checks import finding
 from ..._node.fleet import Fleet
 from ..._node.owners import owner_findings, owner_names
-from ..._records import Facts, Result
+from ..._records import Facts, Finding, Result
 from ..hooks import after_hook_failure
 from ..packages import moves
 
@@ -21,112 +29,140 @@ _FINISHED = ("done", "nothing", "rolled_back")
 _BROKEN = ("failed", "rollback_failed")
 
 
+class _HoldObstacle(NamedTuple):
+    problem: str
+    fix: str = ""  # if there is one besides doing without the hold
+
+
 def node_record(fleet: Fleet) -> Facts:
     """Return the role's record of the node, or {} if it has none."""
+    if not fleet.node:
+        return {}
     role = "influxdb" if fleet.role == "influxdb_to_enterprise" else fleet.role
-    return fleet.variables.get(f"{role}_node", {}) if fleet.node else {}
+    return fleet.variables.get(f"{role}_node", {})
 
 
 def installs(fleet: Fleet) -> bool:
     """Return whether the run's path installs a package on the node. A migration leaves that of its source alone."""
-    return "managed_by" in node_record(fleet) and (not moves(fleet.role) or fleet.node.get("path") == _JOIN)
+    if "managed_by" not in node_record(fleet):
+        return False
+    return not moves(fleet.role) or fleet.node.get("path") == _JOIN
 
 
 def check(fleet: Fleet) -> None:
     """Add the findings about the node's owners, and decide whether the run holds its package."""
     node = node_record(fleet)
-    if installs(fleet) and fleet.hold and not fleet.runtime:  # a full tag is a hold
-        if obstacle := _hold_obstacle(fleet):
-            message, remedy = (
-                f"fleet_hold cannot hold the package: {obstacle[0]}",
-                f"{obstacle[1]}set fleet_hold=false for this host",
-            )
-            fleet.findings += [
-                finding("hold-unsupported", "blocker" if fleet.direction == "upgrade" else "warning", message, remedy)
-            ]
+    if installs(fleet) and fleet.hold and not fleet.runtime:  # for a container, a full tag is a hold
+        if obstacle := _hold_obstacle(fleet, node):
+            fleet.findings += [_hold_finding(obstacle, fleet.direction)]
         else:
             fleet.hold_state = "held" if node["managed_by"]["held"] else "due"
-    fleet.findings += owner_findings(node, bool(fleet.hold_state))
+    fleet.findings += owner_findings(node, will_hold=bool(fleet.hold_state))
 
 
-def _hold_obstacle(fleet: Fleet) -> tuple[str, str] | None:
-    """Return the problem, and the start of its remedy."""
+def _hold_obstacle(fleet: Fleet, node: Facts) -> _HoldObstacle | None:
+    """Return why the node's package cannot be held, or None."""
     if fleet.node.get("product") == "cloudant":
-        return "the installer of Cloudant Local must be able to replace it", ""
-    if node_record(fleet)["managed_by"]["hold_tool"]:
+        return _HoldObstacle("the installer of Cloudant Local must be able to replace it")
+    if node["managed_by"]["hold_tool"]:
         return None
-    if node_record(fleet)["package"]["manager"] == "rpm":
-        return (
-            "the node has no versionlock plugin of dnf 4 or yum",
-            "install and enable python3-dnf-plugin-versionlock or yum-plugin-versionlock, or ",
+    if node["package"]["manager"] == "rpm":
+        return _HoldObstacle(
+            problem="the node has no versionlock plugin of dnf 4 or yum",
+            fix="install and enable python3-dnf-plugin-versionlock or yum-plugin-versionlock",
         )
-    return "the server was not installed by a package manager", ""
+    return _HoldObstacle("the server was not installed by a package manager")
 
 
-def _call(fleet: Fleet, state: str, **options: bool) -> Result:
+def _hold_finding(obstacle: _HoldObstacle, direction: str) -> Finding:
+    message = f"fleet_hold cannot hold the package: {obstacle.problem}"
+    remedy = "set fleet_hold=false for this host"
+    if obstacle.fix:
+        remedy = f"{obstacle.fix}, or {remedy}"
+    return finding("hold-unsupported", "blocker" if direction == "upgrade" else "warning", message, remedy)
+
+
+def _call_handback(fleet: Fleet, state: str, **options: bool) -> Result:
+    """Call node_handback for the packages, the service and the configuration files of the node's server."""
     node = node_record(fleet)
     packages = (fleet.new_package, fleet.old_package, node["package"])
-    names = [one["name"] for one in packages if one.get("name")]
+    names = [package["name"] for package in packages if package.get("name")]
     if fleet.node.get("path") == _JOIN:  # its record describes the former server
         names.append(fleet.packages["new"].get("name") or "influxdb-data")
+    files = [node.get("config_path"), *node["service"]["environment_files"]]
     return fleet.host.call(
         "node_handback",
         state=state,
         id=fleet.plan_node.get("backup_id"),
         packages=list(dict.fromkeys(names)),
         service=node["service"]["name"],
-        files=list(filter(None, [node.get("config_path"), *node["service"]["environment_files"]])),
+        files=[path for path in files if path],
         state_dir=fleet.state_dir,
         **options,
     )
 
 
 def record_baseline(fleet: Fleet) -> None:
-    """A failure, as on a full disk, must not prevent a rollback."""
-    if installs(fleet) and not fleet.runtime:
-        try:
-            _call(fleet, "recorded", keep=bool(fleet.recovery.get("unfinished")))
-        except FleetError:
-            if fleet.direction == "upgrade":
-                raise
-
-
-def _of_container(fleet: Fleet) -> Result:
-    found, selection = fleet.runtime, fleet.runtime["selection"]
-    place = ", ".join(found["edits"] or selection["files"][:1])
-    definition = f"your copy of {place}"
-    if not place:
-        definition = f"the task or script that creates the container {selection['name']}"
-    if found["image_variables"]:
-        definition += f", and any start script that sets {' or '.join(found['image_variables'])}"
-    return {
-        "image": found["reference"],
-        "definition": definition,
-        "data_owner": "{}:{}".format(*found["account"]) if found["account"] != found["first_account"] else "",
-        "owners": owner_names(node_record(fleet)),
-    }
+    """Record the node's package and files before a change. The baseline of an unfinished change is kept."""
+    if not installs(fleet) or fleet.runtime:
+        return
+    try:
+        _call_handback(fleet, "recorded", keep=bool(fleet.recovery.get("unfinished")))
+    except FleetError:
+        if fleet.direction == "upgrade":  # a failure, as on a full disk, must not prevent a rollback
+            raise
 
 
 def hand_back(fleet: Fleet) -> None:
-    """Conclude a node that has its outcome. A hold that cannot be set fails the node, but does not roll it back."""
-    node, status = node_record(fleet), fleet.outcome["status"]
+    """Conclude a node that has its outcome, and set the report's section on it."""
+    node = node_record(fleet)
+    status = fleet.outcome["status"]
     if not installs(fleet):
         if fleet.role == "influxdb_to_enterprise" and status == "done":
             fleet.handback = {"retired": node["service"]["name"], "owners": owner_names(node)}
-        return
-    if fleet.runtime:
-        fleet.handback = _of_container(fleet)
-        return
-    holds = bool(fleet.hold_state) and status not in _BROKEN
+    elif fleet.runtime:
+        fleet.handback = _container_handback(fleet.runtime, node)
+    else:
+        _hand_back_package(fleet, node, status)
+
+
+def _hand_back_package(fleet: Fleet, node: Facts, status: str) -> None:
+    """Hold the package if that is due, and record what has changed since the baseline."""
+    is_broken = status in _BROKEN
+    sets_hold = bool(fleet.hold_state) and not is_broken
+    # A later run continues from this baseline, unless the change has ended or did not get past its backup.
+    keeps_baseline = status not in _FINISHED and fleet.phase_entered != "backup"
     try:
-        result = _call(fleet, "returned", hold=holds, keep=status not in _FINISHED and fleet.phase_entered != "backup")
+        result = _call_handback(fleet, "returned", hold=sets_hold, keep=keeps_baseline)
     except (FleetError, AnsibleConnectionFailure) as error:
-        result = {"handback": {"error": str(error)}, "hold_error": str(error) if holds else ""}
-    found = {**result["handback"], "owners": owner_names(node)}
-    if fleet.binary and status not in _BROKEN:
-        found.update(package=fleet.binary, version=fleet.serving or fleet.plan_node["to"])
-    fleet.handback = found
+        result = {"handback": {"error": str(error)}, "hold_error": str(error) if sets_hold else ""}
+
+    handback = {**result["handback"], "owners": owner_names(node)}
+    if fleet.binary and not is_broken:  # no package manager knows an archive install
+        handback["package"] = fleet.binary
+        handback["version"] = fleet.serving or fleet.plan_node["to"]
+    fleet.handback = handback
     if result.get("hold_error"):
-        fleet.outcome = after_hook_failure(
-            fleet.outcome, "hold", f"The package could not be held: {result['hold_error']}"
-        )
+        reason = f"The package could not be held: {result['hold_error']}"
+        fleet.outcome = after_hook_failure(fleet.outcome, "hold", reason)
+
+
+def _container_handback(container: Facts, node: Facts) -> Result:
+    """Return the container's image, where the operator must repeat it, and the data's owner if that has changed."""
+    selection = container["selection"]
+    files = container["edits"] or selection["files"][:1]
+    if place := ", ".join(files):
+        definition = f"your copy of {place}"
+    else:
+        definition = f"the task or script that creates the container {selection['name']}"
+    if container["image_variables"]:
+        definition += f", and any start script that sets {' or '.join(container['image_variables'])}"
+    data_owner = ""
+    if container["account"] != container["first_account"]:
+        data_owner = "{}:{}".format(*container["account"])
+    return {
+        "image": container["reference"],
+        "definition": definition,
+        "data_owner": data_owner,
+        "owners": owner_names(node),
+    }

@@ -26,6 +26,7 @@ def check(fleet: Fleet) -> None:
 
 
 def _has_change(fleet: Fleet) -> bool:
+    """Return whether the run has a version to install on the node, or an unfinished change to undo."""
     if fleet.direction == "upgrade":
         return not fleet.is_at_target(fleet.node["version"])
     if fleet.direction == "rollback" and fleet.recovery.get("last"):
@@ -34,6 +35,7 @@ def _has_change(fleet: Fleet) -> bool:
 
 
 def _unreadable_records(fleet: Fleet, node: Facts) -> list[Finding]:
+    """Return a finding for each damaged file in the state directory. Only that of the change record is a blocker."""
     findings = []
     for name in node.get("state", {}).get("unreadable", ()):
         cause = f"{fleet.state_dir}/{name} is empty or damaged"
@@ -49,7 +51,7 @@ def _unreadable_records(fleet: Fleet, node: Facts) -> list[Finding]:
 
 
 def _package_lock(node: Facts) -> list[Finding]:
-    """A daily update holds the lock only briefly, so this does not refuse the run."""
+    """Return a warning if the package manager is locked. It is no blocker, because a daily update holds it briefly."""
     holder = node["managed_by"].get("package_lock")
     if not holder:
         return []
@@ -61,7 +63,7 @@ def _package_lock(node: Facts) -> list[Finding]:
 
 
 def _start_script(service: Facts) -> list[Finding]:
-    """Only a systemd unit says how the next start would differ from the running process."""
+    """Return a note if a script starts the running service. Only a systemd unit shows how its next start differs."""
     if not service.get("active") or service.get("exec"):
         return []
     question = "whether the restart applies pending changes to the service's user, environment or limits"

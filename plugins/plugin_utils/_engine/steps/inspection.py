@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps before and after a product's detection and preflight. None changes the node."""
+"""The steps before and after a product's detection and preflight. None changes the node.
+
+connect probes the node through a shell, and decides its role and container. The role's detect and preflight then set
+their findings, and finish_preflight adds those that are common to all products. Whatever keeps a check from running
+must not count as a pass: a failed task or an unfinished hook is an error finding, and a node that does not answer the
+probe is recorded as unreachable. The planner, not these steps, refuses the run.
+"""
 
 from __future__ import annotations
 
@@ -30,7 +36,8 @@ from .journal import announce
 from .restart import check_start
 
 PROBE = (
-    # Cloned virtual machines share their machine-id, and containers share their host's boot id, so the root inode is added.
+    # Cloned virtual machines share their machine-id, so the boot id is used. Containers share that with their host, so
+    # the root inode is added.
     'echo "machine=$(cat /proc/sys/kernel/random/boot_id):$(stat -c %d:%i /)"; '
     "rpm -q --whatprovides rpm >/dev/null 2>&1 && echo packages=rpm; "
     "test ! -e {0}/lock || echo locked; test ! -e {0}/hooks-pending || echo hooks-pending"
@@ -40,39 +47,54 @@ _HOOK_UNFINISHED = hook_failure("The preflight hook did not finish: it lost a co
 
 def connect(fleet: Fleet) -> None:
     """Identify the machine and its product, and select its packages, hooks and peers."""
-    host, started = fleet.host, fleet.run.start
-    try:
-        reached = host.shell(PROBE.format(shlex.quote(fleet.state_dir)))
-    except AnsibleConnectionFailure as error:
-        reached = {"msg": str(error), "stdout": ""}
-    probe = reached["stdout"]
-    fleet.machine = machine(reached)
+    run_start = fleet.run.start
+    probe_result = _probe(fleet)
+    probe = probe_result["stdout"]
+    fleet.machine = machine(probe_result)
     fleet.packages = packages_of(fleet.run.packages_read["results"], fleet.request, probe)
-    fleet.peers = started["peers"].get(host.name, [])
-    hooks = dict(started["hooks"].get(host.name, {}))
+    fleet.peers = run_start["peers"].get(fleet.host.name, [])
+    hooks = dict(run_start["hooks"].get(fleet.host.name, {}))
     fleet.preflight_tasks = hooks.pop("preflight", "")
     fleet.hook_files = hooks
     fleet.hooks_pending = "hooks-pending" in probe and bool(fleet.hook_files)
+
     if "machine=" not in probe:
-        fleet.unreachable = reason(reached)
-    elif "locked" in probe and "reason" in (lock := _test_lock(fleet)):
-        fleet.findings = [inspection_finding(lock)]
-        announce(fleet, "preflight", "failed", detected(fleet.node, fleet.findings))
-    else:
-        announce(fleet, "preflight", "started")
-        try:
-            if fleet.container or fleet.image:
-                containers.select(fleet)
-            if fleet.path == "auto":
-                _identify(fleet)
-            if fleet.direction == "upgrade" and not moves(fleet.role):
-                fleet.role = role_for(fleet.role, fleet.target_version)
-        except AnsibleConnectionFailure as error:  # as a finding, it reaches the plan
-            raise FleetError(str(error)) from error
+        fleet.unreachable = reason(probe_result)
+        return
+    if "locked" in probe:
+        lock = _test_lock(fleet)
+        if "reason" in lock:  # the run that holds the lock is alive
+            fleet.findings = [inspection_finding(lock)]
+            announce(fleet, "preflight", "failed", detected(fleet.node, fleet.findings))
+            return
+    announce(fleet, "preflight", "started")
+    try:
+        _select_server(fleet)
+    except AnsibleConnectionFailure as error:  # as a finding, it reaches the plan
+        raise FleetError(str(error)) from error
+
+
+def _probe(fleet: Fleet) -> Result:
+    """Run PROBE on the node. Without a connection, the result has msg and no output."""
+    try:
+        return fleet.host.shell(PROBE.format(shlex.quote(fleet.state_dir)))
+    except AnsibleConnectionFailure as error:
+        return {"msg": str(error), "stdout": ""}
+
+
+def _select_server(fleet: Fleet) -> None:
+    """Select the server's container, if it has one, and the role that handles it."""
+    if fleet.container or fleet.image:
+        containers.select(fleet)
+    if fleet.path == "auto":
+        _identify(fleet)
+    if fleet.direction == "upgrade" and not moves(fleet.role):
+        fleet.role = role_for(fleet.role, fleet.target_version)
 
 
 def _test_lock(fleet: Fleet) -> Result:
-    """The result has a reason if the run that holds the lock is alive. A migration takes its target from the new cluster."""
+    """Return the result of node_lock, without taking the lock."""
+    # A migration takes its target from the new cluster.
     has_target = fleet.direction == "upgrade" and not moves(fleet.path)
     target = fleet.target_version if has_target else ""
     return fleet.host.dry_run.attempt(
@@ -81,28 +103,32 @@ def _test_lock(fleet: Fleet) -> Result:
 
 
 def _identify(fleet: Fleet) -> None:
-    found = fleet.host.call("node_info", survey=False, **_node_info_options(fleet, fleet.host.name))
-    fleet.role = role_of(found, INSTALLATIONS, fleet.direction, fleet.variables["group_names"])
-    if not fleet.runtime and is_in_container(found, fleet.role):
+    """Set the role from what the node has. If its server is in a container, select that and look there."""
+    info = fleet.host.call("node_info", survey=False, **_node_info_options(fleet, fleet.host.name))
+    fleet.role = role_of(info, INSTALLATIONS, fleet.direction, fleet.variables["group_names"])
+    if not fleet.runtime and is_in_container(info, fleet.role):
         fleet.role = ""
         containers.select(fleet)
         _identify(fleet)
     if not fleet.role:
+        products = ", ".join(str(installation["name"]) for installation in INSTALLATIONS)
         raise FleetError(
-            f"No supported product was found ({', '.join(str(one['name']) for one in INSTALLATIONS)})."
+            f"No supported product was found ({products})."
             " If its package or service has a custom name, set the role's variable, such as influxdb_service or"
             " influxdb_enterprise_package. Otherwise exclude the host with fleet_hosts"
         )
 
 
 def _node_info_options(fleet: Fleet, name: str) -> Result:
+    """Return the options with which node_info looks for every product on a host."""
     hostvars = fleet.host.hostvars
     options = inspection_options(INSTALLATIONS, hostvars.get(name, {}), hostvars[fleet.host.name], fleet.variables)
-    return {**options["products"][0], "others": options["products"][1:], "state_dir": options["state_dir"]}
+    first, *others = options["products"]
+    return {**first, "others": others, "state_dir": options["state_dir"]}
 
 
 def read_state(fleet: Fleet) -> None:
-    """Begin the status of a node."""
+    """Begin the status of a node: read its state directory, and identify its product."""
     try:
         fleet.state_info = fleet.host.call("node_state_info", state_dir=fleet.state_dir, accept=fleet.accept)
         if fleet.container:
@@ -123,12 +149,14 @@ def select_peers(fleet: Fleet) -> None:
         peers = []
     else:
         peers = fleet.peers
-    fleet.checked_peers = [{**one, **_node_info_options(fleet, one["name"])} for one in peers]
+    fleet.checked_peers = [{**peer, **_node_info_options(fleet, peer["name"])} for peer in peers]
 
 
 def judge_peers(fleet: Fleet) -> None:
-    locks, states = (fleet.variables[name]["results"] for name in ("__fleet_peer_locks", "__fleet_peer_states"))
-    findings = peer_findings(locks, states, fleet.direction)
+    """Judge what the tasks have read from the peers: as findings in preflight, and as a gate before the change."""
+    locks = fleet.variables["__fleet_peer_locks"]["results"]
+    infos = fleet.variables["__fleet_peer_states"]["results"]
+    findings = peer_findings(locks, infos, fleet.direction)
     if fleet.entered:
         fleet.outcome = peer_gate(findings, fleet.accept)
     else:
@@ -136,18 +164,22 @@ def judge_peers(fleet: Fleet) -> None:
 
 
 def enter_preflight_hook(fleet: Fleet) -> None:
-    """Ansible runs no rescue for a lost connection, and a check that did not run must not count as a pass."""
+    """Add an error that stays unless the hook ends, because Ansible runs no rescue for a lost connection."""
     fleet.findings += [_HOOK_UNFINISHED]
 
 
 def record_preflight_hook(fleet: Fleet) -> None:
-    fleet.findings = [one for one in fleet.findings if one != _HOOK_UNFINISHED] + read_findings(fleet.hook_findings)
+    """Replace the error of an unfinished hook with the findings that the hook has set."""
+    findings = [finding for finding in fleet.findings if finding != _HOOK_UNFINISHED]
+    fleet.findings = findings + read_findings(fleet.hook_findings)
 
 
 def record_preflight_hook_failure(fleet: Fleet) -> None:
     record_preflight_hook(fleet)
-    result, task = fleet.variables["ansible_failed_result"], fleet.host.failed_task
-    fleet.findings += [hook_failure(hook_reason(result, "preflight", task["name"] or task["action"], task["no_log"]))]
+    result = fleet.variables["ansible_failed_result"]
+    task = fleet.host.failed_task
+    error = hook_reason(result, "preflight", task["name"] or task["action"], task["no_log"])
+    fleet.findings += [hook_failure(error)]
 
 
 def record_inspection_failure(fleet: Fleet) -> None:
@@ -159,13 +191,15 @@ def record_inspection_failure(fleet: Fleet) -> None:
 
 
 def finish_preflight(fleet: Fleet) -> None:
+    """Add the findings that are common to all products, and announce the node's result."""
     if fleet.direction == "rollback" and fleet.node:
         fleet.cleanup_record = fleet.host.slurp(f"{fleet.state_dir}/cleanup.json")
     try:
         check_start(fleet)
     except (FleetError, AnsibleConnectionFailure) as error:  # as a finding, it reaches the plan
         fleet.findings += [inspection_finding({"msg": str(error)}, "Check what the next start needs")]
-    fleet.findings = with_state(without_restart_advice(fleet.findings), fleet.state, fleet.direction)
+    findings = without_restart_advice(fleet.findings)
+    fleet.findings = with_state(findings, fleet.state, fleet.direction)
     container.check(fleet)
     fleet.findings += of_conffiles(fleet.unprotected_conffiles)
     fleet.findings += of_signatures(fleet.packages.values())

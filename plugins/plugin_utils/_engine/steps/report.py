@@ -32,48 +32,71 @@ def report_results(fleet: Fleet) -> Facts:
 
 
 def _report(fleet: Fleet, plan: Facts) -> Facts:
-    run, hosts = fleet.run, fleet.run.selected_hosts
-    requests = (fleet.host.hostvars[name].get("fleet_wish") or {} for name in hosts if plan.get("nodes"))
+    """Write the report, and publish it as an artifact. With an empty plan, it says that the run has not finished."""
+    run = fleet.run
+    if plan:
+        nodes = report_nodes(run.selected_hosts, fleet.host.hostvars, plan)
+    else:
+        nodes = unfinished_nodes(run.selected_hosts)
+    accepted = []
+    if plan.get("nodes"):
+        accepted = _accepted_by_any_host(fleet)
     result = fleet.host.call(
         "fleet_report",
         dest=run.settings["report_dir"],
         run={**run.info, "plan_only": flag(run.settings["plan_only"]), "slice": run.settings["slice"]},
         plan=plan,
-        nodes=report_nodes(hosts, fleet.host.hostvars, plan) if plan else unfinished_nodes(hosts),
-        accept=sorted({str(name) for one in requests for name in accepted_ids(one.get("accept"))}),
+        nodes=nodes,
+        accept=accepted,
         quiet=not plan,
     )
     return {**result, **_artifact(run.start["job"], result["artifact"])}
 
 
+def _accepted_by_any_host(fleet: Fleet) -> list[str]:
+    accepted = set()
+    for name in fleet.run.selected_hosts:
+        settings = fleet.host.hostvars[name].get("fleet_wish") or {}
+        for finding_id in accepted_ids(settings.get("accept")):
+            accepted.add(str(finding_id))
+    return sorted(accepted)
+
+
 def render_report(fleet: Fleet) -> Facts:
     """Render report.json again, or merge several reports."""
     variables = fleet.variables
-    artifacts = (variables[name] for name in variables if name.startswith("fleet_artifact_"))
-    if not (sources := as_list(variables["fleet_report_sources"]) or list(artifacts)):
+    sources = as_list(variables["fleet_report_sources"])
+    if not sources:
+        sources = [variables[name] for name in variables if name.startswith("fleet_artifact_")]
+    if not sources:
         return fleet.host.call("fleet_report", source=f"{fleet.report_dir}/report.json", dest=fleet.report_dir)
     result = fleet.host.call("fleet_report", merge=sources, dest=fleet.report_dir)
     return {**result, "merged": True, **_artifact("fleet_merged", result["artifact"])}
 
 
 def record_status(fleet: Fleet) -> None:
+    """Set the fact fleet_status from what was detected on the node."""
     error = {"msg": fleet.failure.get("reason")}
-    fleet.host.set(fleet_status=node_status(fleet.host.hostvars[fleet.host.name], fleet.state_info, error))
+    status = node_status(fleet.host.hostvars[fleet.host.name], fleet.state_info, error)
+    fleet.host.set(fleet_status=status)
 
 
 def report_status(fleet: Fleet) -> Facts:
+    """Write the status of all nodes, and publish it as an artifact."""
     nodes = [fleet.host.hostvars[name]["fleet_status"] for name in fleet.variables["ansible_play_hosts"]]
-    result = fleet.host.call(
-        "fleet_status", nodes=nodes, dest=fleet.report_dir, hops=as_list(fleet.variables["fleet_hops"])
-    )
+    hops = as_list(fleet.variables["fleet_hops"])
+    result = fleet.host.call("fleet_status", nodes=nodes, dest=fleet.report_dir, hops=hops)
     return {**result, **_artifact("dbfleet_status", result["status"])}
 
 
 def require_healthy(fleet: Fleet) -> None:
-    if fleet.status_strict and (found := objections(fleet.variables["fleet_status"])):
-        raise FleetError(f"{fleet.host.name} fails the strict status: {', '.join(found)}")
+    """With fleet_status_strict, fail a node whose status has objections."""
+    if not fleet.status_strict:
+        return
+    if problems := objections(fleet.variables["fleet_status"]):
+        raise FleetError(f"{fleet.host.name} fails the strict status: {', '.join(problems)}")
 
 
 def _artifact(name: str, content: Facts) -> Facts:
-    """Return what set_stats would."""
+    """Return the keys of a task's result that publish a job artifact, as set_stats does."""
     return {"ansible_stats": {"data": {name: content}, "per_host": False, "aggregate": False}}

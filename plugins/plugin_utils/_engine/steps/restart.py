@@ -13,12 +13,14 @@ from . import container
 
 
 def check_start(fleet: Fleet) -> None:
+    """Add a blocker if the service could not open a file or an address that its next start needs."""
     if fleet.direction == "status":  # which has no preflight
         container.check(fleet)
     if not fleet.node or not _is_due(fleet):
         return
     product = BY_ROLE[fleet.role]
-    if not (needs := product.start_needs(product.scope(fleet.host))):
+    needs = product.start_needs(product.scope(fleet.host))
+    if not needs:
         return
     service = fleet.variables[f"{fleet.role}_node"]["service"]
     options = {"service": service["name"], "user": service["user"], "process": service["pid"], **needs}
@@ -34,10 +36,12 @@ def check_start(fleet: Fleet) -> None:
 
 
 def _is_due(fleet: Fleet) -> bool:
-    """An unfinished change must be able to end."""
-    state = fleet.state
-    if not (state.get("is_sound") or state.get("is_resolved")):
+    """Return whether to check the next start: for a status, and before a new change."""
+    # This also leaves out an unfinished change, which must be able to end.
+    if not fleet.state.get("is_sound") and not fleet.state.get("is_resolved"):
         return False
     if fleet.direction == "upgrade":
         return not fleet.is_at_target(fleet.node["version"])
-    return fleet.direction == "status" or (fleet.direction == "rollback" and bool(fleet.recovery["last"]))
+    if fleet.direction == "rollback":
+        return bool(fleet.recovery["last"])
+    return fleet.direction == "status"

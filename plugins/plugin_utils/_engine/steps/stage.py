@@ -2,7 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps that lock a node and conclude its staging, and those of the entry points for staging packages."""
+"""The steps that lock a node and conclude its staging, and those of the entry points for staging packages.
+
+A node that is to change is locked before anything is staged. It becomes ready only if staging has added no error, and
+no blocker that is not accepted; a failure refuses it. A node that already has its version gets its outcome here, and
+is locked only to finish what is outstanding: an earlier run's lock or hooks, or a hold.
+"""
 
 from __future__ import annotations
 
@@ -25,51 +30,60 @@ from .journal import announce
 
 def lock(fleet: Fleet) -> None:
     """Select the node's entry in the plan, and lock the node unless it only needs to be verified."""
-    entry, upgrades = plan_node(fleet.run.plan, fleet.host.name), fleet.direction == "upgrade"
-    changes = entry["state"] == "upgrade"
-    fleet.plan_node = waves.to_undo(entry) if changes and not upgrades else entry
-    if changes or fleet.recovery.get("locked") or fleet.hooks_pending or fleet.hold_state == "due":
+    entry = plan_node(fleet.run.plan, fleet.host.name)
+    is_upgrade = fleet.direction == "upgrade"
+    will_change = entry["state"] == "upgrade"  # the plan has this state in either direction
+    if will_change and not is_upgrade:
+        fleet.plan_node = waves.to_undo(entry)
+    else:
+        fleet.plan_node = entry
+
+    has_outstanding_work = fleet.recovery.get("locked") or fleet.hooks_pending or fleet.hold_state == "due"
+    if will_change or has_outstanding_work:
         fleet.lock = fleet.host.call(
             "node_lock",
             state_dir=fleet.state_dir,
             run_id=fleet.run.id,
-            target=entry["to"] if upgrades else None,
+            target=entry["to"] if is_upgrade else None,
             path=fleet.role,
             break_lock=fleet.break_lock,
         )
-    if changes:
+    if will_change:
         announce(fleet, "stage", "started")
 
 
 def finish_stage(fleet: Fleet) -> None:
+    """Mark the node as ready, unless staging has found a blocker. Conclude a node that has nothing to change."""
     if fleet.plan_node["state"] == "upgrade":
         check_image(fleet)
         fail_on(". ".join(blocker_messages(fleet.findings, fleet.accept)))
         announce(fleet, "stage", "ok", fleet.staged_detail)
     elif adopts(fleet):
-        fleet.host.call(
-            "node_record", state_dir=fleet.state_dir, adopted={fleet.state["latest"]: fleet.state["running"]}
-        )
+        adopted = {fleet.state["latest"]: fleet.state["running"]}
+        fleet.host.call("node_record", state_dir=fleet.state_dir, adopted=adopted)
     fleet.ready = True
     fleet.outcome = {}
     if fleet.plan_node["state"] == "nothing":
         fleet.outcome = concluded_change(fleet) or waves.nothing_to_do(fleet.plan_node)
     if fleet.outcome and (fleet.lock or adopts(fleet)):  # the lock is for a hold, or after an interrupted run
         hand_back(fleet)
-        fleet.ready = fleet.outcome["status"] in ("nothing", "done")
+        fleet.ready = fleet.outcome["status"] in ("nothing", "done")  # a hold may have failed
 
 
 def concluded_change(fleet: Fleet) -> Outcome:
-    """Return the outcome of a swap that an earlier run left unverified, and that this run has verified; otherwise {}."""
+    """Return the outcome of a swap that an earlier run left unverified and this run has verified; otherwise {}."""
     state = node_record(fleet).get("state", {})
     swap = state.get("swap") or {}
-    was_unverified = swap.get("id") in [change["id"] for change in state.get("unproved", ())]
+    unverified_ids = [change["id"] for change in state.get("unproved", ())]
     change = CHANGE.match(swap.get("id") or "")
-    if not change or not was_unverified or objection(fleet.fingerprint, fleet.accept):
+    if not change or swap["id"] not in unverified_ids:
         return {}
-    if (fleet.direction, swap["outcome"]) == ("upgrade", "swapped"):
+    if objection(fleet.fingerprint, fleet.accept):
+        return {}
+
+    if swap["outcome"] == "swapped" and fleet.direction == "upgrade":
         source, target = change["source"], change["target"]
-    elif (fleet.direction, swap["outcome"]) == ("rollback", "restored"):
+    elif swap["outcome"] == "restored" and fleet.direction == "rollback":
         source, target = change["target"], change["source"]
     else:
         return {}
@@ -88,25 +102,29 @@ def concluded_change(fleet: Fleet) -> Outcome:
 
 
 def record_stage_failure(fleet: Fleet) -> None:
+    """Refuse a node on which locking or staging failed."""
     error = reason(fleet.variables["ansible_failed_result"])
-    error = error if "What to do" in error else f"{fleet.host.failed_task['name']}: {error}"
+    if "What to do" not in error:  # an error with a remedy explains itself
+        error = f"{fleet.host.failed_task['name']}: {error}"
     fleet.outcome = {"status": "refused", "phase": "stage", "reason": error}
     announce(fleet, "stage", "failed", error)
 
 
 def check_installation(fleet: Fleet) -> None:
-    given = fleet.variables
+    """Check that the package fleet_offer can be installed. The entry point installable takes these variables."""
+    variables = fleet.variables
     staging.check_installation(
         fleet,
-        given["fleet_offer"],
-        given.get("fleet_replaced", ()),
-        flag(given.get("fleet_resumes", False)),
-        directories=given.get("fleet_directories"),
-        service=given.get("fleet_service_name"),
-        keep_unit=given.get("fleet_keeps_unit"),
+        package=variables["fleet_offer"],
+        replaced=variables.get("fleet_replaced", ()),
+        resumes=flag(variables.get("fleet_resumes", False)),
+        directories=variables.get("fleet_directories"),
+        service=variables.get("fleet_service_name"),
+        keep_unit=variables.get("fleet_keeps_unit"),
     )
 
 
 def stage_packages(fleet: Fleet) -> None:
+    """Stage the packages of fleet_change, for the entry point packages."""
     change = fleet.variables["fleet_change"]
     staging.stage_packages(fleet, change["name"], text(change["from"]), change["sha256"])
