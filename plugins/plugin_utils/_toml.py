@@ -93,7 +93,7 @@ def parse(text: str, what: str) -> Mapping[str, Any]:
     else:
         if _UNREADABLE not in str(document.unwrap()):
             return document
-        place = f"line {_first_unreadable_line(text)}"
+        place = _place_of_unreadable_byte(text)
         reason = "the value has a byte that is not UTF-8"
     raise FleetError(
         f"{what} is not valid TOML at {place}: {reason}",
@@ -102,10 +102,13 @@ def parse(text: str, what: str) -> Mapping[str, Any]:
     )
 
 
-def _first_unreadable_line(text: str) -> int:
-    """Return the number of the first line that has an undecodable byte before any #."""
-    uncommented = [line.partition("#")[0] for line in text.split("\n")]
-    return next(number for number, line in enumerate(uncommented, 1) if _UNREADABLE in line)
+def _place_of_unreadable_byte(text: str) -> str:
+    """Name the first line that has an undecodable byte in a value."""
+    for number, line in enumerate(text.split("\n"), 1):
+        before_comment = line.partition("#")[0]
+        if _UNREADABLE in before_comment:
+            return f"line {number}"
+    return "an unknown position"  # the byte follows a # inside a string
 
 
 def _normalize(text: str) -> str:

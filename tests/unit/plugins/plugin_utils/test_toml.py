@@ -143,6 +143,7 @@ def test_secrets_are_never_shown(text: str, shown: str) -> None:
         ("[a]\nb = 1\n[a]\n", "line 3"),
         ("a = 0x7x\n", "line 1"),
         ("a = 1\nb = 'caf\ufffd'\n", "line 2: the value has a byte that is not UTF-8"),
+        ("a = 1\nb = '#caf\ufffd'\n", "an unknown position: the value has a byte that is not UTF-8"),
         ("a = 1\nb = 2 \0\n", "line 2"),
         ("a = 1\na = 2\n", 'Key "a" already exists'),
     ],
