@@ -2,12 +2,20 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Decides where a snapshot goes and how much disk space it needs, without writing anything."""
+"""Decides where a snapshot goes and how much disk space it needs, without writing anything.
+
+A snapshot is cheap where the immutable files of the data directory can be hard-linked. So the data goes into the backup
+directory if links are possible there, or else beside the data directory if they are possible there. If neither works,
+it is copied into the backup directory. The other parts, such as the WAL, are always copied into the backup directory.
+
+Whether a link is possible is concluded from the mount table and the type of file system; none is tried.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import os
 
 from ..._host import procfs
@@ -15,95 +23,131 @@ from ..._host.paths import free_space, path_text
 from ..._runtime.current import runtime
 from ..formats.shard import unless_removed
 from ..v2.queues import with_queues
-from .mirror import IMMUTABLE, RESERVE
+from .mirror import IMMUTABLE, RESERVE, STAT_BLOCK_BYTES
 
 try:
-    from typing import Any, Dict, Iterator, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SNAPSHOTS_SUFFIX = ".dbfleet-snapshots"
 WITHOUT_LINKS = ("vfat", "exfat", "vboxsf")
+"""The types of file systems that have no hard links."""
+
+Mount = collections.namedtuple("Mount", ["point", "device"])
+Usage = collections.namedtuple("Usage", ["directory", "immutable_bytes", "mutable_bytes"])
+"""The disk space of the files directly in a directory."""
 
 
 class Mounts(object):
-    """Hard links cannot cross mount points, not even two bind mounts of one file system."""
+    """The mount table. Hard links cannot cross mount points, not even two bind mounts of one file system."""
 
     def __init__(self):
         # type: () -> None
-        self._types = procfs.mounts()
+        self._type_by_point = procfs.mounts()
 
-    def _of(self, path):
-        # type: (str) -> Tuple[str, int]
-        point = path = os.path.realpath(path)
-        while point not in self._types and point != os.sep:
+    def _mount_of(self, path):
+        # type: (str) -> Mount
+        real_path = os.path.realpath(path)
+        point = real_path
+        while point not in self._type_by_point and point != os.sep:
             point = os.path.dirname(point)
-        return point, free_space(path)["device"]
+        return Mount(point, free_space(real_path)["device"])
 
     def same(self, first, second):
         # type: (str, str) -> bool
-        return self._of(first) == self._of(second)
+        """Return whether two paths, which need not exist, have the same mount point and device."""
+        return self._mount_of(first) == self._mount_of(second)
 
     def can_link(self, source, target):
         # type: (str, str) -> bool
-        return self.same(source, target) and self._types.get(self._of(source)[0]) not in WITHOUT_LINKS
+        if not self.same(source, target):
+            return False
+        file_system = self._type_by_point.get(self._mount_of(source).point)
+        return file_system not in WITHOUT_LINKS
 
 
 def external_parent(data_dir, backup_dir):
     # type: (str, str) -> Optional[str]
-    """Return the directory beside the data directory, if links are possible there but not in the backup directory.
+    """Return a directory beside the data directory, if links are possible there but not in the backup directory."""
+    mounts = Mounts()
+    if mounts.can_link(data_dir, backup_dir):
+        return None
 
-    It cannot be inside the data directory: the server takes every directory there for a database. It is outside a container's mount if
-    possible, because entry points change the owners in there.
-    """
-    mounts, real = Mounts(), os.path.realpath(data_dir)
-    places = [path + SNAPSHOTS_SUFFIX for path in (runtime().layout.mount_of(real).get("outside"), real) if path]
-    return (
-        None
-        if mounts.can_link(data_dir, backup_dir)
-        else next((path for path in places if mounts.can_link(data_dir, path)), None)
-    )
+    # It cannot be inside the data directory: the server takes every directory there for a database. It is outside a
+    # container's mount if possible, because entry points change the owners in there.
+    real_data_dir = os.path.realpath(data_dir)
+    outside_mount = runtime().layout.mount_of(real_data_dir).get("outside")
+    for neighbor in (outside_mount, real_data_dir):
+        if neighbor and mounts.can_link(data_dir, neighbor + SNAPSHOTS_SUFFIX):
+            return neighbor + SNAPSHOTS_SUFFIX
+    return None
 
 
 def usage(top):
-    # type: (str) -> Iterator[Tuple[str, int, int]]
-    """Yield each directory with the bytes that its immutable and its other files take on disk."""
+    # type: (str) -> Iterator[Usage]
+    """Yield the usage of each directory of a tree. A single file counts as a mutable one of its directory."""
     if os.path.isfile(top):
-        yield os.path.dirname(top), 0, os.path.getsize(top)
+        yield Usage(os.path.dirname(top), 0, os.path.getsize(top))
     for directory, _children, names in os.walk(top, followlinks=True):
-        sizes = {True: 0, False: 0}
+        immutable_bytes = 0
+        mutable_bytes = 0
         for name in names:
             with unless_removed():
                 info = os.stat(os.path.join(directory, name))
-                sizes[name.endswith(IMMUTABLE)] += min(info.st_size, 512 * info.st_blocks)
-        yield directory, sizes[True], sizes[False]
+                size = min(info.st_size, STAT_BLOCK_BYTES * info.st_blocks)  # without the holes of a sparse file
+                if name.endswith(IMMUTABLE):
+                    immutable_bytes += size
+                else:
+                    mutable_bytes += size
+        yield Usage(directory, immutable_bytes, mutable_bytes)
+
+
+def mutable_bytes_in(top):
+    # type: (str) -> int
+    """Return the disk space of the files of a tree that a snapshot always copies."""
+    return sum(used.mutable_bytes for used in usage(top))
+
+
+def bytes_on_device(needs, device):
+    # type: (Dict[str, int], int) -> int
+    """Return how many of the bytes that some paths need go to one device."""
+    return sum(size for path, size in needs.items() if free_space(path)["device"] == device)
 
 
 def plan(dirs, backup_dir):
     # type: (Dict[str, str], str) -> Dict[str, Any]
     """Describe the snapshot that would be taken now, as influxdb_snapshot_info documents it."""
-    mounts, target = Mounts(), external_parent(dirs["data"], backup_dir) or backup_dir
-    linked = unlinkable = mutable = 0
-    for directory, immutable, other in usage(dirs["data"]):
-        mutable += other
-        if immutable and mounts.can_link(directory, target):
-            linked += immutable
+    mounts = Mounts()
+    data_target = external_parent(dirs["data"], backup_dir) or backup_dir
+
+    # A directory below the data directory can be on another mount, so each is judged by itself.
+    linked_bytes = 0
+    unlinkable_bytes = 0
+    mutable_bytes = 0
+    for used in usage(dirs["data"]):
+        mutable_bytes += used.mutable_bytes
+        if used.immutable_bytes and mounts.can_link(used.directory, data_target):
+            linked_bytes += used.immutable_bytes
         else:
-            unlinkable += immutable
-    in_backup = sum(
-        size for part, top in with_queues(dirs).items() if part != "data" for _directory, _immutable, size in usage(top)
-    )
-    needs = {backup_dir: in_backup}
-    needs[target] = needs.get(target, 0) + mutable + unlinkable
-    disk = free_space(dirs["data"])
-    beside = sum(size for path, size in needs.items() if free_space(path)["device"] == disk["device"])
+            unlinkable_bytes += used.immutable_bytes
+
+    other_parts = [path for part, path in with_queues(dirs).items() if part != "data"]
+    needs = {backup_dir: sum(mutable_bytes_in(path) for path in other_parts)}
+    needs[data_target] = needs.get(data_target, 0) + mutable_bytes + unlinkable_bytes
+    copied_bytes = sum(needs.values())
+
+    data_disk = free_space(dirs["data"])
+    spare_bytes = data_disk["free"] - RESERVE - bytes_on_device(needs, data_disk["device"])
+    links_all = not unlinkable_bytes and mounts.can_link(dirs["data"], data_target)
+    free_bytes = {path: free_space(path)["free"] for path in needs}
     return {
-        "mode": "copy" if unlinkable or not mounts.can_link(dirs["data"], target) else "link",
-        "path": path_text(target),
-        "bytes": linked + sum(needs.values()),
-        "copied_bytes": sum(needs.values()),
-        "free_bytes": min(free_space(path)["free"] for path in needs),
-        "linked_bytes": linked,
-        "spare_bytes": max(0, disk["free"] - RESERVE - beside),
-        "fits": all(free_space(path)["free"] >= size + RESERVE for path, size in needs.items()),
+        "mode": "link" if links_all else "copy",
+        "path": path_text(data_target),
+        "bytes": linked_bytes + copied_bytes,
+        "copied_bytes": copied_bytes,
+        "free_bytes": min(free_bytes.values()),
+        "linked_bytes": linked_bytes,
+        "spare_bytes": max(0, spare_bytes),
+        "fits": all(free_bytes[path] >= size + RESERVE for path, size in needs.items()),
     }

@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Restores the snapshot from before an upgrade during a rollback. What the server holds now is moved aside, never deleted."""
+"""Restores the snapshot from before an upgrade during a rollback.
+
+What the server holds now is first moved aside, to PATH.dbfleet-newer-N, and never deleted. Then each part is filled
+from the snapshot, which stays as it is. restore.json in the snapshot records each stage on disk, so a killed restore is
+finished by the next swap, requested or not. A snapshot is restored only once.
+
+A requested restore is refused beforehand if there is no snapshot, if the server's directories are nested, if a file of
+a shard is missing or damaged, or if disk space is short. That check leaves out _internal and the shards whose damage
+was accepted. It compares WAL segments and tombstones only by size, and does not read metadata or indexes.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -27,42 +36,69 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 NEWER = ".dbfleet-newer-{0}"
+PROGRESS_FILE = "restore.json"
+"""Has the stage as "done", the "suffix" of what is moved aside, and the number of the "latest" snapshot at the time."""
+BEGUN = "nothing"
+MOVED_ASIDE = "moved"
+RESTORED = "restored"
 
 
 class Restore(DataChange):
-    """restore.json in the snapshot records the progress, so a killed restore is finished by the next swap, requested or not."""
+    """The restore of one swap. source: the snapshot, or None. dirs: the real path of each part that it replaces."""
 
     step = "restore"
 
     def __init__(self, dirs, backup_dir, is_requested):
         # type: (Dict[str, str], str, bool) -> None
-        self._server = dirs
+        self._server_dirs = dirs
         self._backup_dir = backup_dir
         self.is_requested = is_requested
         self.source = snapshot.before_upgrade(backup_dir)  # type: Any
+        parts = dirs
         # The snapshots of 0.2.0 lack the replication queues, so the current ones stay.
-        has_queues = self.source and queues.PART in self.source.manifest["dirs"]
-        self.dirs = {
-            part: os.path.realpath(path) for part, path in (queues.with_queues(dirs) if has_queues else dirs).items()
-        }
+        if self.source and queues.PART in self.source.manifest["dirs"]:
+            parts = queues.with_queues(dirs)
+        self.dirs = {part: os.path.realpath(path) for part, path in parts.items()}
 
     def _progress(self):
         # type: () -> Dict[str, Any]
-        return read_json(os.path.join(self.source.path, "restore.json")) if self.source else {}
+        """Return the content of the progress file. It is empty until a restore begins."""
+        if not self.source:
+            return {}
+        return read_json(os.path.join(self.source.path, PROGRESS_FILE))
+
+    def _save_progress(self, suffix, stage):
+        # type: (str, str) -> Dict[str, Any]
+        """Write the progress file to disk, and return its content."""
+        progress = {"suffix": suffix, "done": stage, "latest": self._latest_snapshot_number()}
+        write_json(os.path.join(self.source.path, PROGRESS_FILE), progress, durable=True)
+        return progress
+
+    def _latest_snapshot_number(self):
+        # type: () -> int
+        return snapshot.finished(self._backup_dir)[-1].number
 
     def is_unfinished(self):
         # type: () -> bool
-        return self._progress().get("done", "restored") != "restored"
+        progress = self._progress()
+        return "done" in progress and progress["done"] != RESTORED
 
     def needs_undo(self):
         # type: () -> bool
-        return self.is_unfinished() or (self.is_requested and bool(self.source) and not self._progress())
+        """Return whether a restore is unfinished, or is requested, has a snapshot and has never begun."""
+        if self.is_unfinished():
+            return True
+        return self.is_requested and bool(self.source) and not self._progress()
 
     def replaced_data(self):
         # type: () -> bool
-        if self._progress().get("done") != "restored":
+        """Return whether a restore is complete, and either no start has followed it or this swap requests it."""
+        progress = self._progress()
+        if progress.get("done") != RESTORED:
             return False
-        return snapshot.finished(self._backup_dir)[-1].number == self._progress()["latest"] or self.is_requested
+        # Each start takes a snapshot.
+        has_started_since = self._latest_snapshot_number() != progress["latest"]
+        return not has_started_since or self.is_requested
 
     def refuse_undo(self):
         # type: () -> None
@@ -74,93 +110,131 @@ class Restore(DataChange):
         """Raise FleetError unless the snapshot is intact and there is room to restore it."""
         if not self.source:
             raise FleetError("{0} has no snapshot from before the upgrade".format(path_text(self._backup_dir)))
-        manifest = self.source.manifest
-        paths = set(self.dirs.values())
-        if len(paths) < len(self.dirs) or any(a.startswith(b + os.sep) for a in paths for b in paths):
+        if _are_nested(list(self.dirs.values())):
             raise FleetError("The meta, data and WAL directories are nested, so they cannot be moved aside separately")
-        accepted = read_json(os.path.join(self._backup_dir, snapshot.CHECKED)).get("damaged", ())
-        for shard, files in manifest["shards"].items():
-            for name in files if shard not in accepted and not integrity.is_internal(shard) else ():
-                _check_file(
-                    snapshot.file_path(self.source.dirs, os_path(shard), name), files[name], manifest["whole_digests"]
-                )
+        self._check_files()
         self._check_space()
+
+    def _check_files(self):
+        # type: () -> None
+        """Raise FleetError if a file of the snapshot is not as its manifest says."""
+        manifest = self.source.manifest
+        accepted_damage = read_json(os.path.join(self._backup_dir, snapshot.CHECKED)).get("damaged", ())
+        for shard, files in manifest["shards"].items():
+            if shard in accepted_damage or integrity.is_internal(shard):
+                continue
+            for name, entry in files.items():
+                path = snapshot.file_path(self.source.dirs, os_path(shard), name)
+                _check_file(path, entry, manifest["whole_digests"])
 
     def _check_space(self):
         # type: () -> None
-        mounts, needs = placement.Mounts(), {}  # type: placement.Mounts, Dict[int, int]
+        """Raise FleetError if a disk would have less than the reserve left at some point of the restore."""
+        mounts = placement.Mounts()
+        needed_by_device = {}  # type: Dict[int, int]
+
+        def claim(path, size):
+            # type: (str, int) -> None
+            disk = free_space(path)
+            needed = needed_by_device.get(disk["device"], RESERVE) + size
+            needed_by_device[disk["device"]] = needed
+            if needed > disk["free"]:
+                raise FleetError("Restoring the snapshot needs {0} free bytes in {1}".format(needed, path_text(path)))
+
         for part, live in self.dirs.items():
-            links = mounts.can_link(self.source.dirs[part], live)
-            restored = sum(
-                other + (0 if links else immutable)
-                for _path, immutable, other in placement.usage(self.source.dirs[part])
-            )
-            moved = (
-                0
-                if mounts.same(live, live + NEWER)
-                else sum(immutable + other for _path, immutable, other in placement.usage(live))
-            )
-            for path, size in ((os.path.dirname(live), moved), (live, restored - moved)):
-                disk = free_space(path)
-                needs[disk["device"]] = needed = needs.get(disk["device"], RESERVE) + size
-                if needed > disk["free"]:
-                    raise FleetError(
-                        "Restoring the snapshot needs {0} free bytes in {1}".format(needed, path_text(path))
-                    )
+            saved = self.source.dirs[part]
+            if mounts.can_link(saved, live):
+                restored_bytes = placement.mutable_bytes_in(saved)
+            else:
+                restored_bytes = _all_bytes_in(saved)
+            # The content of a mount point is copied aside, which frees its space in the mount.
+            moved_bytes = 0
+            if not mounts.same(live, live + NEWER):
+                moved_bytes = _all_bytes_in(live)
+            claim(os.path.dirname(live), moved_bytes)
+            claim(live, restored_bytes - moved_bytes)
 
     def perform(self, note):
         # type: (Callable[[str], None]) -> bool
-        return self.is_unfinished() and self.undo(note)
+        """Finish an interrupted restore before an upgrade. Return whether there was one."""
+        if not self.is_unfinished():
+            return False
+        return self.undo(note)
 
     def undo(self, note):
         # type: (Callable[[str], None]) -> bool
         if not self.needs_undo():
             return False
-        progress = self._progress() or self._save(free_suffix(self.dirs), "nothing")
+        progress = self._progress()
+        if not progress:
+            progress = self._save_progress(free_suffix(self.dirs), BEGUN)
         suffix = progress["suffix"]
-        if progress["done"] == "nothing":
-            # Without a bolt file, the entry point of the official image can empty the engine directory.
-            for part, live in sorted(self.dirs.items(), key=lambda one: one[0] == "bolt"):
-                if _content(part, live):
-                    move_content(part, live, live + suffix)
-            self._save(suffix, "moved")
+
+        if progress["done"] == BEGUN:
+            self._move_aside(suffix)
+            self._save_progress(suffix, MOVED_ASIDE)
+        self._fill_from_snapshot(note)
+        self._save_progress(suffix, RESTORED)
+
+        message = "the snapshot of {0} was restored; later writes, deletes and metadata changes are only in {1}"
+        moved = [path_text(live + suffix) for live in self.dirs.values() if os.path.exists(live + suffix)]
+        note(message.format(self.source.taken(), ", ".join(sorted(moved))))
+        return True
+
+    def _move_aside(self, suffix):
+        # type: (str) -> None
+        """Move the content of each part to its path with a suffix."""
+        parts = list(self.dirs)
+        # The bolt file goes last: without one, the entry point of the official image can empty the engine directory.
+        if "bolt" in parts:
+            parts.remove("bolt")
+            parts.append("bolt")
+        for part in parts:
+            live = self.dirs[part]
+            if _content(part, live):
+                move_content(part, live, live + suffix)
+
+    def _fill_from_snapshot(self, note):
+        # type: (Callable[[str], None]) -> None
         for part, live in self.dirs.items():
+            # A part still has content if that was copied aside, or if an earlier attempt was killed here.
             remove_content(part, live)
             Mirror(self.source.dirs[part], live).sync()
             if os.path.exists(live):
                 sync_tree(live)
         if "sqlite" in self.dirs:
-            queues.align(self._server, self.dirs["sqlite"], note)
-        self._save(suffix, "restored")
-        taken = self.source.taken()
-        places = ", ".join(
-            sorted(path_text(live + suffix) for live in self.dirs.values() if os.path.exists(live + suffix))
-        )
-        note(
-            "the snapshot of {0} was restored; later writes, deletes and metadata changes are only in {1}".format(
-                taken, places
-            )
-        )
+            queues.align(self._server_dirs, self.dirs["sqlite"], note)
+
+
+def _are_nested(paths):
+    # type: (List[str]) -> bool
+    """Return whether two of some paths are the same, or one is inside another."""
+    if len(set(paths)) < len(paths):
         return True
-
-    def _save(self, suffix, done):
-        # type: (str, str) -> Dict[str, Any]
-        progress = {"suffix": suffix, "done": done, "latest": snapshot.finished(self._backup_dir)[-1].number}
-        write_json(os.path.join(self.source.path, "restore.json"), progress, durable=True)
-        return progress
+    prefixes = tuple(path + os.sep for path in paths)
+    return any(path.startswith(prefixes) for path in paths)
 
 
-def _check_file(path, expected, whole):
+def _all_bytes_in(top):
+    # type: (str) -> int
+    return sum(used.immutable_bytes + used.mutable_bytes for used in placement.usage(top))
+
+
+def _check_file(path, entry, is_whole_digest):
     # type: (str, Dict[str, Any], bool) -> None
-    integrity.check_size(path, expected)
-    if path.endswith(tsm_file.SUFFIX):
-        digest = integrity.examine_path(path, whole)["digest"]
-        if digest != expected.get("digest", digest):
-            raise Damaged(path, "its content was modified after the snapshot")
+    """Raise FleetError unless a file has the size of its manifest entry. A TSM file must also be intact."""
+    integrity.check_size(path, entry)
+    if not path.endswith(tsm_file.SUFFIX):
+        return
+    digest = integrity.examine_path(path, is_whole_digest)["digest"]
+    # A file that the server wrote after the last check has no digest in the manifest.
+    if "digest" in entry and digest != entry["digest"]:
+        raise Damaged(path, "its content was modified after the snapshot")
 
 
 def free_suffix(dirs):
     # type: (Dict[str, str]) -> str
+    """Return the first suffix for moving the parts aside that none of them has used."""
     number = 1
     while any(os.path.lexists(live + NEWER.format(number)) for live in dirs.values()):
         number += 1
@@ -169,14 +243,16 @@ def free_suffix(dirs):
 
 def _content(part, path):
     # type: (str, str) -> List[str]
-    """SQLite would apply a leftover journal to any file of that name."""
+    """Return the paths that make up a part: a file with its journal, or the entries of a directory."""
     if part in snapshot.FILES:
-        return [one for one in (path, path + "-journal") if os.path.lexists(one)]
+        # SQLite would apply a leftover journal to any file of that name.
+        return [candidate for candidate in (path, path + "-journal") if os.path.lexists(candidate)]
     return [os.path.join(path, name) for name in list_dir(path) if name != "lost+found"]
 
 
 def remove_content(part, path):
     # type: (str, str) -> None
+    """Remove a part that is a file, or empty one that is a directory."""
     for entry in _content(part, path):
         remove_entry(entry)
 
@@ -190,6 +266,10 @@ def move_content(part, source, target):
     make_dir(target)
     can_rename = placement.Mounts().same(source, target)
     for path in _content(part, source):
-        remove_entry(os.path.join(target, os.path.basename(path)))
-        (os.rename if can_rename else copy_entry)(path, os.path.join(target, os.path.basename(path)))
+        destination = os.path.join(target, os.path.basename(path))
+        remove_entry(destination)
+        if can_rename:
+            os.rename(path, destination)
+        else:
+            copy_entry(path, destination)
     sync_tree(target)

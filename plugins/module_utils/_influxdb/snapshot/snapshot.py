@@ -7,8 +7,11 @@
 meta/, wal/, data/   the mirrored directories; data may be a symbolic link to a directory on the data's file system
 bolt, sqlite         in place of meta/ for InfluxDB 2
 replicationq/        the replication queues of InfluxDB 2, if the manifest names that directory
-manifest.json        written last; lists each shard's files, with the checksums of the TSM files
-activity/            the files when the server began to accept connections (see start.py)
+manifest.json        written last; lists each shard's files, with the checksums of the TSM files that were checked
+activity/            the files when the server began to accept connections (see verify/start.py)
+
+Each of a server's directories and single files is a "part", and "dirs" holds their paths by part. A snapshot counts
+only once it has a manifest. An unfinished one is replaced by the next, but one that was ever finished keeps its number.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -29,51 +32,62 @@ from ..formats import integrity, tombstones, tsm_file, wal
 from ..formats.shard import unless_removed
 from ..v2 import queues
 from . import placement
-from .mirror import Mirror
+from .mirror import MTIME_TOLERANCE, Mirror
 
 try:
-    from typing import Any, Callable, Dict, List, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Callable, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 FORMAT = 1
+MANIFEST = "manifest.json"
 PARTS = ("wal", "data", "meta", queues.PART, "bolt", "sqlite")
 """In this order a snapshot of a running server holds every write that was acknowledged before it began."""
 FILES = ("bolt", "sqlite")
 """The parts of InfluxDB 2 that are single files."""
 FILE_OPTIONS = {part + "_path": {"type": "path"} for part in FILES}  # type: Dict[str, Dict[str, Any]]
+LISTED_SUFFIXES = (("data", (tsm_file.SUFFIX, tombstones.SUFFIX)), ("wal", (wal.SUFFIX,)))
+"""The parts that have shards, each with the suffixes of the files that the manifest lists."""
 
 CHECKED = "checked.json"
 """In the backup directory: the baseline that influxdb_data_check returned before the change."""
 CHECKED_ROLLBACK = "checked-rollback.json"
 """The same before a requested rollback of a verified upgrade."""
 VERDICTS = ("proved.json", "accepted.json")
+"""In the backup directory: the record of a verification that passed, and of one whose result was accepted."""
 UPGRADE_VERDICT = "upgrade-verdict.json"
 """What the upgrade's verdict is renamed to when a rollback begins."""
 
-UPGRADE, ROLLBACK, RESTORE = "upgrade", "rollback", "restore"
-"""What the start after a snapshot belongs to."""
+# The purpose of a snapshot: what the start after it belongs to
+UPGRADE = "upgrade"
+ROLLBACK = "rollback"
+RESTORE = "restore"
 
 
 def directories(params):
     # type: (Dict[str, Any]) -> Dict[str, str]
-    """Return the options data_dir and wal_dir by part, with bolt_path and sqlite_path if they are set, or else with meta_dir."""
-    parts = ("wal", "data") + (FILES if params.get("bolt_path") else ("meta",))
+    """Return the paths by part from a module's options. The server is 2.x if bolt_path is set."""
+    if params.get("bolt_path"):
+        parts = ["wal", "data", "bolt", "sqlite"]
+    else:
+        parts = ["wal", "data", "meta"]
     return {part: os_path(params[option(part)]).rstrip(os.sep) for part in parts}
 
 
 def option(part):
     # type: (str) -> str
+    """Return the name of the module option with a part's path."""
     return part + ("_path" if part in FILES else "_dir")
 
 
 def parts_of(dirs):
     # type: (Dict[str, str]) -> List[str]
+    """Return a server's parts in the order in which they must be mirrored."""
     return [part for part in PARTS if part in dirs]
 
 
 class Snapshot(object):
-    """One snapshot. Its manifest is empty until it is finished."""
+    """One snapshot. Its manifest is empty until it is finished, and also if the file is missing or damaged."""
 
     def __init__(self, backup_dir, number):
         # type: (str, int) -> None
@@ -82,7 +96,7 @@ class Snapshot(object):
         self.path = os.path.join(backup_dir, "snapshots", str(number))
         self.dirs = {part: os.path.join(self.path, part) for part in PARTS}
         self.activity = os.path.join(self.path, "activity")
-        self.manifest_path = os.path.join(self.path, "manifest.json")
+        self.manifest_path = os.path.join(self.path, MANIFEST)
         self.manifest = read_json(self.manifest_path)
         if self.manifest.get("format", FORMAT) != FORMAT:
             raise FleetError(
@@ -98,59 +112,82 @@ class Snapshot(object):
     def is_for(self, dirs):
         # type: (Dict[str, str]) -> bool
         """Return whether the snapshot has the layout of a server: that of 1.x, or that of 2.x."""
-        return ("bolt" in self.manifest["dirs"]) == ("bolt" in dirs)
+        is_snapshot_of_v2 = "bolt" in self.manifest["dirs"]
+        is_server_v2 = "bolt" in dirs
+        return is_snapshot_of_v2 == is_server_v2
 
     def convert(self, dirs, names):
         # type: (Dict[str, str], Dict[str, str]) -> None
-        """Take the layout of the other major version, given its parts and its name for each DATABASE/POLICY. Saves no manifest."""
+        """Take the layout of the other major version. The manifest is changed, but not saved.
+
+        dirs: that version's parts. names: its name for each DATABASE/POLICY. Other policies leave the manifest.
+        """
         for part in ("data", "wal"):
-            for old, new in [[os.path.join(self.dirs[part], os_path(name)) for name in pair] for pair in names.items()]:
-                if os.path.isdir(old):
-                    make_dir(os.path.dirname(new))
-                    links.rename(old, new)
-        split = [(os.path.split(path), files) for path, files in self.manifest["shards"].items()]
-        shards = {os.path.join(names[policy], number): files for (policy, number), files in split if policy in names}
-        self.manifest.update(converted=True, shards=shards, dirs={part: path_text(path) for part, path in dirs.items()})
+            for old_name, new_name in names.items():
+                old_path = os.path.join(self.dirs[part], os_path(old_name))
+                new_path = os.path.join(self.dirs[part], os_path(new_name))
+                if os.path.isdir(old_path):
+                    make_dir(os.path.dirname(new_path))
+                    links.rename(old_path, new_path)
+
+        shards = {}
+        for shard, files in self.manifest["shards"].items():
+            policy, shard_id = os.path.split(shard)
+            if policy in names:
+                shards[os.path.join(names[policy], shard_id)] = files
+        self.manifest.update(converted=True, shards=shards, dirs=_as_text(dirs))
 
     def taken(self):
         # type: () -> str
+        """Return when the snapshot was finished, as an RFC 3339 timestamp."""
         return format_time(int(self.manifest["taken"]) * BILLION)
 
     def files(self, shard):
         # type: (str) -> Dict[str, Dict[str, Any]]
-        """Return the TSM, tombstone and WAL files of a shard by name."""
+        """Return the manifest entries of a shard's TSM, tombstone and WAL files by name."""
         return self.manifest["shards"].get(path_text(shard), {})
+
+
+def _as_text(dirs):
+    # type: (Dict[str, str]) -> Dict[str, str]
+    return {part: path_text(path) for part, path in dirs.items()}
 
 
 def file_path(dirs, shard, name):
     # type: (Dict[str, str], str, str) -> str
-    return os.path.join(dirs["wal" if name.endswith(wal.SUFFIX) else "data"], shard, name)
+    """Return the path of a shard's TSM, tombstone or WAL file among the parts of a server or a snapshot."""
+    part = "wal" if name.endswith(wal.SUFFIX) else "data"
+    return os.path.join(dirs[part], shard, name)
 
 
 def is_same_file(info, entry):
     # type: (os.stat_result, Dict[str, Any]) -> bool
-    """Return whether a file has the size and modification time of a manifest entry. A copy may keep the time less exactly."""
-    return info.st_size == entry.get("size") and abs(info.st_mtime - entry["mtime"]) < 0.001
+    """Return whether a file has the size and modification time of a manifest entry, which may be empty."""
+    return info.st_size == entry.get("size") and abs(info.st_mtime - entry["mtime"]) < MTIME_TOLERANCE
 
 
 def finished(backup_dir):
     # type: (str) -> List[Snapshot]
-    """Return the snapshots of a change, oldest first."""
-    return [taken for taken in _all(backup_dir) if taken.manifest]
+    """Return the snapshots of a change that have a manifest, oldest first."""
+    return [taken for taken in _all_snapshots(backup_dir) if taken.manifest]
 
 
-def _all(backup_dir):
+def _all_snapshots(backup_dir):
     # type: (str) -> List[Snapshot]
-    numbers = sorted(int(name) for name in list_dir(os.path.join(backup_dir, "snapshots")) if name.isdigit())
+    names = list_dir(os.path.join(backup_dir, "snapshots"))
+    numbers = sorted(int(name) for name in names if name.isdigit())
     return [Snapshot(backup_dir, number) for number in numbers]
 
 
 def _first_unverified(backup_dir):
     # type: (str) -> int
     """Return the number of the first snapshot that is neither part of a verified upgrade, nor older than a restore."""
-    verified = read_json(os.path.join(backup_dir, UPGRADE_VERDICT)).get("snapshot", 0)
-    restores = [taken.number for taken in finished(backup_dir) if taken.manifest["purpose"] == RESTORE]
-    return int(max([verified + 1] + restores))
+    last_verified = read_json(os.path.join(backup_dir, UPGRADE_VERDICT)).get("snapshot", 0)
+    first = last_verified + 1
+    for taken in finished(backup_dir):
+        if taken.manifest["purpose"] == RESTORE:
+            first = max(first, taken.number)
+    return int(first)
 
 
 def unverified(backup_dir):
@@ -170,112 +207,145 @@ def unusable(backup_dir):
 
 def _next_number(backup_dir):
     # type: (str) -> int
-    """Only the number of an unfinished snapshot is used again. One with a damaged manifest may hold the only copy of some data."""
-    return max([0] + [taken.number for taken in _all(backup_dir) if taken.was_finished()]) + 1
+    """Return the number after that of the last snapshot that was ever finished."""
+    # A snapshot with a damaged manifest may hold the only copy of some data, so its number is not used again.
+    numbers = [taken.number for taken in _all_snapshots(backup_dir) if taken.was_finished()]
+    if not numbers:
+        return 1
+    return max(numbers) + 1
 
 
 def before_upgrade(backup_dir):
     # type: (str) -> Optional[Snapshot]
-    """Return the snapshot of the last stop of the old version."""
-    found = finished(backup_dir)
-    purposes = [ROLLBACK] + [one.manifest["purpose"] for one in found]
-    firsts = [one for one, previous in zip(found, purposes) if one.manifest["purpose"] == UPGRADE != previous]
-    return firsts[-1] if firsts else None
+    """Return the snapshot of the last stop of the old version, or None."""
+    # If an upgrade has taken several snapshots in a row, the new version has started after the first of them.
+    last_stop = None
+    previous_purpose = None
+    for taken in finished(backup_dir):
+        purpose = taken.manifest["purpose"]
+        if purpose == UPGRADE and previous_purpose != UPGRADE:
+            last_stop = taken
+        previous_purpose = purpose
+    return last_stop
 
 
 def remove(path):
     # type: (str) -> None
     """Delete a snapshot, including a data directory that is stored elsewhere."""
-    remove_entry(os.path.join(path, "manifest.json"))
-    data = os.path.realpath(os.path.join(path, "data"))
-    if os.path.dirname(data).endswith(placement.SNAPSHOTS_SUFFIX) and os.path.isdir(data):
-        remove_entry(data)
-        if not list_dir(os.path.dirname(data)):
-            os.rmdir(os.path.dirname(data))
+    remove_entry(os.path.join(path, MANIFEST))
+    data_dir = os.path.realpath(os.path.join(path, "data"))
+    parent = os.path.dirname(data_dir)
+    if parent.endswith(placement.SNAPSHOTS_SUFFIX) and os.path.isdir(data_dir):
+        remove_entry(data_dir)
+        if not list_dir(parent):
+            os.rmdir(parent)
     remove_entry(path)
 
 
 class Builder(object):
-    """Takes the next snapshot of a change: prepare() while the server runs, any number of times, then finish()."""
+    """Takes the next snapshot of a change: prepare() while the server runs, any number of times, then finish().
+
+    omit says whether to leave out a path, which is relative to its part.
+    """
 
     def __init__(self, dirs, backup_dir, omit=lambda _path: False):
         # type: (Dict[str, str], str, Callable[[str], bool]) -> None
-        """omit says whether to leave out a path, which is relative to its part."""
         earlier = finished(backup_dir)
+        previous = earlier[-1] if earlier else None
         self.dirs = dirs
-        self._parts = parts = queues.with_queues(dirs)
-        self._removed = []  # type: List[str]
         self.snapshot = Snapshot(backup_dir, _next_number(backup_dir))
-        self._checked = read_json(os.path.join(backup_dir, CHECKED))
-        self._whole = self._checked.get("level", "points") == "points"
-        self._known = (
-            earlier[-1].manifest["shards"] if earlier else self._checked.get("files", {})
-        )  # type: Dict[str, Any]
-        self._mirrors = {
-            part: Mirror(parts[part], self.snapshot.dirs[part], earlier[-1].dirs[part] if earlier else None, omit)
-            for part in parts
-        }
+        self._sources = queues.with_queues(dirs)
+        self._shards_with_removed_files = []  # type: List[str]
+        self._baseline = read_json(os.path.join(backup_dir, CHECKED))
+        self._has_whole_digests = self._baseline.get("level", "points") == "points"
+
+        # The manifest entries, by shard and name, that spare reading an unchanged file again
+        self._known_files = self._baseline.get("files", {})  # type: Dict[str, Dict[str, Any]]
+        if previous:
+            self._known_files = previous.manifest["shards"]
+
+        self._mirrors = {}  # type: Dict[str, Mirror]
+        for part, source in self._sources.items():
+            reuse = previous.dirs[part] if previous else None
+            self._mirrors[part] = Mirror(source, self.snapshot.dirs[part], reuse, omit)
+        self._create_directories(backup_dir)
+
+    def _create_directories(self, backup_dir):
+        # type: (str) -> None
+        """Begin an empty snapshot, in place of any unfinished one. Its data goes where hard links are possible."""
         remove(self.snapshot.path)
         make_dir(self.snapshot.activity)
-        parent = placement.external_parent(dirs["data"], backup_dir)
+        parent = placement.external_parent(self.dirs["data"], backup_dir)
         if parent:
             make_dir(parent)
-            os.symlink(
-                tempfile.mkdtemp(prefix=os.path.basename(backup_dir) + "-", dir=parent), self.snapshot.dirs["data"]
-            )
+            data_dir = tempfile.mkdtemp(prefix=os.path.basename(backup_dir) + "-", dir=parent)
+            os.symlink(data_dir, self.snapshot.dirs["data"])
 
     def prepare(self):
         # type: () -> None
-        for part in parts_of(self._parts):
+        """Mirror the running server, so that little is left for finish()."""
+        for part in parts_of(self._sources):
             self._mirrors[part].sync(live=True)
 
     def note_removed_files(self):
         # type: () -> None
-        """The stop loses what was deleted under the running server, and leaves no trace of that."""
-        self._removed = integrity.shards_with_removed_files(self.dirs)
+        """Note for the manifest the shards whose files were deleted under the running server.
+
+        The stop loses these files, and leaves no trace of that.
+        """
+        self._shards_with_removed_files = integrity.shards_with_removed_files(self.dirs)
 
     def check_new_files(self):
         # type: () -> None
         """Check the TSM files that were written or modified since the last check. Raises Damaged."""
-        for shard, files in self._shards().items():
-            if integrity.is_internal(shard) or shard in self._checked.get("damaged", ()):
+        for shard, files in self._manifest_shards().items():
+            if integrity.is_internal(shard) or shard in self._baseline.get("damaged", ()):
                 continue
-            for name in [one for one in files if one.endswith(tsm_file.SUFFIX) and "digest" not in files[one]]:
+            for name, entry in files.items():
+                if not name.endswith(tsm_file.SUFFIX) or "digest" in entry:
+                    continue
                 with unless_removed():
-                    facts = integrity.examine_path(file_path(self.dirs, os_path(shard), name), self._whole)
-                    self._known.setdefault(shard, {})[name] = facts
+                    path = file_path(self.dirs, os_path(shard), name)
+                    checked_entry = integrity.examine_path(path, self._has_whole_digests)
+                    self._known_files.setdefault(shard, {})[name] = checked_entry
 
     def finish(self, purpose, live=False, converted=None):
-        # type: (str, bool, Any) -> Snapshot
+        # type: (str, bool, Optional[Tuple[Dict[str, str], Dict[str, str]]]) -> Snapshot
         """Complete the snapshot. Unless live, the server is stopped, and every millisecond here is downtime.
 
         converted: the arguments of Snapshot.convert, if the other major version is about to serve the data.
         """
-        for part in parts_of(self._parts):
-            self._mirrors[part].sync(live, keep_lost=purpose == UPGRADE and not live)
+        keep_lost = purpose == UPGRADE and not live
+        for part in parts_of(self._sources):
+            self._mirrors[part].sync(live, keep_lost=keep_lost)
         self.snapshot.manifest = {
             "format": FORMAT,
             "purpose": purpose,
             "taken": time.time(),
             "mode": "copy" if self._mirrors["data"].copied_immutable else "link",
-            "whole_digests": self._whole,
-            "dirs": {part: path_text(path) for part, path in self._parts.items()},
-            "shards": self._shards(),
-            "removed": self._removed,
+            "whole_digests": self._has_whole_digests,
+            "dirs": _as_text(self._sources),
+            "shards": self._manifest_shards(),
+            "removed": self._shards_with_removed_files,
         }
         if converted:
-            self.snapshot.convert(*converted)
+            other_dirs, other_names = converted
+            self.snapshot.convert(other_dirs, other_names)
         write_json(self.snapshot.manifest_path, self.snapshot.manifest)
         return self.snapshot
 
-    def _shards(self):
+    def _manifest_shards(self):
         # type: () -> Dict[str, Dict[str, Any]]
+        """Return the manifest entry of each mirrored file that is not empty, by shard and name."""
         shards = {}  # type: Dict[str, Dict[str, Any]]
-        for part, suffixes in (("data", (tsm_file.SUFFIX, tombstones.SUFFIX)), ("wal", (wal.SUFFIX,))):
+        for part, suffixes in LISTED_SUFFIXES:
             for path, name, size, mtime in self._mirrors[part].shard_files():
-                if size and name.endswith(suffixes):
-                    shard = path_text(path)
-                    known = self._known.get(shard, {}).get(name, {})
-                    is_known = (known.get("size"), known.get("mtime")) == (size, mtime)
-                    shards.setdefault(shard, {})[name] = known if is_known else {"size": size, "mtime": mtime}
+                if size == 0 or not name.endswith(suffixes):
+                    continue
+                shard = path_text(path)
+                entry = self._known_files.get(shard, {}).get(name, {})
+                # A known entry, with its digest, holds only while the file is unchanged.
+                if entry.get("size") != size or entry.get("mtime") != mtime:
+                    entry = {"size": size, "mtime": mtime}
+                shards.setdefault(shard, {})[name] = entry
         return shards

@@ -2,7 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The data migrations that a swap runs while InfluxDB is stopped: b1 and bz1 shards to tsm1, and raft.db to meta.db."""
+"""The data migrations that a swap runs while InfluxDB is stopped: b1 and bz1 shards to tsm1, and raft.db to meta.db.
+
+Both keep the original files for a rollback. That returns the shards to their old format, except those that have changed
+since: they stay tsm1. Once meta.db exists, a rollback needs the swap's backup of the metadata, and moves aside the
+shards that this does not know. It deletes none of them.
+
+The metastore migration is refused for the member of a cluster, and if raft.db has changed since its backup was taken.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -64,32 +71,37 @@ class Shards(DataChange):
 
     def perform(self, note):
         # type: (Callable[[str], None]) -> bool
-        made = self.conversion.convert()
-        for line in made.get("notes", []):
+        result = self.conversion.convert()
+        for line in result.get("notes", []):
             note(line)
-        if made.get("shards"):
-            note(
-                "{0} with {1} converted to tsm1 (NaN and infinite values dropped: {filtered}); "
-                "the original files, {bytes} bytes, are in {2}: remove them when you no longer need a rollback".format(
-                    plural(len(made["shards"]), "shard"),
-                    plural(made["points"], "point"),
-                    path_text(self.conversion.kept),
-                    **made
-                )
-            )
-        return bool(made)
+        if result.get("shards"):
+            note(self._summary(result))
+        return bool(result)
+
+    def _summary(self, result):
+        # type: (Dict[str, Any]) -> str
+        """Return the note on a conversion that has converted shards."""
+        message = (
+            "{0} with {1} converted to tsm1 (NaN and infinite values dropped: {filtered}); "
+            "the original files, {bytes} bytes, are in {2}: remove them when you no longer need a rollback"
+        )
+        shards = plural(len(result["shards"]), "shard")
+        points = plural(result["points"], "point")
+        kept = path_text(self.conversion.kept)
+        return message.format(shards, points, kept, filtered=result["filtered"], bytes=result["bytes"])
 
     def undo(self, note):
         # type: (Callable[[str], None]) -> bool
-        """Runs before the metadata is restored, so that the old version cannot start on half-restored shards."""
+        """Put back the original files of the shards that have not changed since their conversion.
+
+        This runs before the metadata is restored, so that the old version cannot start on half-restored shards.
+        """
         if not self.conversion.kept_any():
             return False
-        stay = self.conversion.undo()
-        if stay:
-            note(
-                "{0} left as tsm1 because of later writes or deletes; the original files are "
-                "in {1}".format(plural(len(stay), "shard"), path_text(self.conversion.kept))
-            )
+        changed_shards = self.conversion.undo()
+        if changed_shards:
+            message = "{0} left as tsm1 because of later writes or deletes; the original files are in {1}"
+            note(message.format(plural(len(changed_shards), "shard"), path_text(self.conversion.kept)))
         return True
 
 
@@ -104,19 +116,30 @@ class Metastore(DataChange):
         self.directory = directory
         self.run_command = run_command
         self.clock = clock
-        self.meta = os.path.realpath(os_path(params["meta_dir"]))
+        self.meta_dir = os.path.realpath(os_path(params["meta_dir"]))
+
+    def _is_migrated(self):
+        # type: () -> bool
+        """Return whether meta.db exists, which 0.10 and 0.11 never create."""
+        return os.path.exists(os.path.join(self.meta_dir, META_DB))
+
+    def _old_metastore(self):
+        # type: () -> Dict[str, Any]
+        return load(os_path(self.params["backup"]))
 
     def needs_copy(self):
         # type: () -> bool
-        """Return whether meta.db exists, which 0.10 and 0.11 never create."""
-        return os.path.exists(os.path.join(self.meta, META_DB))
+        return self._is_migrated()
 
-    needs_undo = needs_copy
+    def needs_undo(self):
+        # type: () -> bool
+        return self._is_migrated()
 
     def refuse(self):
         # type: () -> None
-        """Refuse the member of a cluster, which may have formed since preflight. The new version would serve only its own shards."""
-        metastore = load(os_path(self.params["backup"]))
+        """Refuse the member of a cluster, because the new version would serve only its own shards."""
+        # The cluster may have formed since preflight.
+        metastore = self._old_metastore()
         for kind in ("data_nodes", "meta_nodes"):
             members = [node["tcp_host"] or node["host"] for node in metastore[kind]]
             if len(members) > 1:
@@ -129,8 +152,8 @@ class Metastore(DataChange):
 
     def refuse_stale(self):
         # type: () -> None
-        if not self.needs_copy():
-            refuse_stale(os.path.join(self.meta, RAFT), self.params["raft_sha256"])
+        if not self._is_migrated():
+            refuse_stale(os.path.join(self.meta_dir, RAFT), self.params["raft_sha256"])
 
     def perform(self, note):
         # type: (Callable[[str], None]) -> bool
@@ -140,17 +163,20 @@ class Metastore(DataChange):
 
     def undo(self, note):
         # type: (Callable[[str], None]) -> bool
-        """Move aside the shards that the old metastore lacks. The old version would reuse their ids and serve their contents."""
-        if not self.needs_copy():
+        """Move aside the shards that the old metastore lacks.
+
+        The old version would reuse their ids and serve their contents.
+        """
+        if not self._is_migrated():
             return False
-        directories = [os_path(self.params[name]) for name in ("data_dir", "wal_dir")]
-        unknown = shards_on_disk(directories) - shards_of(load(os_path(self.params["backup"])), deleted=True)
+        directories = [os_path(self.params["data_dir"]), os_path(self.params["wal_dir"])]
+        unknown_shards = shards_on_disk(directories) - shards_of(self._old_metastore(), deleted=True)
         moved = []
         for directory in directories:
-            for database, policy, number in sorted(unknown):
-                shard = os.path.join(directory, os_path(database), os_path(policy), str(number))
-                if os.path.lexists(shard):
-                    moved.append(move_aside(shard, directory))
+            for database, policy, shard_id in sorted(unknown_shards):
+                shard_dir = os.path.join(directory, os_path(database), os_path(policy), str(shard_id))
+                if os.path.lexists(shard_dir):
+                    moved.append(move_aside(shard_dir, directory))
         if moved:
             note("shards that the old version does not know were moved away: {0}".format(", ".join(moved)))
         return bool(moved)

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The storage option of node_swap: protect InfluxDB's series files and indexes across a version change."""
+"""The storage option of node_swap: protect InfluxDB's series files and indexes across a version change.
+
+From COMPACTS_SINCE, the packaged start scripts compact the series files, which can corrupt a tsi1 index. The compaction
+guard prevents that. A version needs it if the configuration or any shard has a tsi1 index, unless compaction_guard is
+false. An upgrade installs the guard if the new version needs it, and removes it otherwise.
+
+A rollback installs the guard if the old version needs it and is going to start, or if the old version compacts and had
+the guard before the swap. Otherwise it removes the guard. It also resets the indexes that the old version cannot use.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -40,54 +48,62 @@ def reindex_for(params, run_command):
 
 
 class StorageHooks(Hooks):
-    """Guards the tsi1 indexes of a version that would compact its series files, and resets indexes during a rollback."""
+    """params: the option storage. copies_dir: where the swap saves the files from before the change."""
 
     def __init__(self, params, guard, copies_dir, run_command):
         # type: (Dict[str, Any], CompactionGuard, str, Callable[..., Any]) -> None
-        self.old, self.new = _version(params, "from_version"), _version(params, "to_version")
         self.guard = guard
-        self._params = params
         self.copies_dir = copies_dir
+        self._params = params
+        self._old_version = _version(params, "from_version")
+        self._new_version = _version(params, "to_version")
         self.reindex = reindex_for(params, run_command)
 
     def configure_service(self, note):
         # type: (Callable[[str], None]) -> bool
-        first = not os.path.exists(self.guard.functions)
-        if not self._needs_guard(self.new):
+        was_installed = os.path.exists(self.guard.functions)
+        if not self._needs_guard(self._new_version):
             return self.guard.remove()
         changed = self.guard.install()
-        if changed and first:
-            note(
-                "series file compaction at startup is disabled by {0}, loaded from {1}".format(
-                    self.guard.functions, self.guard.loader
-                )
-            )
+        if changed and not was_installed:
+            message = "series file compaction at startup is disabled by {0}, loaded from {1}"
+            note(message.format(self.guard.functions, self.guard.loader))
         return changed
 
     def restore_service(self, restarts):
         # type: (bool) -> bool
-        if (restarts and self._needs_guard(self.old)) or (self.old >= COMPACTS_SINCE and self._was_guarded()):
+        if restarts and self._needs_guard(self._old_version):
+            return self.guard.install()
+        if self._old_version >= COMPACTS_SINCE and self._was_guarded():
             return self.guard.install()
         return self.guard.remove()
 
     def _needs_guard(self, version):
         # type: (Tuple[int, ...]) -> bool
-        """An inmem index is rebuilt at each start, so a compaction cannot corrupt it."""
+        """Return whether the start of a version could corrupt an index, and the operator allows the guard."""
         if version < COMPACTS_SINCE or not self._params.get("compaction_guard", True):
             return False
-        policies = [
-            path for path in matches(os_path(self._params["data_dir"]), "*/*") if os.path.basename(path) != SERIES
-        ]
-        return self._params["index_version"] == "tsi1" or any(matches(path, "*/index") for path in policies)
+        # An inmem index is rebuilt at each start, so a compaction cannot corrupt it.
+        return self._params["index_version"] == "tsi1" or self._has_tsi1_shard()
+
+    def _has_tsi1_shard(self):
+        # type: () -> bool
+        for policy_dir in matches(os_path(self._params["data_dir"]), "*/*"):
+            # The series file is beside the policies, and its partitions have an "index" too.
+            if os.path.basename(policy_dir) != SERIES and matches(policy_dir, "*/index"):
+                return True
+        return False
 
     def _was_guarded(self):
         # type: () -> bool
-        """Return whether the guard predates this swap. A swap that has saved no copies has not changed anything yet."""
+        """Return whether the guard predates this swap."""
         copies = Backup(self.copies_dir)
-        if not copies.before():
+        if not copies.before():  # a swap that has saved no copies has not changed anything yet
             return self.guard.is_loaded_by(self.guard.loader)
-        former = copies.former(self.guard.loader)
-        return bool(former) and self.guard.is_loaded_by(os.path.join(self.copies_dir, former["copy"]))
+        former_loader = copies.former(self.guard.loader)
+        if not former_loader:
+            return False
+        return self.guard.is_loaded_by(os.path.join(self.copies_dir, former_loader["copy"]))
 
     def downgrade_data(self, note):
         # type: (Callable[[str], None]) -> bool
@@ -96,7 +112,8 @@ class StorageHooks(Hooks):
 
 def _version(params, name):
     # type: (Dict[str, Any], str) -> Tuple[int, ...]
-    found = FORM.match(params[name])
-    if not found:
+    """Return the numbers of the version in an option. Raises FleetError if it is no version."""
+    match = FORM.match(params[name])
+    if not match:
         raise FleetError("storage.{0} is {1!r}".format(name, params[name]), "a version such as 1.8.10")
-    return tuple(int(part) for part in found.group("release").split("."))
+    return tuple(int(number) for number in match.group("release").split("."))
