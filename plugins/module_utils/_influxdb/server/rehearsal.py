@@ -4,7 +4,12 @@
 
 """Test-starts influxd as its service would, on empty directories and free ports.
 
-A valid configuration can still fail at startup, for example on a missing types.db or an unreadable certificate.
+A valid configuration can still fail at startup, for example on a missing types.db or an unreadable certificate. So the
+binary runs with the service's user, configuration and variables. Further variables keep it away from production's
+directories, ports and subscribers. The server is then stopped, and its directory removed.
+
+The configured ports and the socket are not opened. Instead, the host must have each address, and the user must be able
+to write to the socket's directory. Problems with the real data, or a port that is in use, are not seen.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -54,7 +59,10 @@ DEPRECATED = "deprecated config"
 
 LISTENERS = ("GRAPHITE", "COLLECTD", "OPENTSDB", "UDP")
 MAX_LISTENERS = 20
+"""So many inputs of each kind get a free port."""
 PAUSE = 0.02
+ORPHAN_MARGIN = 10
+"""Seconds after its timeout at which a test server ends, even if this process has been killed."""
 
 
 def service_environment(params):
@@ -66,7 +74,10 @@ def service_environment(params):
 def input_sections(most):
     # type: (int) -> List[str]
     """Return the names that environment variables use for the input sections, up to a number of each kind."""
-    return list(LISTENERS) + ["{0}_{1}".format(name, number) for name in LISTENERS for number in range(most)]
+    sections = list(LISTENERS)
+    for kind in LISTENERS:
+        sections += ["{0}_{1}".format(kind, number) for number in range(most)]
+    return sections
 
 
 def isolating_environment(directory):
@@ -75,39 +86,63 @@ def isolating_environment(directory):
 
     Port 0 selects a free port. influxd ignores variables for unknown or absent settings.
     """
-    found = {"INFLUXDB_{0}_DIR".format(name): os.path.join(directory, name) for name in ("META", "DATA")}
-    found["INFLUXDB_DATA_WAL_DIR"] = os.path.join(directory, "WAL")
-    found.update(
-        INFLUXDB_REPORTING_DISABLED="true", INFLUXDB_LOGGING_LEVEL="info", INFLUXDB_HTTP_UNIX_SOCKET_ENABLED="false"
-    )
-    for name in ("SUBSCRIBER", "CONTINUOUS_QUERIES", "RETENTION", "MONITOR_STORE", "IFQL"):
-        found["INFLUXDB_{0}_ENABLED".format(name)] = "false"
-    found["INFLUXDB_HTTP_ACCESS_LOG_PATH"] = os.devnull
-    for name in ["HTTP_", "ADMIN_", ""] + [name + "_" for name in input_sections(MAX_LISTENERS)]:
-        found["INFLUXDB_{0}BIND_ADDRESS".format(name)] = "127.0.0.1:0"
-    return found
+    environ = {
+        "INFLUXDB_META_DIR": os.path.join(directory, "META"),
+        "INFLUXDB_DATA_DIR": os.path.join(directory, "DATA"),
+        "INFLUXDB_DATA_WAL_DIR": os.path.join(directory, "WAL"),
+        "INFLUXDB_REPORTING_DISABLED": "true",
+        "INFLUXDB_LOGGING_LEVEL": "info",
+        "INFLUXDB_HTTP_UNIX_SOCKET_ENABLED": "false",
+    }
+    for section in ("SUBSCRIBER", "CONTINUOUS_QUERIES", "RETENTION", "MONITOR_STORE", "IFQL"):
+        environ["INFLUXDB_{0}_ENABLED".format(section)] = "false"
+    environ["INFLUXDB_HTTP_ACCESS_LOG_PATH"] = os.devnull
+
+    prefixes = ["HTTP_", "ADMIN_", ""]  # the top level has an address too
+    prefixes += [section + "_" for section in input_sections(MAX_LISTENERS)]
+    for prefix in prefixes:
+        environ["INFLUXDB_{0}BIND_ADDRESS".format(prefix)] = "127.0.0.1:0"
+    return environ
 
 
 def rehearse(params, unit):
     # type: (Dict[str, Any], Dict[str, str]) -> Dict[str, Any]
     """Return the result of influxdb_rehearsal. unit: the service's variables."""
-    with unpacked(params["package"], params["program"]) as program, Sandbox(
-        program, params["user"], params["service"]
-    ) as sandbox:
-        config = sandbox.config(params["staged_config"]) if params["staged_config"] else params["config"]
-        unit = sandbox.variables(unit)
-        begun = monotonic()
-        problem = sandbox.denied(params["config"]) or sandbox.start(config, unit, params["timeout"])
-        problem = problem or _unusable_address(sandbox, config, unit)
-        return {
-            "changed": False,
-            "starts": not problem,
-            "problem": problem,
-            "deprecated": "".join(
-                [line.strip() for line in read_text(sandbox.log).splitlines() if DEPRECATED in line][:1]
-            ),
-            "seconds": round(monotonic() - begun, 3),
-        }
+    with unpacked(params["package"], params["program"]) as program:
+        with Sandbox(program, params["user"], params["service"]) as sandbox:
+            return _test_start(sandbox, params, unit)
+
+
+def _test_start(sandbox, params, service_variables):
+    # type: (Sandbox, Dict[str, Any], Dict[str, str]) -> Dict[str, Any]
+    """Run the checks up to the first problem, and return the module's result."""
+    config = params["config"]
+    if params["staged_config"]:
+        config = sandbox.config(params["staged_config"])
+    variables = sandbox.variables(service_variables)
+
+    begun = monotonic()
+    problem = sandbox.denied(params["config"])
+    if not problem:
+        problem = sandbox.start(config, variables, params["timeout"])
+    if not problem:
+        problem = _unusable_address(sandbox, config, variables)
+    return {
+        "changed": False,
+        "starts": not problem,
+        "problem": problem,
+        "deprecated": _first_deprecation(sandbox.log),
+        "seconds": round(monotonic() - begun, 3),
+    }
+
+
+def _first_deprecation(log):
+    # type: (str) -> str
+    """Return the first line of a log that warns of a deprecated section, or ""."""
+    for line in read_text(log).splitlines():
+        if DEPRECATED in line:
+            return line.strip()
+    return ""
 
 
 def _unusable_address(sandbox, config, environ):
@@ -119,22 +154,32 @@ def _unusable_address(sandbox, config, environ):
     printed = sandbox.run([sandbox.command, "config", "-config", config], environ)
     if printed.rc:  # its message can quote a secret
         return "its addresses cannot be checked, because influxd config fails with exit code {0}".format(printed.rc)
-    found = settings.parse(to_native(printed.out), "")["settings"]
-    for name, host in sorted(settings.ports(found).items()):
+    configured = settings.parse(to_native(printed.out), "")["settings"]
+    for listener, host in sorted(settings.ports(configured).items()):
         error = runtime().bind_error(host)
         if error:
-            return "{0} cannot be opened on {1}: {2}".format(name, host, error)
-    path = directory = found.get("[http] bind-socket", "") if found.get("[http] unix-socket-enabled") == "true" else ""
-    while os.path.isabs(directory) and not has_access(sandbox, "d", directory) and directory != os.sep:
-        directory = os.path.dirname(directory)
-    writer = (
-        runtime().account(sandbox.command, {}) if runtime().layout.mount_of(directory, "target") else sandbox
-    )  # it mounts read-only
-    if os.path.isabs(directory) and not has_access(writer, "w", directory):
-        return "the socket {0} cannot be created, because the service's user cannot write to {1}".format(
-            path, directory
-        )
+            return "{0} cannot be opened on {1}: {2}".format(listener, host, error)
+    if configured.get("[http] unix-socket-enabled") == "true":
+        return _unusable_socket(sandbox, configured.get("[http] bind-socket", ""))
     return ""
+
+
+def _unusable_socket(sandbox, path):
+    # type: (Sandbox, str) -> str
+    """Return why the server could not create its Unix socket, or "". A relative path is not checked."""
+    if not os.path.isabs(path):
+        return ""
+    # The server creates missing directories, so the nearest one that exists must be writable.
+    directory = path
+    while not has_access(sandbox, "d", directory) and directory != os.sep:
+        directory = os.path.dirname(directory)
+
+    account = sandbox  # type: Any
+    if runtime().layout.mount_of(directory, "target"):  # the sandbox has a container's mounts read-only
+        account = runtime().account(sandbox.command, {})
+    if has_access(account, "w", directory):
+        return ""
+    return "the socket {0} cannot be created, because the service's user cannot write to {1}".format(path, directory)
 
 
 @contextlib.contextmanager
@@ -165,9 +210,14 @@ class Exited(FleetError):
 
 
 class Sandbox(object):
-    """Runs a binary as a user, in a directory of its own. Leaving the context stops the server and removes the directory."""
+    """Runs a binary as a user, in a directory of its own. Leaving the context stops it and removes the directory.
 
-    is_up, listens = IS_UP, HTTP_ADDRESS
+    successor: for a staged container image, how its entry point starts the server. None for a package.
+    """
+
+    # The lines of the log that show a complete start, and the port of the API. Subclasses for 2.x have others.
+    is_up = IS_UP
+    listens = HTTP_ADDRESS
 
     def __init__(self, program, user, service=None, directory=None):
         # type: (str, str, Optional[str], Optional[str]) -> None
@@ -194,7 +244,7 @@ class Sandbox(object):
 
     def copy(self, config, name="influxdb.conf"):
         # type: (str, str) -> str
-        """Copy a root-owned file so that the user can read it."""
+        """Return a path at which the user can read a root-owned file: a copy, unless it must be read in its place."""
         if self._launcher.sees(config):
             return os.path.realpath(config)
         path = os.path.join(self.directory, name)
@@ -211,47 +261,62 @@ class Sandbox(object):
 
     def variables(self, of_service):
         # type: (Dict[str, str]) -> Dict[str, str]
-        """Return the variables for 1.x. Those of a running container may come from its image, and so end with it."""
-        return dict(self.successor.environ) if self.successor else of_service
+        """Return the variables for 1.x: those of the service, unless a staged image has its own."""
+        # Those of a running container may come from its image, and so end with it.
+        if self.successor:
+            return dict(self.successor.environ)
+        return of_service
 
     def denied(self, config):
         # type: (str) -> str
-        """A staged file gets the owner and mode of the mounted one that it replaces, and another image can have another user."""
-        is_denied = runtime().layout.mount_of(config) and not has_access(self, "r", config)
-        return "{0}: permission denied for its user, {1}:{2}".format(config, *self._owner) if is_denied else ""
+        """Return an error if a container has the configuration file mounted and the user cannot read it, or ""."""
+        # A staged file gets the owner and mode of the one that it replaces, and another image can have another user.
+        if runtime().layout.mount_of(config) and not has_access(self, "r", config):
+            return "{0}: permission denied for its user, {1}:{2}".format(config, self._owner.uid, self._owner.gid)
+        return ""
 
     def run(self, argv, environ=None):
         # type: (List[str], Optional[Dict[str, str]]) -> Any
+        """Run a command as the user, and return its result."""
         return self._launcher.run(self.directory, argv, environ)
 
     def start(self, config, variables, limit):
         # type: (str, Dict[str, str], int) -> str
         """Start 1.x on empty directories, and return its startup error or ""."""
         environ = dict(variables, PATH=PATH, HOME=self.directory, **isolating_environment(self.directory))
-        self.launch(["-config", config], environ, Limits(limit + 10, 0))
+        self.launch(["-config", config], environ, Limits(seconds=limit + ORPHAN_MARGIN, memory=0))
         try:
-            return "" if self.wait(limit) else "it was not up after {0} seconds".format(limit)
+            has_started = self.wait(limit)
         except Exited as error:
             return str(error.facts["cause"])
+        if not has_started:
+            return "it was not up after {0} seconds".format(limit)
+        return ""
 
     def launch(self, arguments, environ, limits):
         # type: (List[str], Dict[str, str], Limits) -> None
+        """Start the binary with its output in the log, without waiting for it."""
         with links.create(self.log) as output:
             self.process = self._launcher.start(self.directory, [self.command] + arguments, environ, output, limits)
 
     def wait(self, timeout):
         # type: (int) -> bool
-        """Return whether the server comes up before it has made no progress for some seconds, and set the address of its API."""
-        progress, deadline = (
-            StartProgress(lambda: [self.process.pid], time.time(), timeout, monotonic),
-            monotonic() + timeout,
-        )
+        """Follow the log until the server is up, and set the address of its API. Raises Exited.
+
+        Return False if the server makes no progress for timeout seconds.
+        """
+        progress = StartProgress(lambda: [self.process.pid], time.time(), timeout, monotonic)
+        deadline = monotonic() + timeout
         line = ""
         with io.open(self.log, "rb") as log:
             while not self.is_up.search(line):
+                if line.endswith("\n"):
+                    line = ""
+                # The server may be halfway through a line, so that the rest comes with a later read.
                 more = to_native(log.readline().decode("utf-8", "replace"))
-                line = more if line.endswith("\n") else line + more
-                self.address = self.address or "".join("127.0.0.1:" + port for port in self.listens.findall(line))
+                line += more
+                if not self.address:
+                    self.address = "".join("127.0.0.1:" + port for port in self.listens.findall(line))
                 if progress.advanced():
                     deadline = monotonic() + timeout
                 if monotonic() > deadline:
@@ -264,7 +329,18 @@ class Sandbox(object):
         # type: (float) -> None
         """Raise Exited if the server exits within a time."""
         code = finish(self.process, seconds)
-        if code is not None:
-            lines = read_text(self.log).splitlines()
-            cause = error_line(lines) or "".join(lines[-1:]) or "exit code {0}".format(code)
-            raise Exited("The trial server exited with status {0}: {1}".format(code, cause), cause=cause)
+        if code is None:
+            return
+        cause = _cause_of_exit(read_text(self.log).splitlines(), code)
+        raise Exited("The trial server exited with status {0}: {1}".format(code, cause), cause=cause)
+
+
+def _cause_of_exit(lines, code):
+    # type: (List[str], int) -> str
+    """Return the line of a log that has the error, or else its last line, or else the exit code."""
+    error = error_line(lines)
+    if error:
+        return error
+    if lines and lines[-1]:
+        return lines[-1]
+    return "exit code {0}".format(code)

@@ -4,7 +4,10 @@
 
 """Finds settings that a rollback by an earlier release undid, and that have not been set again.
 
-Those releases restored the files from before the upgrade, and kept what they overwrote in swap/replaced.
+Those releases restored the files from before the upgrade, and kept what they overwrote in swap/replaced. So there are
+three versions of a file: the saved one from before the upgrade, the edited one that the rollback overwrote, and the
+current one. A setting is lost if the edited file has another value than the saved one, and the current file is still
+like the saved one in that setting. A setting that the edit removed is not seen.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -21,37 +24,70 @@ from ..._host.store import read_json
 from .settings import DIRECTORIES, tables
 
 try:
-    from typing import Dict, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 VARIABLE = re.compile(r"""^[^#\n]*?\b(INFLUXDB_\w+)=["']?([^\s"']*)""", re.MULTILINE)
+TRAILING_COMMENT = re.compile(r"(?m)\s+#[^\"\n]*$")
 
 
 def reverted_settings(state_dir):
     # type: (str) -> List[Dict[str, str]]
-    """Return section, key and the copy that has the lost value. The section of an environment variable is "environment"."""
-    found = []
-    for swap in sorted(glob.glob(os.path.join(state_dir, "backup", "influxdb*", "swap*"))):
-        before = read_json(os.path.join(swap, "before.json"))
-        entries = [] if before.get("tracks_edits") else before.get("files", []) + before.get("service", [])
-        for entry in [one for one in entries if one["existed"]]:
-            for name in sorted(list_dir(os.path.join(swap, "replaced"))):
-                if name.rpartition("-")[0] == os.path.basename(entry["dest"]):
-                    paths = os.path.join(swap, "replaced", name), os.path.join(swap, entry["copy"]), entry["dest"]
-                    edited, saved, current = (_values(path, entry in before["files"]) for path in paths)
-                    lost = [
-                        place for place in sorted(edited) if edited[place] != saved.get(place) == current.get(place)
-                    ]
-                    lost = [place for place in lost if place in saved or edited[place] not in DIRECTORIES.values()]
-                    found += [{"section": section, "key": key, "copy": paths[0]} for section, key in lost]
-    return found
+    """Return the section and key of each lost setting, and the copy that has its value.
+
+    The section of an environment variable is "environment".
+    """
+    reverted = []  # type: List[Dict[str, str]]
+    for swap_dir in sorted(glob.glob(os.path.join(state_dir, "backup", "influxdb*", "swap*"))):
+        before = read_json(os.path.join(swap_dir, "before.json"))
+        if before.get("tracks_edits"):  # the rollback of such a swap keeps the edits
+            continue
+        for entry in before.get("files", []) + before.get("service", []):
+            if entry["existed"]:
+                reverted += _reverted_in_file(swap_dir, entry, before)
+    return reverted
+
+
+def _reverted_in_file(swap_dir, entry, before):
+    # type: (str, Dict[str, Any], Dict[str, Any]) -> List[Dict[str, str]]
+    """Return the lost settings of the file that an entry of before.json describes."""
+    reverted = []
+    for name in list_dir(os.path.join(swap_dir, "replaced")):
+        original_name, _dash, _suffix = name.rpartition("-")
+        if original_name != os.path.basename(entry["dest"]):
+            continue
+        edited_path = os.path.join(swap_dir, "replaced", name)
+        is_toml = entry in before["files"]  # the others belong to the service, and set variables
+        edited = _values(edited_path, is_toml)
+        saved = _values(os.path.join(swap_dir, entry["copy"]), is_toml)
+        current = _values(entry["dest"], is_toml)
+        for section, key in _lost_settings(saved, edited, current):
+            reverted.append({"section": section, "key": key, "copy": edited_path})
+    return reverted
+
+
+def _lost_settings(saved, edited, current):
+    # type: (Dict[Any, str], Dict[Any, str], Dict[Any, str]) -> List[Tuple[str, str]]
+    """Return the section and key of the edits that the current file lacks."""
+    lost = []
+    for setting, value in sorted(edited.items()):
+        was_edited = value != saved.get(setting)
+        is_set_again = current.get(setting) != saved.get(setting)
+        only_adds_standard_directory = setting not in saved and value in DIRECTORIES.values()
+        if was_edited and not is_set_again and not only_adds_standard_directory:
+            lost.append(setting)
+    return lost
 
 
 def _values(path, is_toml):
     # type: (str, bool) -> Dict[Tuple[str, str], str]
+    """Return the values of a configuration file, or of a file that sets variables, by section and key."""
     text = read_text(path)
     if not is_toml:
         return {("environment", name): value for name, value in VARIABLE.findall(text)}
-    uncommented = re.sub(r"(?m)\s+#[^\"\n]*$", "", text)
-    return {(section, key): value for section, values in tables(uncommented) for key, value in values.items()}
+    values = {}
+    for table in tables(TRAILING_COMMENT.sub("", text)):
+        for key, value in table.values.items():
+            values[table.section, key] = value
+    return values

@@ -2,12 +2,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The effective settings of influxd, as its own binary prints them, and the ports and access that follow from them."""
+"""The effective settings of influxd 1.x, as its own binary prints them, and the ports and access that follow from them.
+
+Settings are a flat dictionary of texts. A name is "KEY" at the top level, "[SECTION] KEY" in a section, and
+"[[SECTION]] N: KEY" for the Nth enabled input of a kind. Only enabled inputs are counted, so the same setting has the
+same name in the output of influxd config and in SHOW DIAGNOSTICS.
+
+The parser reads only the regular TOML that influxd prints, with one line for each value. Ports and access are derived
+from the settings alone; no server is asked.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import os
 import re
 
@@ -17,7 +26,7 @@ from ..._errors import FleetError
 from ..._service import listeners, rule
 
 try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterable, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -26,157 +35,232 @@ DIRECTORIES = {
     "INFLUXDB_DATA_DIR": "/var/lib/influxdb/data",
     "INFLUXDB_DATA_WAL_DIR": "/var/lib/influxdb/wal",
 }
-"""Without directories, versions up to 0.13 print no defaults."""
+"""The standard directories, as variables. Without directories, versions up to 0.13 print no defaults."""
 INPUTS = ("graphite", "collectd", "opentsdb", "udp")
+"""The sections that a configuration can have several times."""
 DIAGNOSTICS = {"": "", "httpd": "http", "cqs": "continuous_queries", "precreator": "shard-precreation"}
 """The sections that SHOW DIAGNOSTICS calls by another name."""
-QUERY, WRITE, PING, PROFILE = "querying", "writing", "GET /ping", "GET /debug/pprof/"
+
+# The kinds of request that access() judges
+QUERY = "querying"
+WRITE = "writing"
+PING = "GET /ping"
+PROFILE = "GET /debug/pprof/"
 METRICS = "GET /metrics"
 
 _HEADER = re.compile(r"\s*\[\[?([\w.-]+)\]\]?\s*$")
-_VALUE = re.compile(r'\s*"?([^\s=#"]+)"? *= *(.*?)\s*$')
+_ASSIGNMENT = re.compile(r'\s*"?([^\s=#"]+)"? *= *(.*?)\s*$')
+_QUOTED = re.compile(r'^"(.*)"$')
 _DURATION_PART = re.compile(u"(\\d+(?:\\.\\d+)?)(ns|us|\u00b5s|ms|s|m|h)")
 _NANOSECONDS = {"ns": 1, "us": 10**3, u"\u00b5s": 10**3, "ms": 10**6, "s": 10**9, "m": 60 * 10**9, "h": 3600 * 10**9}
 _SIZE = re.compile(r"(\d+)([kmg]?)$", re.IGNORECASE)
 _BYTES = {"": 1, "k": 2**10, "m": 2**20, "g": 2**30}
 
+Table = collections.namedtuple("Table", ["section", "values"])
+"""A section of a configuration with its values by key, both in lower case. The section of the top level is ""."""
 
-def same(one, other):
+
+def same(left, right):
     # type: (Any, Any) -> bool
     """Return whether two values are equivalent: "1m" is "1m0s", "25m" is 26214400, "30s" is 30000000000."""
-    if isinstance(one, bool) or isinstance(other, bool):
-        return str(one).lower() == str(other).lower()
-    texts = [to_text(value, nonstring="simplerepr") for value in (one, other)]
-    return bool(one == other) or any(
-        read(texts[0]) is not None and read(texts[0]) == read(texts[1]) for read in (_nanoseconds, _bytes)
-    )
+    if isinstance(left, bool) or isinstance(right, bool):
+        return str(left).lower() == str(right).lower()
+    left_text = to_text(left, nonstring="simplerepr")
+    right_text = to_text(right, nonstring="simplerepr")
+    if left == right:
+        return True
+
+    # The text does not say whether it is a duration or a size, so either reading counts.
+    duration = _nanoseconds(left_text)
+    if duration is not None and duration == _nanoseconds(right_text):
+        return True
+    size = _bytes(left_text)
+    return size is not None and size == _bytes(right_text)
 
 
 def _nanoseconds(text):
     # type: (str) -> Optional[float]
+    """Return the nanoseconds of a duration such as 1m30s or of a plain number, or None."""
+    if re.match(r"[0-9]+$", text):
+        return int(text)
     parts = _DURATION_PART.findall(text)
-    if not parts or "".join(number + unit for number, unit in parts) != text:
-        return int(text) if re.match(r"[0-9]+$", text) else None
+    matched_text = "".join(number + unit for number, unit in parts)
+    if not parts or matched_text != text:
+        return None
     return float(sum(float(number) * _NANOSECONDS[unit] for number, unit in parts))
 
 
 def _bytes(text):
     # type: (str) -> Optional[int]
+    """Return the bytes of a size such as 25m or of a plain number, or None."""
     match = _SIZE.match(text)
-    return int(match.group(1)) * _BYTES[match.group(2).lower()] if match else None
+    if not match:
+        return None
+    number, unit = match.groups()
+    return int(number) * _BYTES[unit.lower()]
 
 
 def read(program, config, environ, account):
     # type: (str, str, Dict[str, str], Any) -> Dict[str, Dict[str, str]]
     """Return the settings that a binary takes from a file and an environment, and its defaults."""
-    inputs = ((config, environ), ("/dev/null", DIRECTORIES))
-    printed = [account.run([program, "config", "-config", path], variables) for path, variables in inputs]
-    if any(one.rc for one in printed):
-        # Its message can quote a secret.
+    configured = account.run([program, "config", "-config", config], environ)
+    default = account.run([program, "config", "-config", "/dev/null"], DIRECTORIES)
+    if configured.rc or default.rc:
+        # The binary's own message is left out, because it can quote a secret.
         name = os.path.basename(program)
-        remedy = (
-            "run {0} config -config FILE on the node, with this version's binary and the node's configuration".format(
-                name
-            )
-        )
-        raise FleetError("{0} cannot print its settings".format(name), remedy=remedy)
-    return parse(*[to_native(one.out) for one in printed])
+        remedy = "run {0} config -config FILE on the node, with this version's binary and the node's configuration"
+        raise FleetError("{0} cannot print its settings".format(name), remedy=remedy.format(name))
+    return parse(to_native(configured.out), to_native(default.out))
 
 
 def parse(configured, default):
     # type: (str, str) -> Dict[str, Dict[str, str]]
-    """Return settings and defaults by name, given the output of influxd config for each. Disabled inputs are left out."""
-    found = {"settings": {}, "defaults": {}}  # type: Dict[str, Dict[str, str]]
-    defaults, counts = dict(tables(default)), dict.fromkeys(INPUTS, 0)
+    """Return "settings" and "defaults" by name, given the output of influxd config for each.
+
+    Both have only the configured sections, without the disabled inputs.
+    """
+    default_values = {table.section: table.values for table in tables(default)}
+    input_counts = dict.fromkeys(INPUTS, 0)
+    settings = {}
+    defaults = {}
     for section, values in tables(configured):
-        prefix = "[{0}] ".format(section) if section else ""
-        standard = defaults.get(section, {})
-        if section in INPUTS:
-            if values.get("enabled") != "true":
-                continue
-            counts[section] += 1
-            prefix = "[[{0}]] {1}: ".format(section, counts[section])
-        found["settings"].update((prefix + key, value) for key, value in values.items())
-        found["defaults"].update((prefix + key, value) for key, value in standard.items())
-    return found
+        if section not in INPUTS:
+            prefix = _section_prefix(section)
+        elif values.get("enabled") == "true":
+            input_counts[section] += 1
+            prefix = _input_prefix(section, input_counts[section])
+        else:
+            continue
+        for key, value in values.items():
+            settings[prefix + key] = value
+        for key, value in default_values.get(section, {}).items():
+            defaults[prefix + key] = value
+    return {"settings": settings, "defaults": defaults}
+
+
+def _section_prefix(section):
+    # type: (str) -> str
+    return "[{0}] ".format(section) if section else ""
+
+
+def _input_prefix(section, number):
+    # type: (str, int) -> str
+    return "[[{0}]] {1}: ".format(section, number)
 
 
 def tables(text):
-    # type: (str) -> Any
-    """Parse the regular TOML that influxd prints: one line for each value."""
-    found = [("", {})]  # type: Any
+    # type: (str) -> List[Table]
+    """Return the tables of a configuration in their order, beginning with the top level. Values lose their quotes."""
+    top_level = Table("", {})
+    table = top_level
+    parsed = [top_level]
     for line in text.splitlines():
-        header, value = _HEADER.match(line), _VALUE.match(line)
+        header = _HEADER.match(line)
+        assignment = _ASSIGNMENT.match(line)
         if header:
-            found.append((header.group(1).lower(), {}))
-        elif value:
-            found[-1][1][value.group(1).lower()] = re.sub(r'^"(.*)"$', r"\1", value.group(2))
-    if "reporting-enabled" in found[0][1]:  # Debian's builds
-        found[0][1]["reporting-disabled"] = "false" if found[0][1].pop("reporting-enabled") == "true" else "true"
-    return found
+            table = Table(header.group(1).lower(), {})
+            parsed.append(table)
+        elif assignment:
+            key, value = assignment.groups()
+            table.values[key.lower()] = _QUOTED.sub(r"\1", value)
+
+    # Debian's builds have the opposite setting.
+    if "reporting-enabled" in top_level.values:
+        is_enabled = top_level.values.pop("reporting-enabled") == "true"
+        top_level.values["reporting-disabled"] = "false" if is_enabled else "true"
+    return parsed
 
 
 def apply_diagnostics(settings, rows):
-    # type: (Dict[str, str], Any) -> None
-    """Prefer what the running server reports: the file may have changed since its start. It reports only some settings."""
+    # type: (Dict[str, str], Iterable[Dict[str, Any]]) -> None
+    """Correct the settings of a file, except those of inputs, with the rows of SHOW DIAGNOSTICS.
+
+    The file may have changed since the running server's start. The server reports only some settings.
+    """
     for name, value in reported(rows).items():
-        if name in settings and not name.startswith("[[") and not same(value, settings[name]):
+        is_of_input = name.startswith("[[")
+        if name in settings and not is_of_input and not same(value, settings[name]):
             settings[name] = value
 
 
 def reported(rows):
-    # type: (Any) -> Dict[str, str]
+    # type: (Iterable[Dict[str, Any]]) -> Dict[str, str]
     """Return the settings in the rows of SHOW DIAGNOSTICS."""
-    found, counts = {}, dict.fromkeys(INPUTS, 0)  # type: Dict[str, str], Dict[str, int]
-    for row in [one for one in rows if re.match(r"config(-|$)", one["_name"] or "")]:
-        section = DIAGNOSTICS.get(row["_name"][7:], row["_name"][7:])
-        prefix = "[{0}] ".format(section) if section else ""
+    input_counts = dict.fromkeys(INPUTS, 0)
+    settings = {}
+    for row in rows:
+        # The top level is the series "config", and a section is "config-NAME".
+        if not re.match(r"config(-|$)", row["_name"] or ""):
+            continue
+        reported_section = row["_name"][len("config-") :]
+        section = DIAGNOSTICS.get(reported_section, reported_section)
         if section in INPUTS and row.get("enabled"):
-            counts[section] += 1
-            prefix = "[[{0}]] {1}: ".format(section, counts[section])
-        found.update((to_native(prefix + key), text_of(value)) for key, value in row.items() if value is not None)
-    return found
+            input_counts[section] += 1
+            prefix = _input_prefix(section, input_counts[section])
+        else:
+            prefix = _section_prefix(section)
+        for key, value in row.items():
+            if value is not None:
+                settings[to_native(prefix + key)] = text_of(value)
+    return settings
 
 
 def text_of(value):
     # type: (Any) -> str
     """Return a JSON value as influxd prints it."""
-    return str(value).lower() if isinstance(value, bool) else str(to_native(value, nonstring="simplerepr"))
+    if isinstance(value, bool):
+        return str(value).lower()
+    return str(to_native(value, nonstring="simplerepr"))
 
 
 def ports(settings):
     # type: (Dict[str, str]) -> Dict[str, str]
-    """Return the listeners that the settings ask for."""
-    found = {}
+    """Return the address of each listener that the settings ask for, by a name such as "TCP port 8086".
+
+    "::" stands for all addresses.
+    """
+    addresses = {}
     for name, value in settings.items():
-        prefix = name.rpartition(" ")[0] + " " if " " in name else ""
+        section, blank, _key = name.rpartition(" ")
+        prefix = section + blank
         host, _colon, port = value.rpartition(":")
-        if name.endswith("bind-address") and port.isdigit() and settings.get(prefix + "enabled") != "false":
-            is_udp = (
-                prefix.startswith(("[[udp]]", "[[collectd]]")) or settings.get(prefix + "protocol", "").lower() == "udp"
-            )
-            found[listeners.name_of("UDP" if is_udp else "TCP", port)] = (
-                "::" if host in ("", "0.0.0.0") else host.strip("[]")
-            )
-    return found
+        if not name.endswith("bind-address") or not port.isdigit():
+            continue
+        if settings.get(prefix + "enabled") == "false":
+            continue
+        listener = listeners.name_of(_protocol(settings, prefix), port)
+        addresses[listener] = "::" if host in ("", "0.0.0.0") else host.strip("[]")
+    return addresses
+
+
+def _protocol(settings, prefix):
+    # type: (Dict[str, str], str) -> str
+    """Return the protocol on which a section listens. prefix: how the names of its settings begin."""
+    if prefix.startswith(("[[udp]]", "[[collectd]]")):
+        return "UDP"
+    if settings.get(prefix + "protocol", "").lower() == "udp":
+        return "UDP"
+    return "TCP"
 
 
 def access(settings):
     # type: (Dict[str, str]) -> Dict[str, str]
-    """Return what the settings allow without credentials. A version that lacks a setting behaves like its default."""
+    """Return whether each kind of request is allowed without credentials.
 
-    def is_on(*keys):
-        # type: (*str) -> bool
-        return all(settings.get("[http] " + key) == "true" for key in keys)
-
-    refused = {
-        QUERY: is_on("auth-enabled"),
-        WRITE: is_on("auth-enabled"),
-        PING: is_on("auth-enabled", "ping-auth-enabled"),
-        METRICS: is_on("auth-enabled", "ping-auth-enabled"),
-        PROFILE: is_on("auth-enabled", "pprof-auth-enabled") or settings.get("[http] pprof-enabled") == "false",
+    A version that lacks a setting behaves like its default.
+    """
+    needs_login = settings.get("[http] auth-enabled") == "true"
+    ping_needs_login = needs_login and settings.get("[http] ping-auth-enabled") == "true"
+    profile_needs_login = needs_login and settings.get("[http] pprof-auth-enabled") == "true"
+    is_profile_disabled = settings.get("[http] pprof-enabled") == "false"
+    refusals = {
+        QUERY: needs_login,
+        WRITE: needs_login,
+        PING: ping_needs_login,
+        METRICS: ping_needs_login,
+        PROFILE: profile_needs_login or is_profile_disabled,
     }
-    return {name: rule.REFUSED if value else rule.ALLOWED for name, value in refused.items()}
+    return {request: rule.REFUSED if is_refused else rule.ALLOWED for request, is_refused in refusals.items()}
 
 
 def query_name(name, database):
