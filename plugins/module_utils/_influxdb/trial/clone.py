@@ -21,39 +21,49 @@ from ..v2 import store
 from ..v2.downgrade import apply_field_logs, earlier_store, revert
 
 try:
-    from typing import Any, Dict, Set  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 
 def clone(source, target, unneeded, around_wal):
     # type: (Dict[str, str], Dict[str, str], Set[str], Any) -> None
-    """The second pass copies only what changed during the first, so it is close to one moment.
+    """Mirror the parts of a running server that are directories.
 
-    unneeded: shards to leave out. around_wal: a context manager for the second pass over the WAL.
+    unneeded: shards to leave out. around_wal: a context manager for the last pass over the WAL.
     """
+    parts = [part for part in snapshot.parts_of(source) if part not in snapshot.FILES]
+    mirrors = {part: _mirror_of(part, source[part], target[part], unneeded) for part in parts}
+    for part in parts:
+        mirrors[part].sync(live=True)
+    # The second pass copies only what changed during the first, so it is close to one moment.
+    for part in parts:
+        if part == "wal":
+            with around_wal:
+                mirrors[part].sync(live=True)
+        else:
+            mirrors[part].sync(live=True)
 
-    def mirror(part):
-        # type: (str) -> Mirror
-        def omit(path):
-            # type: (str) -> bool
-            return path_text(path) in unneeded or (part == "data" and is_skipped_link(source[part], path))
 
-        return Mirror(source[part], target[part], omit=omit)
+def _mirror_of(part, source, target, unneeded):
+    # type: (str, str, str, Set[str]) -> Mirror
+    """Return a mirror without the unneeded shards, and without the symbolic links that a start would ignore."""
 
-    mirrors = [mirror(part) for part in snapshot.parts_of(source) if part not in snapshot.FILES]
-    for one in mirrors:
-        one.sync(live=True)
-    with around_wal:
-        mirrors[0].sync(live=True)
-    for one in mirrors[1:]:
-        one.sync(live=True)
+    def omit(path):
+        # type: (str) -> bool
+        if path_text(path) in unneeded:
+            return True
+        return part == "data" and is_skipped_link(source, path)
+
+    return Mirror(source, target, omit=omit)
 
 
 def clone_bolt(source, target, params):
     # type: (str, str, Dict[str, Any]) -> None
-    """Leave out what would reach other hosts: scrapers, and task runs, which resume in spite of no-tasks. A rollback gets its schema."""
-    content, owner = store.Store(source, whole=True), files.ownership(source)
+    """Copy the bolt file of 2.x without what would reach other hosts. For a rollback, give it the earlier schema."""
+    content = store.Store(source, whole=True)
+    owner = files.ownership(source)
+    # Task runs resume in spite of no-tasks.
     for bucket in (store.SCRAPERS, b"taskRunsv1"):
         content.root.get(bucket, {}).clear()
     if params["earlier_bolt"]:
@@ -63,14 +73,22 @@ def clone_bolt(source, target, params):
 
 def downgrade(source, target, params, programs):
     # type: (Dict[str, str], Dict[str, str], Dict[str, Any], str) -> None
-    """Treat a clone as the rollback of node_swap treats the data. programs: the directory of the old version's binaries."""
-    cloned = {source[part]: target[part] for part in source}
-    for one in params["left_by_new"]:
-        move_matches_aside(cloned[os_path(one["folder"]).rstrip(os.sep)], one["pattern"])
+    """Treat a clone as the rollback of node_swap treats the data. For the trial of an upgrade, this does nothing.
+
+    programs: the directory of the old version's binaries.
+    """
+    clone_by_source = {source[part]: target[part] for part in source}
+    for leftover in params["left_by_new"]:
+        source_dir = os_path(leftover["folder"]).rstrip(os.sep)
+        move_matches_aside(clone_by_source[source_dir], leftover["pattern"])
     if params["earlier_bolt"]:
         apply_field_logs(target["data"], os.path.dirname(os_path(params["earlier_bolt"])))
+
+    def run_old_program(argv):
+        # type: (List[str]) -> Any
+        return run_command([os.path.join(programs, argv[0])] + argv[1:])
+
     if params["storage"]:
         storage = dict(params["storage"], data_dir=path_text(target["data"]), wal_dir=path_text(target["wal"]))
-        reindex_for(storage, lambda argv: run_command([os.path.join(programs, argv[0])] + argv[1:])).run(
-            lambda _note: None
-        )
+        reindex = reindex_for(storage, run_old_program)
+        reindex.run(lambda _note: None)

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Validates, starts, polls and removes a trial for influxdb_trial."""
+"""Validates, starts, polls and removes a trial for influxdb_trial.
+
+A trial runs in a background process, the supervisor, which holds the workspace's lock. Each call of the module renews
+the trial's lease, and returns either its result or, after the option interval, a "resume" for the next call. A call
+with the run_id of the running trial joins it. One with another run_id fails, unless it may replace that trial.
+
+A trial is refused before it starts if a query could write, if the server has no metadata file, if the workspace is
+inside the server's directories, if the user is unknown, or if memory or disk space is short. Check mode tests these.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -69,6 +77,7 @@ PAUSE = 0.05
 
 def trial(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Return the result of one call of influxdb_trial."""
     workspace = Workspace(params["state_dir"])
     if params["state"] == "absent":
         changed = os.path.exists(workspace.path)
@@ -77,11 +86,14 @@ def trial(params, check_mode):
         return {"changed": changed}
     if check_mode:
         return dict(_plan(params, workspace), changed=False)
-    if params["replace"] and not params["resume"] and workspace.lock.holder().get("run_id") != params["run_id"]:
-        workspace.cancel()
-    if not params["resume"] and workspace.lock.is_free():
-        _start(params, workspace)
-    if workspace.lock.holder().get("run_id", params["run_id"]) != params["run_id"]:
+
+    if not params["resume"]:
+        if params["replace"] and workspace.lock.holder().get("run_id") != params["run_id"]:
+            workspace.cancel()
+        if workspace.lock.is_free():
+            _start(params, workspace)
+    holder = workspace.lock.holder()
+    if "run_id" in holder and holder["run_id"] != params["run_id"]:
         raise FleetError(
             "Another trial is using {0}".format(path_text(workspace.path)),
             remedy="wait for it, or remove it with state=absent",
@@ -91,59 +103,75 @@ def trial(params, check_mode):
 
 def _plan(params, workspace):
     # type: (Dict[str, Any], Workspace) -> Dict[str, Any]
+    """Return the memory and disk space of a trial. Raises FleetError if none can run."""
     validate(params["queries"])
     dirs = snapshot.directories(params)
     if not catalog.exists(dirs):
         raise FleetError(
             "{0} has no meta.db".format(params["meta_dir"]), "a standalone InfluxDB 0.12 or later", reason="unsupported"
         )
-    enclosing = [
-        path_text(top)
-        for top in dirs.values()
-        if os.path.realpath(workspace.path).startswith(os.path.realpath(top) + os.sep)
-    ]
+    _refuse_enclosed_workspace(workspace, dirs)
+    runtime().launcher(params["program"], params["user"], None)  # fails for an unknown user
+
+    production_memory = resources.process_memory(params["process"])
+    memory_limit = _memory_limit(params, workspace, production_memory)
+    storage = workspace.storage_for(dirs["data"])
+    disk_plan = resources.disk_plan(dirs, storage, workspace.path, params["package_bytes"])
+    return dict(disk_plan, memory_limit_bytes=memory_limit, production_memory_bytes=production_memory or None)
+
+
+def _refuse_enclosed_workspace(workspace, dirs):
+    # type: (Workspace, Dict[str, str]) -> None
+    """Raise FleetError if the workspace is inside a directory that the trial would clone."""
+    real_path = os.path.realpath(workspace.path)
+    enclosing = [path_text(top) for top in dirs.values() if real_path.startswith(os.path.realpath(top) + os.sep)]
     if enclosing:
         raise FleetError(
             "The state directory is inside {0}".format(name_list(enclosing)),
             remedy="choose another one",
             reason="unsupported",
         )
-    runtime().launcher(params["program"], params["user"], None)  # fails for an unknown user
-    production = resources.process_memory(params["process"])
+
+
+def _memory_limit(params, workspace, production_memory):
+    # type: (Dict[str, Any], Workspace, int) -> int
+    """Return the trial server's limit in bytes. Raises FleetError if the node has too little memory."""
     available, reserve = resources.node_memory()
-    if params["replace"] and not workspace.lock.is_free():
-        available += resources.process_memory(read_json(workspace.status).get("pid"))
-    limit = resources.memory_limit(
-        params["memory_limit"] * resources.MIB, 0 if params["force"] else production, available, reserve
-    )
-    plan = resources.disk_plan(dirs, workspace.storage_for(dirs["data"]), workspace.path, params["package_bytes"])
-    return dict(plan, memory_limit_bytes=limit, production_memory_bytes=production or None)
+    if params["replace"] and not workspace.lock.is_free():  # the trial that is replaced gives its memory back
+        available += resources.process_memory(workspace.server_pid())
+    expected_use = 0 if params["force"] else production_memory
+    return resources.memory_limit(params["memory_limit"] * resources.MIB, expected_use, available, reserve)
 
 
 def _start(params, workspace):
     # type: (Dict[str, Any], Workspace) -> None
-    """The supervisor inherits the lock."""
+    """Start a supervisor in the background, unless another call takes the lock first."""
     from .supervisor import Supervisor  # the calls that only check, follow or remove a trial do not compile it
 
     plan = _plan(params, workspace)
     make_dir(os.path.dirname(workspace.path))
     make_dir(workspace.path)
-    if workspace.lock.take({"run_id": params["run_id"]}):
-        workspace.remove_data()
-        for stale in (workspace.status, workspace.result, workspace.log):
-            remove_entry(stale)
-        replace(workspace.lease, b"")
-        detach(Supervisor(params, workspace, plan).run, workspace.log)
-        workspace.lock.release()
+    if not workspace.lock.take({"run_id": params["run_id"]}):
+        return
+    workspace.remove_data()
+    for stale in (workspace.status, workspace.result, workspace.log):
+        remove_entry(stale)
+    replace(workspace.lease, b"")
+    detach(Supervisor(params, workspace, plan).run, workspace.log)
+    workspace.lock.release()  # the supervisor has inherited it
 
 
 def _follow(params, workspace):
     # type: (Dict[str, Any], Workspace) -> Dict[str, Any]
-    deadline, status = time.time() + (params["interval"] or float("inf")), {}  # type: float, Dict[str, Any]
+    """Renew the lease until the trial has a result, and return that; or return its progress after the interval."""
+    interval = params["interval"] or float("inf")
+    deadline = time.time() + interval
+    status = {}  # type: Dict[str, Any]
     while not workspace.lock.is_free():
         with unless_removed():
             os.utime(workspace.lease, None)
-        result, status = read_json(workspace.result), read_json(workspace.status)
+        result = read_json(workspace.result)
+        status = read_json(workspace.status)
         if result:
             return result
         if time.time() > deadline:
@@ -153,6 +181,8 @@ def _follow(params, workspace):
                 "progress": status.get("progress", {}),
             }
         time.sleep(PAUSE)
+
+    # The lock is free, so the supervisor is gone.
     wait_for_exit(status.get("pid"))
     workspace.remove()
     raise FleetError("The trial was interrupted on the node and has been removed", remedy="run again")

@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A query that counts the values of each series and field of a selection."""
+"""A query that counts the values of each series and field of a selection.
+
+A Count is an immutable description, so the very same query can be sent to the live server and to a trial server. Its
+result has a Tally for each field of each series that has values: their number, and a sum that shows changed values.
+A query that is too large can be split into parts that together read the same keys; a Sample of the shard's files
+suggests where. Numbers and sums cannot show a value that has moved to another time, or changes that cancel out.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -17,26 +23,40 @@ from ..api.selection import thinned
 from ..formats import column, keys
 
 try:
-    from typing import Any, Dict, Iterator, List, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 Key = collections.namedtuple("Key", ["measurement", "tags", "field"])
 """One field of one series. tags: sorted pairs."""
 Tally = collections.namedtuple("Tally", ["values", "total"])
-"""The number of a key's values, and their sum or None."""
+"""The number of a key's values, and the sum of these or of their checksums. The total is None if nothing was added."""
 Sample = collections.namedtuple("Sample", ["keys", "weight", "points", "latest"])
-"""Evenly spaced keys of a shard, each representing weight keys. points: the mean size of their first blocks. latest: their last time."""
+"""Evenly spaced keys of a shard, each of which stands for weight keys.
+
+points: the mean size of their first blocks. latest: their last time.
+"""
 
 DECODED = 200
 """So many keys of a sample show the size of blocks."""
 NUMERIC = ("float", "integer", "unsigned")
-COUNT, FIRST, VALUES = "count", "first", "values"
-"""FIRST reads only the names. VALUES reads every value and adds up checksums, for the types that the server cannot add."""
+
+COUNT = "count"
+"""The server counts the values of each key."""
+FIRST = "first"
+"""Reads only which keys have values. Each gets a tally of one."""
+VALUES = "values"
+"""Reads every value and adds up checksums, for the types that the server cannot add."""
 
 
 class Count(collections.namedtuple("Count", "shard selection fields function sums")):
-    """fields: pairs of a measurement and its (field, type) pairs. function: COUNT, FIRST or VALUES. sums: add up numbers."""
+    """A query for some fields of a shard, within a Selection of its times and series.
+
+    fields: pairs of a measurement and its (field, type) pairs. function: COUNT, FIRST or VALUES.
+    sums: whether the server also adds up the numeric fields.
+    """
+
+    is_metadata = False
 
     def read(self, api):
         # type: (Any) -> Dict[Key, Tally]
@@ -44,7 +64,8 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
         tallies = {}  # type: Dict[Key, Tally]
         fields_by_measurement = dict(self.fields)
         database, policy = api.names(*place_of(self.selection))
-        for series in api.series(self._text(policy, api.version >= [1, 0]), database):
+        text = self._text(policy, has_casts=api.version >= [1, 0])
+        for series in api.series(text, database):
             tags = _tags_of(series)
             if not self.selection.matches(tags):  # a damaged index selects other series too
                 continue
@@ -52,7 +73,7 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
             for row in series["values"]:
                 for field, tally in self._tallies(fields, row):
                     key = Key(series["name"], tags, field)
-                    if self.function == VALUES and key in tallies:
+                    if self.function == VALUES and key in tallies:  # each value has a row of its own
                         tally = Tally(tallies[key].values + 1, tallies[key].total + tally.total)
                     tallies[key] = tally
         return tallies
@@ -68,12 +89,13 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
                 yield field, Tally(1, _checksum(row[0], value))
             elif self.function == FIRST:
                 yield field, Tally(1, None)
-            elif value:
+            elif value:  # the count; a key with none has no tally
                 total = sums.get(field)
                 yield field, Tally(value, None if total is None else float(total))
 
     def _summed(self, fields):
         # type: (Any) -> List[str]
+        """Return the names of those of a measurement's fields that the server adds up."""
         if not self.sums:
             return []
         return [field for field, kind in fields if kind in NUMERIC]
@@ -108,7 +130,10 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
 
     def split(self, sample):
         # type: (List[Key]) -> List[Count]
-        """Return two queries that together equal this one; none if it is for a single key."""
+        """Return two queries that together equal this one; none if it is for a single key.
+
+        They divide the measurements if there are several, or else the series of a sample, or else the fields.
+        """
         if len(self.fields) > 1:
             return [self._replace(fields=half) for half in halves(self.fields)]
         by_series = self.of_each(self.selection.by_series([key.tags for key in sample]))
@@ -120,7 +145,8 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
     def by_type(self):
         # type: () -> Tuple[Count, Count]
         """Return this query for the fields that are known to hold numbers, and for the others."""
-        numbers, others = [], []
+        numbers = []
+        others = []
         for measurement, fields in self.fields:
             numeric = tuple((field, kind) for field, kind in fields if kind in NUMERIC)
             rest = tuple((field, kind) for field, kind in fields if kind not in NUMERIC)
@@ -138,18 +164,23 @@ class Count(collections.namedtuple("Count", "shard selection fields function sum
     def share(self, sample):
         # type: (Sample) -> Sample
         """Return the part of a sample that this query reads."""
-        names = {(measurement, field) for measurement, fields in self.fields for field, _type in fields}
+        names = set()  # type: Set[Tuple[str, str]]
+        for measurement, fields in self.fields:
+            for field, _type in fields:
+                names.add((measurement, field))
         named = [key for key in sample.keys if (key.measurement, key.field) in names]
         return sample._replace(keys=[key for key in named if self.selection.matches(key.tags)])
 
 
 def _checksum(moment, value):
     # type: (int, Any) -> int
+    """Return a checksum of a value and its time. The mask makes it unsigned on Python 2 as well."""
     return zlib.crc32(json.dumps([moment, value]).encode("ascii")) & 0xFFFFFFFF
 
 
 def place_of(selection):
     # type: (Any) -> Tuple[str, str]
+    """Return the database and retention policy of a selection."""
     return selection.database, selection.policy
 
 
@@ -162,6 +193,7 @@ def _tags_of(series):
 
 def sample_of(shard):
     # type: (Any) -> Sample
+    """Return a sample of the keys in an open Shard."""
     columns, weight = thinned(shard.columns())
     step = 1 + len(columns) // DECODED
     first_block_sizes = []
@@ -177,6 +209,7 @@ def sample_of(shard):
 
 def parse_key(key):
     # type: (bytes) -> Key
+    """Return the Key for a key as TSM files and the WAL store it."""
     series, _separator, field = key.partition(keys.SEPARATOR)
     measurement, pairs = keys.parse_series(series)
     tags = tuple((name.decode("utf-8", "replace"), value.decode("utf-8", "replace")) for name, value in pairs)

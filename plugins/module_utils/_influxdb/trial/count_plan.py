@@ -38,13 +38,13 @@ class CountPlan(object):
 
     def count_fields(self, shard, fields):
         # type: (str, Iterable[Tuple[str, str]]) -> None
-        """fields: pairs of a measurement and a field."""
+        """Count some fields of a shard, given as pairs of a measurement and a field."""
         for pair in fields:
             self._fields.setdefault(shard, set()).add(pair)
 
     def shards(self):
         # type: () -> Set[str]
-        """Return the shards in which anything is counted."""
+        """Return a new set of the shards in which anything is counted."""
         return self._whole.union(self._measurements, self._fields)
 
     def is_counted_whole(self, shard):

@@ -4,9 +4,13 @@
 
 """Gives a trial server the limits of the service, and notices when it reaches one.
 
-The kernel enforces those on open files, address space, data size and file size. A server may continue without the shards that it could
-not open, so its log is watched too. The limits on tasks, processes and memory cannot be applied: they belong to the service's control
-group, or count the live server as well. The trial server's use while it starts is compared with them instead.
+The kernel enforces those on open files, address space, data size and file size. A server may continue without the
+shards that it could not open, so its log is watched too. The limits on tasks, processes and memory cannot be applied:
+they belong to the service's control group, or count the live server as well. The trial server's use while it starts is
+compared with them instead.
+
+Only a limit that the service has is ever named as the cause. The trial server has no clients, so what they need is not
+seen, except that the live server's connections are added to its open files.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -24,10 +28,21 @@ from ..._errors import FleetError
 from ..._host import procfs
 from ..._runtime.current import runtime
 from . import resources
-from .service_limits import ADDRESS_SPACE, DATA, FILE_SIZE, MEMORY, OPEN_FILES, PROCESSES, TASKS, UNLIMITED
+from .service_limits import (
+    ADDRESS_SPACE,
+    DATA,
+    FILE_SIZE,
+    MEMORY,
+    OPEN_FILES,
+    PROCESSES,
+    TASKS,
+    UNLIMITED,
+    Kind,  # noqa: F401 (read by type comments)
+    Limit,
+)
 
 try:
-    from typing import Any, Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
+    from typing import Dict, List, Optional, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -41,33 +56,44 @@ OUT_OF_MEMORY = re.compile(
 )
 NO_ADDRESSES = re.compile(r"cannot allocate memory|failed to reserve|failed to map segment")
 UNOPENED = re.compile(r"(?i)failed to open shard\b(?:: (\d+)|.*?shard(?:_id)?\W{1,3}(\d+))?")
+"""The line for a shard that did not open. Either group has its id, depending on the version, or neither has."""
+UNKNOWN_SHARD = ""
+"""Stands for the id of a shard if the log names none."""
+EXCERPT_LENGTH = 200
 
 
 class LimitReached(FleetError):
+    """A limit of the service is too low for the trial server. evidence: a sentence on how that has shown."""
+
     def __init__(self, kind, limit, evidence):
-        # type: (Any, Any, str) -> None
-        # From Go 1.19, a program raises its limit on open files to the hard one.
+        # type: (Kind, Limit, str) -> None
         amounts = [_amount(kind, limit.soft)]
+        # From Go 1.19, a program raises its limit on open files to the hard one.
         if kind == OPEN_FILES and limit.hard != limit.soft:
             amounts.append("at most " + _amount(kind, limit.hard))
-        problem = "The service's limit on {0} is too low: {1} ({2}). {3}".format(
-            kind.label, ", ".join(amounts), limit.source, evidence
-        )
+        template = "The service's limit on {0} is too low: {1} ({2}). {3}"
+        problem = template.format(kind.label, ", ".join(amounts), limit.source, evidence)
         super(LimitReached, self).__init__(problem, reason="limit")
 
 
 def _amount(kind, number):
-    # type: (Any, float) -> str
+    # type: (Kind, float) -> str
+    """Return an amount of a resource, for a message."""
     if number == UNLIMITED:
         return "unlimited"
     if kind in COUNTS:
         return str(int(number))
-    return resources.size(int(number)) if number >= resources.MIB else "{0} bytes".format(int(number))
+    if number >= resources.MIB:
+        return resources.size(int(number))
+    return "{0} bytes".format(int(number))
 
 
 def attainable(limits):
-    # type: (Dict[Any, Any]) -> Dict[Any, Any]
-    """Return the limits that a child process can get. Raises this process's own hard limit on open files as far as needed."""
+    # type: (Dict[Kind, Limit]) -> Dict[Kind, Limit]
+    """Return the limits that a child process can get.
+
+    This process's own hard limit on open files is raised as far as needed.
+    """
     wanted = limits.get(OPEN_FILES)
     if not wanted:
         return limits
@@ -77,26 +103,26 @@ def attainable(limits):
         resource.setrlimit(resource.RLIMIT_NOFILE, (soft, max(hard, needed)))
     except ValueError:  # in a container, not even root can raise it, and systemd then takes the highest possible value
         source = "the highest that this node allows for " + wanted.source
-        result = dict(limits)
-        result[OPEN_FILES] = wanted._replace(soft=min(wanted.soft, hard), hard=hard, source=source)
-        return result
+        lowered = dict(limits)
+        lowered[OPEN_FILES] = Limit(min(wanted.soft, hard), hard, source)
+        return lowered
     return limits
 
 
 class LimitWatch(object):
-    """limits: a Limit for each kind. memory: the trial's own limit in bytes. log: the path of the server's output.
+    """Watches one server. limits: those of the service. memory: the trial's own limit in bytes. log: the log's path.
 
-    unopened: the log's line for each shard that the server could not open, by its id; by "" if the line has none.
+    unopened: the first error for each shard that the server could not open, by its id or UNKNOWN_SHARD.
     """
 
     def __init__(self, limits, memory, log):
-        # type: (Dict[Any, Any], int, str) -> None
+        # type: (Dict[Kind, Limit], int, str) -> None
         self.unopened = {}  # type: Dict[str, str]
         self._limits = {kind: limit for kind, limit in limits.items() if limit.soft != UNLIMITED}
         self._own_memory = memory
         self._log = log
-        self._position = 0
-        self._data_bytes = 0
+        self._log_position = 0
+        self._data_bytes = 0  # the size of the server's data segment at the last check_use()
 
     def rlimits(self):
         # type: () -> List[Tuple[int, float, float]]
@@ -105,33 +131,36 @@ class LimitWatch(object):
 
     def check_log(self):
         # type: () -> None
-        """Raise LimitReached if the new lines of the log show that."""
+        """Read the new lines of the log: note unopened shards, and raise LimitReached if they show that."""
         with io.open(self._log, "rb") as stream:
-            stream.seek(self._position)
-            for raw in iter(stream.readline, b""):
-                if not raw.endswith(b"\n"):
+            stream.seek(self._log_position)
+            for raw_line in stream:
+                if not raw_line.endswith(b"\n"):  # the server is still writing it
                     break
-                self._position += len(raw)
-                self._check_line(to_native(raw.decode("utf-8", "replace")).strip())
+                self._log_position += len(raw_line)
+                self._check_line(to_native(raw_line.decode("utf-8", "replace")).strip())
         if FILE_SIZE in self._limits and os.path.getsize(self._log) >= self._limits[FILE_SIZE].soft:
-            self._reached(FILE_SIZE, "The trial server could not write its log")
+            self._raise_if_limited(FILE_SIZE, "The trial server could not write its log")
 
     def _check_line(self, line):
         # type: (str) -> None
-        evidence = "The trial server logged: " + _excerpt(line)
+        excerpt = _excerpt(line)
+        evidence = "The trial server logged: " + excerpt
         if "too many open files" in line.lower():
-            self._reached(OPEN_FILES, evidence)
+            self._raise_if_limited(OPEN_FILES, evidence)
         if "file too large" in line:
-            self._reached(FILE_SIZE, evidence)
+            self._raise_if_limited(FILE_SIZE, evidence)
         if OUT_OF_MEMORY.search(line) or NO_ADDRESSES.search(line):
-            # The trial's own memory limit causes the same errors.
+            # The trial's own memory limit causes the same errors. So the service's limit on data is blamed only if it
+            # is the lower one, and that on address space only if the server was far from the trial's limit.
             if DATA in self._limits and self._limits[DATA].soft < self._own_memory:
-                self._reached(DATA, evidence)
+                self._raise_if_limited(DATA, evidence)
             if self._data_bytes < self._own_memory // 2:
-                self._reached(ADDRESS_SPACE, evidence)
-        shard = UNOPENED.search(line)
-        if shard:
-            self.unopened.setdefault(shard.group(1) or shard.group(2) or "", _excerpt(line))
+                self._raise_if_limited(ADDRESS_SPACE, evidence)
+        unopened = UNOPENED.search(line)
+        if unopened:
+            shard_id = unopened.group(1) or unopened.group(2)
+            self.unopened.setdefault(shard_id or UNKNOWN_SHARD, excerpt)
 
     def check_use(self, pid):
         # type: (int) -> None
@@ -141,38 +170,33 @@ class LimitWatch(object):
         threads = status.get("Threads", 0)
         for kind, used in ((TASKS, threads), (PROCESSES, threads), (MEMORY, resources.process_memory(pid))):
             if kind in self._limits and used > self._limits[kind].soft:
-                self._reached(kind, "The trial server needs at least {0} to start".format(_amount(kind, used)))
+                evidence = "The trial server needs at least {0} to start".format(_amount(kind, used))
+                raise LimitReached(kind, self._limits[kind], evidence)
 
     def check_connections(self, pid, live_pid):
         # type: (int, Optional[int]) -> None
-        """Raise LimitReached if a server that has started has no descriptors left for the live server's connections."""
+        """Raise LimitReached if a started server has no descriptors left for the live server's connections."""
         if OPEN_FILES not in self._limits:
             return
         # The process may have raised its soft limit.
-        current = re.search(r"(?m)^Max open files +(\d+)", procfs.read_text("/proc/{0}/limits".format(pid)))
-        files = _count_descriptors(pid, False)
-        sockets = _count_descriptors(live_pid, True)
-        if current and files + sockets >= int(current.group(1)):
-            evidence = "The trial server has {0} files open, and the running server has {1} sockets".format(
-                files, sockets
-            )
-            self._reached(OPEN_FILES, evidence)
+        current_limit = re.search(r"(?m)^Max open files +(\d+)", procfs.read_text("/proc/{0}/limits".format(pid)))
+        files = [target for target in runtime().descriptors(pid).values() if not target.startswith("socket:")]
+        sockets = [target for target in runtime().descriptors(live_pid).values() if target.startswith("socket:")]
+        if current_limit and len(files) + len(sockets) >= int(current_limit.group(1)):
+            evidence = "The trial server has {0} files open, and the running server has {1} sockets"
+            raise LimitReached(OPEN_FILES, self._limits[OPEN_FILES], evidence.format(len(files), len(sockets)))
 
-    def _reached(self, kind, evidence):
-        # type: (Any, str) -> None
+    def _raise_if_limited(self, kind, evidence):
+        # type: (Kind, str) -> None
         """Raise LimitReached if the service has a limit of a kind."""
         if kind in self._limits:
             raise LimitReached(kind, self._limits[kind], evidence)
 
 
-def _count_descriptors(pid, of_sockets):
-    # type: (Optional[int], bool) -> int
-    targets = runtime().descriptors(pid).values()
-    return len([target for target in targets if target.startswith("socket:") == of_sockets])
-
-
 def _excerpt(line):
     # type: (str) -> str
-    """Return the end of a line, which has the error, with the paths relative to the clone."""
-    error = re.search(r'\berror"?[=:] ?"(.*?[^\\])"', line)
-    return re.sub(r"/proc/self/fd/\d+/", "", error.group(1) if error else line)[-200:]
+    """Return the error field of a line of the log, or else its end, with the paths relative to the clone."""
+    error_field = re.search(r'\berror"?[=:] ?"(.*?[^\\])"', line)
+    text = error_field.group(1) if error_field else line
+    with_relative_paths = re.sub(r"/proc/self/fd/\d+/", "", text)
+    return with_relative_paths[-EXCERPT_LENGTH:]

@@ -4,13 +4,15 @@
 
 """Checks that the logins in use keep their rights on a trial server.
 
-1.x logs the user of each request. Each such user gets a temporary password in the clone, and then sends writes and reads there. If the
-log does not show all clients, every user is tried with its grants. The real passwords are unknown, so they are not tested.
+1.x logs the user of each request. Each such user gets a temporary password in the clone, and then sends writes and
+reads there. If the log does not show all clients, every user is tried with its grants. The real passwords are unknown,
+so they are not tested. Nothing is tried on a trial server that requires no login, except after a conversion.
 
-A write has only an invalid line, which every version rejects after it has checked the login. A point must never be stored: before 1.2,
-the server ignores [subscriber] enabled, and would pass it on to the real destinations of the clone's subscriptions.
+A write has only an invalid line, which every version rejects after it has checked the login. A point must never be
+stored: before 1.2, the server ignores [subscriber] enabled, and would pass it on to the real destinations of the
+clone's subscriptions.
 
-2.x does not show which tokens are in use, so the permissions of all of them are compared.
+2.x does not show which tokens are in use, so the permissions on buckets of all active ones are compared.
 
 A right counts only if the live server grants it before and after the clone, because administrators keep working.
 """
@@ -39,23 +41,29 @@ from ..v2 import store
 from .raw_request import send
 
 try:
-    from typing import Any, Dict, Iterator, List, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, FrozenSet, Iterator, List, Optional, Set, Tuple  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ID = "trial-logins"
-READ, WRITE = "READ", "WRITE"
+READ = "READ"
+WRITE = "WRITE"
 LOG_IN = "LOG IN"
 """All that a user without grants can do. It suffices for SHOW DATABASES, which health checks send."""
 MEASUREMENT = "dbfleet_trial"
 INVALID_LINE = b"dbfleet_trial value="
 REFUSALS = (401, 403, 404)
 MAX_RIGHTS = 200
-"""2.x hashes the password for each request."""
+"""Only so many rights are tried, because 2.x hashes the password for each request."""
+DEFAULT_POLICY = u""
+"""Stands for the default retention policy of a database, which a request need not name."""
 V1_USERS = "/private/legacy/authorizations"
 AUTHORIZATIONS = {store.TOKENS: "/api/v2/authorizations", store.V1_USERS: V1_USERS}
 
 Right = collections.namedtuple("Right", ["user", "action", "database", "policy"])
+"""Something that a user can do. action: READ or WRITE; or LOG_IN, which has no database and no policy."""
+LiveRights = collections.namedtuple("LiveRights", ["needed", "granted"])
+"""The rights in use on the live server, and those of them that rest on a grant or on being an administrator."""
 
 
 def for_server(live, params):
@@ -68,7 +76,10 @@ def for_server(live, params):
 
 def rights_in_use(metadata, usage, requires_login):
     # type: (Dict[str, Any], Dict[str, Any], bool) -> Set[Right]
-    """Return the rights that clients need, and that the live server gives them. metadata: a result of read_metadata."""
+    """Return the rights that clients need, and that the live server gives them.
+
+    metadata: a result of read_metadata. usage: what the server's logs show of its clients; it may be empty.
+    """
     databases = [database for database in metadata["databases"] if database["name"] != INTERNAL]
     uses = []  # type: List[Dict[str, Any]]
     if usage:
@@ -87,23 +98,28 @@ def rights_in_use(metadata, usage, requires_login):
 
 def _granted(user, databases):
     # type: (Dict[str, Any], List[Dict[str, Any]]) -> Iterator[Right]
+    """Yield each right of a user, on one retention policy of each database that has any."""
     for database in databases:
+        if not database["retention_policies"]:
+            continue
         for action in (READ, WRITE):
-            if database["retention_policies"] and _may(user, action, database):
+            if _may(user, action, database["name"]):
                 yield Right(user["name"], action, database["name"], _any_policy(database))
 
 
 def _used(user, use, databases, granted, requires_login):
     # type: (Dict[str, Any], Dict[str, Any], List[Dict[str, Any]], Set[Right], bool) -> List[Right]
-    """Return the rights that one use needs."""
+    """Return the rights that one use needs. granted: the user's rights according to _granted."""
     if use["endpoint"] not in (routes.QUERY, routes.WRITE):  # the client findings cover the endpoints that need tokens
         return []
     action = WRITE if use["endpoint"] == routes.WRITE else READ
     if action == READ and requires_login and databases and not granted:
         return [Right(user["name"], LOG_IN, u"", u"")]
     if use["resource"]:
-        allowed = [database for database in databases if not requires_login or _may(user, action, database)]
-        return [Right(user["name"], action, *place) for place in _places(allowed, use["resource"])]
+        allowed = databases
+        if requires_login:
+            allowed = [database for database in databases if _may(user, action, database["name"])]
+        return [Right(user["name"], action, name, policy) for name, policy in _places(allowed, use["resource"])]
 
     # The log does not name the database, so it may be any that the user has a grant for.
     candidates = [right for right in granted if right.action == action]
@@ -116,27 +132,30 @@ def _used(user, use, databases, granted, requires_login):
 
 def _places(databases, resource):
     # type: (List[Dict[str, Any]], str) -> Iterator[Tuple[str, str]]
-    """Yield the database and policy that a use calls DATABASE/POLICY, or DATABASE. The default policy stays unnamed."""
+    """Yield the names of the database and policy that a use calls DATABASE/POLICY, or only DATABASE."""
     for database in databases:
         for policy in database["retention_policies"]:
             if resource == clean(u"{0}/{1}".format(database["name"], policy["name"])):
                 yield database["name"], policy["name"]
             elif resource == clean(database["name"]) and policy["default"]:
-                yield database["name"], u""
+                yield database["name"], DEFAULT_POLICY
 
 
-def _may(user, action, database):
-    # type: (Dict[str, Any], str, Dict[str, Any]) -> bool
-    return bool(user["admin"]) or user["grants"].get(database["name"]) in (action, "ALL PRIVILEGES")
+def _may(user, action, database_name):
+    # type: (Dict[str, Any], str, str) -> bool
+    return bool(user["admin"]) or user["grants"].get(database_name) in (action, "ALL PRIVILEGES")
 
 
 def _has_grant(users, right):
     # type: (List[Dict[str, Any]], Right) -> bool
-    """users: those of the API or of a meta.db, whose names are bytes on Python 2."""
+    """Return whether a right's user is an administrator, or has a grant for it.
+
+    users: those of the API or of a meta.db, whose names are bytes on Python 2.
+    """
     for user in users:
         if to_text(user["name"]) == right.user:
             grants = {to_text(name): privilege for name, privilege in user["grants"].items()}
-            return _may(dict(user, grants=grants), right.action, {"name": right.database})
+            return _may(dict(user, grants=grants), right.action, right.database)
     return False
 
 
@@ -146,7 +165,9 @@ def _has_policy(databases, right):
     for database in databases:
         if to_text(database["name"]) == right.database:
             names = [to_text(policy["name"]) for policy in database["retention_policies"]]
-            return (right.policy or to_text(database["default_policy"])) in names
+            if right.policy == DEFAULT_POLICY:
+                return to_text(database["default_policy"]) in names
+            return right.policy in names
     return False
 
 
@@ -157,13 +178,17 @@ def _meta_db(directory):
 
 def _any_policy(database):
     # type: (Dict[str, Any]) -> str
-    """Return "" for the default policy, or else the name of the first."""
+    """Return DEFAULT_POLICY if a database has one, or else the name of its first policy."""
     policies = database["retention_policies"]
-    return u"" if any(policy["default"] for policy in policies) else policies[0]["name"]
+    if any(policy["default"] for policy in policies):
+        return DEFAULT_POLICY
+    name = policies[0]["name"]  # type: str
+    return name
 
 
 def _requires_login(params):
     # type: (Dict[str, Any]) -> bool
+    """Return whether a server refuses a query without credentials."""
     return send(params, "GET", "/query", {"q": "SHOW DATABASES"}).status in (401, 403)
 
 
@@ -174,79 +199,95 @@ class Users(object):
         # type: (Any, Dict[str, Any]) -> None
         self._live = live
         self._params = params
-        self._error = ""
-        self._granted = set()  # type: Set[Right]
-        self._before = self._needed()
-        self._granted_before = self._granted
+        self._error = ""  # why the check has no evidence
+        self._before = self._read_live_rights()
         self._cloned_meta_db = b""
 
     def note_clone(self, dirs):
         # type: (Dict[str, str]) -> None
-        """Call this before the trial server starts. dirs: the clone's parts."""
+        """Keep the clone's meta.db. Call this before the trial server starts. dirs: the clone's parts."""
         self._cloned_meta_db = _meta_db(dirs["meta"])
 
     def _granted_since_clone(self, rights):
         # type: (List[Right]) -> List[Right]
-        """Return the rights that the clone lacks only because it was made between a REVOKE and a GRANT, or a DROP and a CREATE."""
+        """Return those of some rights that the clone lacks only because of the moment at which it was made.
+
+        That may have been between a REVOKE and a GRANT, or between a DROP and a CREATE.
+        """
         current = _meta_db(os_path(self._params["meta_dir"]))
         if current == self._cloned_meta_db:
             return []
         # The server saves all of its metadata with each change, so a restart would no longer lose a grant.
         cloned = meta_file.parse_metastore(self._cloned_meta_db)
         lacking = []
-        for right in self._granted_before.intersection(rights):
+        for right in self._before.granted.intersection(rights):
             if not _has_grant(cloned["users"], right) or not _has_policy(cloned["databases"], right):
                 lacking.append(right)
         return lacking
 
-    def _needed(self):
-        # type: () -> Set[Right]
+    def _read_live_rights(self):
+        # type: () -> LiveRights
+        """Return the rights in use now. If the live server does not list its users, note the error and return none."""
         try:
             metadata = repeated(lambda: read_metadata(self._live))
         except QueryFailed as failure:
             self._error = "the running server does not list its users: " + failure.error
-            return set()
-        rights = rights_in_use(metadata, self._params["usage"], _requires_login(self._params))
-        self._granted = {right for right in rights if _has_grant(metadata["users"], right)}
-        return rights
+            return LiveRights(set(), set())
+        needed = rights_in_use(metadata, self._params["usage"], _requires_login(self._params))
+        granted = {right for right in needed if _has_grant(metadata["users"], right)}
+        return LiveRights(needed, granted)
 
     def check(self, trial, params, version, outcome):
         # type: (Any, Dict[str, Any], str, Any) -> None
-        """This changes the trial server's passwords, so it must be its last use. params: those of the trial server."""
+        """Try the rights on the trial server, and add the result to an Outcome. params: those of the trial server.
+
+        This changes the trial server's passwords, so it must be its last use.
+        """
         if not self._params["conversion"] and not _requires_login(params):
             return
-        # Writes come first: a client that may not write loses data.
-        rights = sorted(self._before, key=lambda right: (right.action != WRITE, right))
-        if len(rights) > MAX_RIGHTS:
-            users = sorted({right.user for right in rights[MAX_RIGHTS:]})
-            outcome.not_checked(
-                "all rights of the users " + name_list(users, 3), "only {0} are tried".format(MAX_RIGHTS)
-            )
-        rights = rights[:MAX_RIGHTS]
-
-        try:
-            session = _Session(trial, params)
-            refused = [right for right in rights if not session.is_allowed(right)]
-        except QueryFailed as failure:
-            refused = []
-            self._error = failure.error
-        if refused:
-            still_needed = self._needed().difference(self._granted_since_clone(refused))
-            refused = [right for right in refused if right in still_needed]
-
+        rights = self._rights_to_try(outcome)
+        refused = self._refused(trial, params, rights)
         if self._error:
             self._add_unknown(version, outcome)
         elif refused:
             message = "{0} refuses logins that work now: {1}".format(version, name_list(_sentences(refused), 10))
-            outcome.differs(
-                ID, message, 'on the running server, send GRANT READ, WRITE or ALL ON "DATABASE" TO "USER" for each'
-            )
+            remedy = 'on the running server, send GRANT READ, WRITE or ALL ON "DATABASE" TO "USER" for each'
+            outcome.differs(ID, message, remedy)
         elif rights:
-            outcome.holds(plural(len({right.user for right in rights}), "login"))
+            users = {right.user for right in rights}
+            outcome.holds(plural(len(users), "login"))
+
+    def _rights_to_try(self, outcome):
+        # type: (Any) -> List[Right]
+        """Return the first MAX_RIGHTS rights in use, and report the others as not checked."""
+        # Writes come first: a client that may not write loses data.
+        writes = sorted(right for right in self._before.needed if right.action == WRITE)
+        others = sorted(right for right in self._before.needed if right.action != WRITE)
+        rights = writes + others
+        untried_users = sorted({right.user for right in rights[MAX_RIGHTS:]})
+        if untried_users:
+            question = "all rights of the users " + name_list(untried_users, 3)
+            outcome.not_checked(question, "only {0} are tried".format(MAX_RIGHTS))
+        return rights[:MAX_RIGHTS]
+
+    def _refused(self, trial, params, rights):
+        # type: (Any, Dict[str, Any], List[Right]) -> List[Right]
+        """Return the rights that the trial server refuses although the live server still gives them."""
+        try:
+            session = _Session(trial, params)
+            refused = [right for right in rights if not session.is_allowed(right)]
+        except QueryFailed as failure:
+            self._error = failure.error
+            return []
+        if not refused:
+            return []
+        still_needed = self._read_live_rights().needed
+        granted_since_clone = self._granted_since_clone(refused)
+        return [right for right in refused if right in still_needed and right not in granted_since_clone]
 
     def _add_unknown(self, version, outcome):
         # type: (str, Any) -> None
-        """Only a conversion rewrites the users."""
+        """Report that the check has no evidence. That blocks only a conversion: nothing else rewrites the users."""
         question = "that the logins in use keep their rights on " + version
         if self._params["conversion"]:
             outcome.unknown("trial-logins-unchecked", question, self._error, "fix the cause and run again")
@@ -256,6 +297,7 @@ class Users(object):
 
 def _sentences(rights):
     # type: (List[Right]) -> List[str]
+    """Return what is refused in words, with one sentence for each user and action."""
     databases = collections.defaultdict(set)  # type: Dict[Tuple[str, str], Set[str]]
     for right in rights:
         databases[right.user, right.action].add(u'"{0}"'.format(right.database))
@@ -270,26 +312,25 @@ def _sentences(rights):
 
 
 class _Session(object):
-    """Sends requests to a trial server as its users. Raises QueryFailed for an answer that neither allows nor refuses."""
+    """Sends requests to a trial server as its users."""
 
     def __init__(self, trial, params):
         # type: (Any, Dict[str, Any]) -> None
         self._trial = trial
         self._params = params
         self._passwords = {}  # type: Dict[str, str]
-        self._ids = {}  # type: Dict[str, str]
+        # A conversion turns each user into a v1 authorization, whose token is the user's name.
+        self._authorization_ids = {}  # type: Dict[str, str]
         if params["conversion"]:
             listed = trial.get(V1_USERS, "authorizations", ("id", "token")).get("authorizations") or []
-            self._ids = {to_text(record["token"]): record["id"] for record in listed}
+            self._authorization_ids = {to_text(record["token"]): record["id"] for record in listed}
         elif params["username"]:  # the trial's own client keeps its password
             self._passwords[to_text(params["username"])] = params["password"]
 
     def is_allowed(self, right):
         # type: (Right) -> bool
-        if right.user not in self._passwords:
-            self._passwords[right.user] = uuid.uuid4().hex
-            self._set_password(right.user, self._passwords[right.user])
-        login = basic_auth(right.user, self._passwords[right.user])
+        """Return whether the trial server gives a right. Raises QueryFailed if it neither allows nor refuses."""
+        login = self._login(right.user)
         place = {"db": right.database, "rp": right.policy}
         if right.action == WRITE:
             response = send(self._params, "POST", "/write", place, INVALID_LINE, login)
@@ -308,21 +349,35 @@ class _Session(object):
             raise QueryFailed("the trial server answered HTTP {0}: {1}".format(response.status, response.text.strip()))
         return is_served
 
-    def _set_password(self, user, password):
+    def _login(self, user):
+        # type: (str) -> Dict[str, str]
+        """Return the headers that log a user in. The user gets a random password the first time."""
+        if user not in self._passwords:
+            password = uuid.uuid4().hex
+            self._passwords[user] = password
+            # A user that the trial server lacks gets none, and is then refused.
+            if not self._params["conversion"]:
+                self._set_user_password(user, password)
+            elif user in self._authorization_ids:
+                self._set_authorization_password(self._authorization_ids[user], password)
+        return basic_auth(user, self._passwords[user])
+
+    def _set_user_password(self, user, password):
         # type: (str, str) -> None
-        """A user that the trial server lacks gets none, and is then refused."""
-        if user in self._ids:
-            headers = {"Authorization": "Token " + to_native(self._params["token"]), "Content-Type": "application/json"}
-            path = "{0}/{1}/password".format(V1_USERS, self._ids[user])
-            response = send(self._params, "POST", path, None, to_bytes(json.dumps({"password": password})), headers)
-            if response.status != 204:
-                raise QueryFailed("the trial server answered HTTP {0} to a new password".format(response.status))
-        elif not self._params["conversion"]:
-            try:
-                self._trial.query(u"SET PASSWORD FOR {0} = {1}".format(quote(user), literal(password)))
-            except QueryFailed as failure:
-                if "user not found" not in failure.error:
-                    raise
+        try:
+            self._trial.query(u"SET PASSWORD FOR {0} = {1}".format(quote(user), literal(password)))
+        except QueryFailed as failure:
+            if "user not found" not in failure.error:
+                raise
+
+    def _set_authorization_password(self, authorization_id, password):
+        # type: (str, str) -> None
+        headers = {"Authorization": "Token " + to_native(self._params["token"]), "Content-Type": "application/json"}
+        path = "{0}/{1}/password".format(V1_USERS, authorization_id)
+        body = to_bytes(json.dumps({"password": password}))
+        response = send(self._params, "POST", path, body=body, headers=headers)
+        if response.status != 204:
+            raise QueryFailed("the trial server answered HTTP {0} to a new password".format(response.status))
 
 
 class Authorizations(object):
@@ -331,7 +386,8 @@ class Authorizations(object):
     def __init__(self, live, excluded):
         # type: (Any, List[str]) -> None
         self._live = live
-        self._gap = "the running server lists no active token"  # the operator token is one
+        # The cause to report if there is nothing to compare. The operator token, at least, should be listed.
+        self._gap = "the running server lists no active token"
         try:
             listed = _bucket_access(live)
         except QueryFailed as failure:
@@ -341,10 +397,11 @@ class Authorizations(object):
 
     def note_clone(self, _dirs):
         # type: (Dict[str, str]) -> None
-        """A token's permissions never change, so the two readings of the live server suffice."""
+        """Do nothing. A token's permissions never change, so the two readings of the live server suffice."""
 
     def check(self, trial, _params, version, outcome):
         # type: (Any, Dict[str, Any], str, Any) -> None
+        """Compare the trial server's authorizations with those of the live one, and add the result to an Outcome."""
         if not self._before:
             outcome.not_checked("that tokens keep their rights on " + version, self._gap)
             return
@@ -354,28 +411,32 @@ class Authorizations(object):
             after = _bucket_access(self._live)
             changed = [name for name in changed if after.get(name) == self._before[name]]
         if changed:
-            message = "On {0}, these logins are gone, inactive, or have other rights: {1}".format(
-                version, name_list(sorted(changed))
-            )
-            outcome.differs(ID, message, "give their clients new ones")
+            message = "On {0}, these logins are gone, inactive, or have other rights: {1}"
+            outcome.differs(ID, message.format(version, name_list(sorted(changed))), "give their clients new ones")
         else:
             outcome.holds(plural(len(self._before), "login"))
 
 
 def _bucket_access(api):
     # type: (Any) -> Dict[str, int]
-    """Return a hash of the permissions on buckets of each active authorization. Migrations add permissions of other types."""
+    """Return a hash of the permissions on buckets of each active authorization, by its name."""
     access = {}
     for bucket, path in AUTHORIZATIONS.items():
         kind = store.LISTED[bucket]
         fields = ("id", store.TITLES[kind], "status", "permissions")
-        for record in api.get(path, "authorizations", fields).get("authorizations") or ():
-            if record.get("status") != "active":
-                continue
-            permissions = set()
-            for permission in record.get("permissions") or ():
-                resource = permission["resource"]
-                if resource["type"] == "buckets":
-                    permissions.add((permission["action"], resource.get("orgID"), resource.get("id")))
-            access[store.name_of(kind, record["id"], record)] = hash(frozenset(permissions))
+        records = api.get(path, "authorizations", fields).get("authorizations") or ()
+        for record in records:
+            if record.get("status") == "active":
+                access[store.name_of(kind, record["id"], record)] = hash(_bucket_permissions(record))
     return access
+
+
+def _bucket_permissions(record):
+    # type: (Dict[str, Any]) -> FrozenSet[Tuple[str, Optional[str], Optional[str]]]
+    """Return the action, organization and bucket of each of an authorization's permissions on buckets."""
+    permissions = set()
+    for permission in record.get("permissions") or ():
+        resource = permission["resource"]
+        if resource["type"] == "buckets":  # migrations add permissions of other types
+            permissions.add((permission["action"], resource.get("orgID"), resource.get("id")))
+    return frozenset(permissions)

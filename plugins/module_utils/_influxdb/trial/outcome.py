@@ -28,6 +28,7 @@ class Outcome(object):
 
     def holds(self, subject):
         # type: (str) -> None
+        """Record a check that has passed."""
         self.passed.append(subject)
 
     def differs(self, id_, message, remedy):
@@ -37,11 +38,12 @@ class Outcome(object):
 
     def unknown(self, id_, question, cause, remedy):
         # type: (str, str, str, str) -> None
-        """Add a blocker for a harm that this change can cause."""
+        """Add a blocker for a check that has no evidence, where this change can cause the harm in question."""
         self._add(unknown(id_, to_native(question), to_native(cause), _or_accept(remedy, id_)))
 
     def not_checked(self, question, cause):
         # type: (str, str) -> None
+        """Record a check that has no evidence. This blocks nothing."""
         self._add(not_checked(to_native(question), to_native(cause)))
 
     def _add(self, finding):

@@ -34,7 +34,10 @@ Response = collections.namedtuple("Response", ["status", "text"])
 
 def send(params, method, path, query=None, body=None, headers=None):
     # type: (Dict[str, Any], str, str, Optional[Dict[str, Any]], Optional[bytes], Optional[Dict[str, str]]) -> Response
-    """params: url, certificate and timeout. Raises FleetError if there is no response."""
+    """Return the status and the first MAX_BYTES of a response. Raises FleetError if there is none.
+
+    params: the options url, certificate and timeout.
+    """
     probe = Probe(params["url"].rstrip("/") + "/ping", certificate=params["certificate"])
     if query:
         path += "?" + to_native(encode_form(query))
@@ -44,6 +47,7 @@ def send(params, method, path, query=None, body=None, headers=None):
         with contextlib.closing(probe.connection(params["timeout"])) as connection:
             connection.request(method, path, body, all_headers)
             response = connection.getresponse()
-            return Response(response.status, to_native(response.read(MAX_BYTES).decode("utf-8", "replace")))
+            text = response.read(MAX_BYTES).decode("utf-8", "replace")
+            return Response(response.status, to_native(text))
     except (EnvironmentError, HTTPException) as error:
         raise FleetError("InfluxDB does not respond at {0}: {1}".format(params["url"], error), reason="unreachable")

@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Probes a trial server for what the files of its shards hold, at no cost to the live server."""
+"""Probes a trial server for what the files of its shards hold, at no cost to the live server.
+
+This is the evidence for the indexes of the shards that the live server does not count. A shard passes if the trial
+server answers the probes for its files, apart from the measurements that are known to be unserved on the live server
+too. Every other shard fails and may have to be counted: also one that is damaged, absent or not listed, and one for
+which a query was skipped. The probes may cover only a sample of a shard's series (see verify/sampling.py).
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -23,24 +29,30 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 SMALL_WAL = 2 << 20
-"""A larger one is slow to read. Without an index on disk that could lack its series, the size of the cache vouches for it."""
+"""Bytes up to which a shard's WAL is always probed too."""
 
 
 class Screening(Job):
-    """params: those of the trial server. Shards have the live server's paths in arguments and results; a conversion keeps their ids."""
+    """The probes of some shards. params: those of the trial server.
+
+    Shards have the live server's paths in arguments and results. A conversion changes the paths, but keeps the ids.
+    """
 
     def __init__(self, params, shards):
         # type: (Dict[str, Any], Iterable[str]) -> None
         super(Screening, self).__init__(params)
-        self._wanted = {os.path.basename(shard): shard for shard in shards}
+        self._live_path_by_id = {os.path.basename(shard): shard for shard in shards}
         self._sampling = Sampling(self.api, self.dirs, self.index_files, params["served_shards"])
         self.pause = 0
 
     def shards(self):
         # type: () -> List[str]
-        return [
-            path for path in self.listed_shards() if os.path.basename(path) in self._wanted and self._is_stored(path)
-        ]
+        wanted = [path for path in self.listed_shards() if os.path.basename(path) in self._live_path_by_id]
+        return [path for path in wanted if self._is_stored(path)]
+
+    def _live_path(self, path):
+        # type: (str) -> str
+        return self._live_path_by_id[os.path.basename(path)]
 
     def _is_stored(self, path):
         # type: (str) -> bool
@@ -48,19 +60,27 @@ class Screening(Job):
 
     def shard(self, task):
         # type: (Any) -> Dict[str, Any]
-        """The measurements that the live server does not fully serve either are counted anyway."""
-        known = self.params["unserved"].get(self._wanted[os.path.basename(task.path)], ())
+        """Probe a shard, and return whether it has "passed", and whether it is "served" without any failure."""
+        # The measurements that the live server does not fully serve either are counted anyway.
+        known_unserved = self.params["unserved"].get(self._live_path(task.path), ())
         path = os_path(task.path)
-        logged = wal_bytes(self.dirs, path)
+        reads_wal = self._needs_wal(path)
         try:
-            with Outline(
-                self.dirs, path, logged <= SMALL_WAL or os.path.isdir(os.path.join(self.dirs["data"], path, "index"))
-            ) as outline:
-                found = self._sampling.search(task, outline, self.pause)
+            with Outline(self.dirs, path, reads_wal) as outline:
+                failures = self._sampling.search(task, outline, self.pause)
         except Damaged:
             return {}
-        has_only_known_failures = set(found["counts"]) <= set(known) and not found["skipped"]
-        return {"passed": has_only_known_failures, "served": is_served(found)}
+        has_only_known_failures = set(failures["counts"]) <= set(known_unserved) and not failures["skipped"]
+        return {"passed": has_only_known_failures, "served": is_served(failures)}
+
+    def _needs_wal(self, path):
+        # type: (str) -> bool
+        """Return whether the series in a shard's WAL are probed too."""
+        if wal_bytes(self.dirs, path) <= SMALL_WAL:
+            return True
+        # A larger WAL is slow to read. Without an index on disk that could lack its series, the size of the cache
+        # vouches for it.
+        return os.path.isdir(os.path.join(self.dirs["data"], path, "index"))
 
     def policy(self, task):
         # type: (Any) -> Dict[str, Any]
@@ -76,7 +96,7 @@ class Screening(Job):
 
         "tags_passed" has the retention policies whose tags select only their own series.
         """
-        passed = {os.path.basename(path) for path in self.results("passed")}
-        failed = [shard for number, shard in self._wanted.items() if number not in passed]
-        served = [self._wanted[os.path.basename(path)] for path in self.results("served")]
+        passed_ids = {os.path.basename(path) for path in self.results("passed")}
+        failed = [shard for shard_id, shard in self._live_path_by_id.items() if shard_id not in passed_ids]
+        served = [self._live_path(path) for path in self.results("served")]
         return {"failed": failed, "served": sorted(served), "tags_passed": sorted(self.results("has_right_tags"))}

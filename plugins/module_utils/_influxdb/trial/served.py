@@ -4,9 +4,14 @@
 
 """Compares what the live server serves with what a trial server serves, while clients keep changing the former.
 
-A round counts on the live server, then takes a snapshot, starts a trial server on it and counts there. A name is a mismatch if the trial
-has fewer values than every reading of the live server before and after the snapshot, or more than every one, or another sum although the
-live one never changed. A client can cause that by deleting and writing at the right moments, but not in every round.
+A round counts on the live server, then takes a snapshot, starts a trial server on it and counts there. A "name" is a
+field of a series in a shard, or an object of the metadata. It is a mismatch if the trial has fewer values than every
+reading of the live server before and after the snapshot, or more than every one, or another sum although the live one
+never changed. A client can cause that by deleting and writing at the right moments, but not in every round. So each
+round asks again for the remaining mismatches, and only those that last through all rounds are differences.
+
+Not seen: a loss in a series that a client keeps changing so as to explain it, and metadata that only the trial server
+has. Shards that are not counted are left to the caller. A query that the live server rejects is listed as skipped.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -50,14 +55,22 @@ except ImportError:  # Python 2.7 on the node has no typing
     pass
 
 ROUNDS = 4
-MIN_POLLS, POLLS, POLL_SECONDS, POLL_PAUSE = 2, 10, 2.0, 0.05
-"""How often, and for how long at most, the mismatches are read again in a round. Random pauses avoid the rhythm of a client."""
+MIN_POLLS = 2
+POLLS = 10
+POLL_SECONDS = 2.0
+"""A round reads its mismatches again up to POLLS times. After MIN_POLLS, it also stops when this time has passed."""
+POLL_PAUSE = 0.05
+"""The longest pause before a poll. Random pauses avoid the rhythm of a client."""
 ABSENT = Tally(0, None)
 MAX_LISTED = 50
+"""The record names so many losses, and so many surpluses."""
+PICKLE_PROTOCOL = 2
+"""The highest of Python 2.7."""
 
 LiveReading = collections.namedtuple("LiveReading", ["query", "result", "names"])
 """A result of the live server before the snapshot. names: those that are still in question, or None for all."""
 Mismatches = collections.namedtuple("Mismatches", ["query", "by_name"])
+"""The Mismatch of each name of one query that has one."""
 
 
 class Mismatch(collections.namedtuple("Mismatch", ["live", "trial"])):
@@ -75,21 +88,22 @@ class Mismatch(collections.namedtuple("Mismatch", ["live", "trial"])):
         later = Mismatch(live, self.trial)
         if later == self:
             return self
-        is_on_same_side = later.missing * self.missing > 0
-        if not is_on_same_side:
+        both_show_loss = self.missing > 0 and later.missing > 0
+        both_show_surplus = self.missing < 0 and later.missing < 0
+        if not both_show_loss and not both_show_surplus:
             return None
         return later if abs(later.missing) < abs(self.missing) else self
 
 
 class Spool(object):
-    """A sequence of records in an anonymous file."""
+    """A sequence of records in an anonymous file. Only one iteration can be under way at a time."""
 
     def __init__(self, directory, records=()):
         # type: (str, Iterable[Any]) -> None
         self._file = tempfile.TemporaryFile(dir=directory)  # noqa: SIM115 (open for the object's lifetime)
         self.length = 0
         for record in records:
-            pickle.dump(record, self._file, 2)
+            pickle.dump(record, self._file, PICKLE_PROTOCOL)
             self.length += 1
 
     def __iter__(self):
@@ -106,9 +120,11 @@ def _stored_shards(dirs):
 
 
 class Served(object):
-    """For each round, call read_live() before the snapshot and compare() after the start. api: that of the live server.
+    """The comparison over all rounds. In each, call read_live() before the snapshot and compare() after the start.
 
-    uncounted: the shards that are not counted whole. The caller checks them in the first round, and passes failures to count_too().
+    api: that of the live server. directory: for temporary files. rounds: the number of those that are complete.
+    uncounted: the shards that are not counted whole. The caller checks them in the first round, and passes those that
+    fail to count_too().
     """
 
     def __init__(self, api, dirs, params, directory):
@@ -128,7 +144,7 @@ class Served(object):
         self._over_budget = self._plan.over_budget
         self._live_readings = Spool(directory)
         self._mismatches = Spool(directory)
-        self._values = 0
+        self._live_values = 0  # in the shards that are counted whole
 
     def _comparable_shards(self):
         # type: () -> Dict[str, Any]
@@ -144,7 +160,9 @@ class Served(object):
         """Return whether no further round is needed."""
         if self.rounds == self._last_round:
             return True
-        return self.rounds > 0 and not self._mismatches.length and not self._plan.shards()
+        if self.rounds == 0:
+            return False
+        return self._mismatches.length == 0 and not self._plan.shards()
 
     def count_too(self, shards):
         # type: (List[str]) -> None
@@ -157,24 +175,25 @@ class Served(object):
 
     def read_live(self, report):
         # type: (Callable[[int, int], None]) -> None
+        """Begin a round. report: receives the number of shards that are counted so far, and that of all."""
         self._live_readings = Spool(self._directory, self._read_live(report))
 
     def _read_live(self, report):
         # type: (Callable[[int, int], None]) -> Iterator[LiveReading]
         for query, result in self._counter.take(self._plan, report):
             if query.shard not in self.uncounted:
-                self._values += sum(tally.values for tally in result.values())
-            yield LiveReading(query, result, None)
+                self._live_values += sum(tally.values for tally in result.values())
+            yield LiveReading(query, result, names=None)
 
         for query, names in self._further_queries():
-            repeated = self._counter.read(query)
-            if repeated is not None:
-                yield LiveReading(query, repeated, names)
+            further_result = self._counter.read(query)
+            if further_result is not None:
+                yield LiveReading(query, further_result, names)
 
     def _further_queries(self):
         # type: () -> Iterator[Tuple[Any, Optional[List[Any]]]]
         """Yield the queries of a round besides those of its plan, each with the names in question."""
-        if not self.rounds and not self._params["conversion"]:  # a conversion checks the metadata itself
+        if self.rounds == 0 and not self._params["conversion"]:  # a conversion checks the metadata itself
             yield Metadata(self._params["exclude"]), None
         planned = self._plan.shards()
         for query, by_name in self._mismatches:
@@ -184,40 +203,48 @@ class Served(object):
     def unneeded_shards(self):
         # type: () -> Set[str]
         """Return the shards that the next trial server can do without."""
-        if not self.rounds:
+        if self.rounds == 0:
             return set()
-        queried = self._plan.shards().union(reading.query.shard for reading in self._live_readings)
-        needed = [self._shards[shard] for shard in queried if shard]
+        queried = self._plan.shards()
+        for reading in self._live_readings:
+            if not reading.query.is_metadata:
+                queried.add(reading.query.shard)
+        needed = [self._shards[shard] for shard in queried]
         return {shard for shard, selection in listed_shards(self._api).items() if not overlaps_any(selection, needed)}
 
     def compare(self, trial):
         # type: (Any) -> None
-        """End a round: read the trial server, and keep the mismatches that further readings of the live server do not explain."""
-        unlisted = (LiveReading(query, {}, None) for query in self._counter.unlisted(self._plan, trial))
+        """End a round: read the trial server, and keep the mismatches that the live server's readings confirm."""
+        # The live server has no values of the fields that it does not list.
+        unlisted = (LiveReading(query, {}, names=None) for query in self._counter.unlisted(self._plan, trial))
         readings = itertools.chain(self._live_readings, unlisted)
         self._keep(Mismatches(reading.query, self._compared(trial, reading)) for reading in readings)
-
-        deadline = time.time() + POLL_SECONDS
-        for poll in range(POLLS):
-            is_late = poll >= MIN_POLLS and time.time() >= deadline
-            if is_late or not self._mismatches.length:
-                break
-            time.sleep(random.uniform(0, POLL_PAUSE))
-            self._keep(self._polled())
+        self._poll_live_server()
         self.rounds += 1
         self._plan = CountPlan()
 
+    def _poll_live_server(self):
+        # type: () -> None
+        """Read the mismatches again a few times, and drop those that clients may have caused."""
+        deadline = time.time() + POLL_SECONDS
+        for poll in range(POLLS):
+            is_late = poll >= MIN_POLLS and time.time() >= deadline
+            if is_late or self._mismatches.length == 0:
+                return
+            time.sleep(random.uniform(0, POLL_PAUSE))
+            self._keep(self._polled())
+
     def _keep(self, results):
         # type: (Iterable[Mismatches]) -> None
+        """Replace the current mismatches. The results may still be reading them."""
         self._mismatches = Spool(self._directory, (result for result in results if result.by_name))
 
     def _compared(self, trial, live):
         # type: (Any, LiveReading) -> Dict[Any, Mismatch]
         """Return the mismatches between a reading of the live server and the trial server's result."""
         query = live.query
-        if query.shard and not trial.names(
-            *place_of(query.selection)
-        ):  # before 2.4, a bucket has no mapping of its own
+        # Before 2.4, a bucket has no mapping of its own.
+        if not query.is_metadata and not trial.names(*place_of(query.selection)):
             self._counter.skip(query.shard, QueryFailed("no DBRP mapping reaches it"))
             return {}
         try:
@@ -230,10 +257,10 @@ class Served(object):
 
         if live.names:
             names = set(live.names)
-        elif query.shard:
-            names = set(live.result).union(result)
-        else:  # a new version may list more metadata
+        elif query.is_metadata:  # a new version may list more
             names = set(live.result)
+        else:
+            names = set(live.result).union(result)
         mismatches = {}
         for name in names:
             pair = Mismatch(live.result.get(name, ABSENT), result.get(name, ABSENT))
@@ -251,7 +278,7 @@ class Served(object):
             remaining = {}
             for name, mismatch in by_name.items():
                 later = mismatch.after(result.get(name, ABSENT))
-                if later:
+                if later is not None:
                     remaining[name] = later
             yield Mismatches(query, remaining)
 
@@ -262,9 +289,10 @@ class Served(object):
         for query, by_name in self._mismatches:
             for name, mismatch in sorted(by_name.items()):
                 is_surplus = mismatch.missing < 0
-                group = (is_surplus, query.shard, name.measurement if query.shard else name)
+                subject = name if query.is_metadata else name.measurement
+                group = (is_surplus, query.shard, subject)
                 if group not in grouped:
-                    grouped[group] = Difference(query.shard, name, query.shard in self.uncounted)
+                    grouped[group] = Difference(query, name, is_partial=query.shard in self.uncounted)
                 grouped[group].add(mismatch)
         return [grouped[group] for group in sorted(grouped)]
 
@@ -274,23 +302,28 @@ class Served(object):
         differences = self._differences()
         lost = [difference for difference in differences if difference.missing >= 0]
         gained = [difference for difference in differences if difference.missing < 0]
-        in_whole_shards = [difference for difference in differences if difference.shard and not difference.is_partial]
-        missing = sum(difference.missing for difference in in_whole_shards)
+        # The totals cover only the shards that are counted whole.
+        missing = 0
+        for difference in differences:
+            if not difference.is_metadata and not difference.is_partial:
+                missing += difference.missing
         unit = "values" if self._level == "points" else "fields"
         losses = [difference.sentence(unit) for difference in lost[:MAX_LISTED]]
         surplus = [difference.sentence(unit) for difference in gained[:MAX_LISTED]]
+        lost_shards = {difference.shard for difference in lost if not difference.is_metadata}
+        surplus_shards = {difference.shard for difference in gained}
         return {
             "level": self._level,
             "method": "trial",
-            "before": {"shards": len(self._shards), unit: self._values},
-            "after": {"shards": len(self._shards), unit: self._values - missing},
+            "before": {"shards": len(self._shards), unit: self._live_values},
+            "after": {"shards": len(self._shards), unit: self._live_values - missing},
             "differences": losses + surplus,
             "surplus": surplus,
             "skipped": sorted(self._counter.skipped.values()),
             "notes": [],
             "sentence": self._sentence(differences),
-            "lost_shards": sorted({difference.shard for difference in lost if difference.shard}),
-            "surplus_shards": sorted({difference.shard for difference in gained}),
+            "lost_shards": sorted(lost_shards),
+            "surplus_shards": sorted(surplus_shards),
             "probed_shards": len(self.uncounted),
             "rounds": self.rounds,
         }
@@ -301,27 +334,28 @@ class Served(object):
         if self._level == "metadata":
             outcome.not_checked("that the trial server serves the same values", "the verification level is metadata")
             return
-        gaps = (
-            (
-                self._over_budget & self.uncounted,
-                "that no deleted value returns in the shards {0}",
-                "they are too large to count by default; influxdb_trial_full_census counts them",
-            ),
-            (
-                self._counter.without_checksums,
-                "that a restart keeps the overwrites of strings and booleans in the shards {0}",
-                "these values could only be counted",
-            ),
-            (self._counter.unnameable, "some fields of {0} in the trial", "InfluxQL cannot select them by name"),
-            (
-                self._unreached_shards(),
-                "the shards {0} in the trial",
-                "they are damaged or overlap damaged ones, or the running server does not offer them to InfluxQL",
-            ),
-        )
-        for names, question, cause in gaps:
+
+        def add_gap(names, question, cause):
+            # type: (Set[str], str, str) -> None
             if names:
                 outcome.not_checked(question.format(name_list(sorted(names), 3)), cause)
+
+        add_gap(
+            self._over_budget & self.uncounted,
+            "that no deleted value returns in the shards {0}",
+            "they are too large to count by default; influxdb_trial_full_census counts them",
+        )
+        add_gap(
+            self._counter.without_checksums,
+            "that a restart keeps the overwrites of strings and booleans in the shards {0}",
+            "these values could only be counted",
+        )
+        add_gap(self._counter.unnameable, "some fields of {0} in the trial", "InfluxQL cannot select them by name")
+        add_gap(
+            self._unreached_shards(),
+            "the shards {0} in the trial",
+            "they are damaged or overlap damaged ones, or the running server does not offer them to InfluxQL",
+        )
 
     def _unreached_shards(self):
         # type: () -> Set[str]
@@ -330,12 +364,13 @@ class Served(object):
 
     def _sentence(self, differences):
         # type: (List[Difference]) -> str
+        """Return the summary of the comparison."""
         if differences:
             return plural(len(differences), "difference") + " from the live server"
         compared = []
         counted = len(self._shards) - len(self.uncounted)
         if counted:
-            content = plural(self._values, "value") if self._level == "points" else "series and fields"
+            content = plural(self._live_values, "value") if self._level == "points" else "series and fields"
             compared.append("{0} in {1}".format(content, plural(counted, "shard")))
         if self.uncounted:
             compared.append("the probes of " + plural(len(self.uncounted), "shard"))
@@ -348,12 +383,15 @@ class Difference(object):
     """What a restart loses or brings back of one measurement in one shard, or a lost object of the metadata.
 
     first: the first key that differs, or the object's name. is_partial: only some fields of the shard were counted.
+    served: the live server's values of the keys that differ. missing: those that the trial server lacks; negative if
+    it has more. has_changed: a key has the same number of values, but another sum.
     """
 
-    def __init__(self, shard, first, is_partial):
-        # type: (str, Any, bool) -> None
+    def __init__(self, query, first, is_partial):
+        # type: (Any, Any, bool) -> None
         self.is_partial = is_partial
-        self.shard = shard
+        self.is_metadata = query.is_metadata
+        self.shard = query.shard
         self.first = first
         self.missing = 0
         self.served = 0
@@ -361,14 +399,15 @@ class Difference(object):
 
     def add(self, mismatch):
         # type: (Mismatch) -> None
-        if not mismatch.missing:
+        if mismatch.missing == 0:
             self.has_changed = True
         self.served += mismatch.live.values
         self.missing += mismatch.missing
 
     def sentence(self, unit):
         # type: (str) -> str
-        if not self.shard:
+        """Return the difference in words. unit: what was counted, "values" or "fields"."""
+        if self.is_metadata:
             return "{0} is gone".format(self.first)
         bound = "at least " if self.is_partial else ""
         problems = []

@@ -11,8 +11,9 @@ A shard needs no count only if there is evidence for each of the four things tha
     cache            a trial server loads a cache of the same size from the cloned WAL (Caches)
     indexes          a trial server answers the probes for the files (screening.py)
 
-Missing evidence means a count. Nothing shows which file a directory lost, so every later change of it means a count too. That is the
-normal state of a recent shard, so these counts have a budget. The shards beyond it are reported as not checked.
+Missing evidence means a count. Nothing shows which file a directory lost, so every later change of it means a count
+too. That is the normal state of a recent shard, so these counts have a budget. The shards beyond it are reported as not
+checked. The smallest shards are counted in any case, and with the option full_census all are.
 """
 
 from __future__ import absolute_import, division, print_function
@@ -43,24 +44,37 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-ALWAYS_COUNTED, SHARD_BYTES = 4 << 20, 20000
-"""The smallest shards are counted without a reason, up to so many bytes in all. Each also weighs SHARD_BYTES, for its queries."""
+ALWAYS_COUNTED = 4 << 20
+"""The smallest shards are counted without a reason, up to so many bytes in all."""
+SHARD_BYTES = 20000
+"""What each of them weighs in addition, for its queries."""
+
 BUDGET_SECONDS = 15
 """The estimated time for counting the shards whose directories have changed."""
-SHARD_SECONDS, INDEX_RATE, BYTE_RATE = 0.01, 1.2e6, 100e6
-"""What a count takes for any shard, and the bytes of TSM indexes and of all files that it covers in a second."""
-SAME_EVENT, EVENT_RATE = 0.05, 200e6
-"""Two timestamps belong to one operation within these seconds, plus the time to sync or remove the shard's bytes at this rate."""
-WRITE_SECONDS, FLUSH_SECONDS = 0.2, 10
-"""How long a write may take from the cache to the WAL, and a flush that has begun to its end."""
+SHARD_SECONDS = 0.01
+"""What a count takes for any shard."""
+INDEX_RATE = 1.2e6
+BYTE_RATE = 100e6
+"""The bytes of TSM indexes, and of all files, that a count covers in a second."""
+
+SAME_EVENT = 0.05
+EVENT_RATE = 200e6
+"""Two timestamps belong to one operation within SAME_EVENT seconds, plus the time to sync or remove the shard's bytes
+at this rate."""
+WRITE_SECONDS = 0.2
+"""How long a write may take from the cache to the WAL."""
+FLUSH_SECONDS = 10
+"""How long a flush that has begun may take."""
 UNKNOWN_SIZE = -1
+"""Stands for a size that a server does not report. It agrees with no other."""
 
 
 def plan_counts(api, dirs, shards, params):
     # type: (Any, Dict[str, str], List[str], Dict[str, Any]) -> CountPlan
     """Return what to count before the first clone."""
     plan = CountPlan()
-    for shard in shards if params["full_census"] else _smallest(dirs, shards):
+    always_counted = shards if params["full_census"] else _smallest(dirs, shards)
+    for shard in always_counted:
         plan.count_whole(shard)
     large = [shard for shard in shards if not plan.is_counted_whole(shard)]
     if not large:
@@ -68,21 +82,27 @@ def plan_counts(api, dirs, shards, params):
 
     for shard in job.persistent(lambda: _with_other_files(api, dirs, large, params["process"])):
         plan.count_whole(shard)
+    # The data check has named the measurements that the live server does not fully serve.
     for shard in large:
-        plan.count_measurements(shard, map(to_text, params["unserved"].get(shard, ())))
+        unserved = params["unserved"].get(shard, ())
+        plan.count_measurements(shard, [to_text(measurement) for measurement in unserved])
 
     started = _start_time(api)
     remaining = [shard for shard in large if not plan.is_counted_whole(shard)]
-    _plan_deletes(plan, dirs, [shard for shard in remaining if _may_hold_deletes(_directory(dirs, shard), started)])
+    changed = [shard for shard in remaining if _may_hold_deletes(_directory(dirs, shard), started)]
+    _plan_deletes(plan, dirs, changed)
     return plan
 
 
 def _plan_deletes(plan, dirs, shards):
     # type: (CountPlan, Dict[str, str], List[str]) -> None
-    """Count the cheapest of some shards whole. Of the others, count a field of each series if they show signs of a delete."""
+    """Count the cheapest of some shards whole, within the budget.
+
+    Of the others, count a field of each series if they show signs of a delete.
+    """
     costs = {shard: _count_seconds(dirs, shard) for shard in shards}
     spent = 0.0
-    for shard in sorted(shards, key=costs.__getitem__):
+    for shard in sorted(shards, key=lambda shard: costs[shard]):
         spent += costs[shard]
         if spent <= BUDGET_SECONDS:
             plan.count_whole(shard)
@@ -139,14 +159,16 @@ def _start_time(api):
 
 
 def _smallest(dirs, shards):
-    # type: (Dict[str, str], List[str]) -> Iterator[str]
-    """Yield the empty shards, and the smallest ones up to ALWAYS_COUNTED."""
+    # type: (Dict[str, str], List[str]) -> List[str]
+    """Return the empty shards, and the smallest ones up to ALWAYS_COUNTED."""
     sizes = {shard: _stored_bytes(dirs, shard) for shard in shards}
+    smallest = []
     total = 0
-    for shard in sorted(shards, key=sizes.__getitem__):
+    for shard in sorted(shards, key=lambda shard: sizes[shard]):
         total += sizes[shard] + SHARD_BYTES
-        if total <= ALWAYS_COUNTED or not sizes[shard]:
-            yield shard
+        if total <= ALWAYS_COUNTED or sizes[shard] == 0:
+            smallest.append(shard)
+    return smallest
 
 
 def _with_other_files(api, dirs, shards, pid):
@@ -180,13 +202,13 @@ def _directories_of_removed_files(pid):
 def _may_hold_deletes(directory, started):
     # type: (str, float) -> bool
     """Return whether the server may know deletes in a shard's TSM files that a restart would not find."""
-    own = status(directory, True)
-    if not own or names(directory, tombstones.SUFFIX):
+    info = status(directory, True)
+    if not info or names(directory, tombstones.SUFFIX):
         return True
     if not names(directory, tsm_file.SUFFIX):
         return False
     # A restore can set the modification time back, but not the change time.
-    return bool(max(own.st_mtime, own.st_ctime) >= started)
+    return bool(max(info.st_mtime, info.st_ctime) >= started)
 
 
 def _with_signs_of_deletes(dirs, shards):
@@ -194,13 +216,14 @@ def _with_signs_of_deletes(dirs, shards):
     """Yield the shards that have tombstones, or whose directory last changed at a time when none of its files did."""
     for shard in shards:
         directory = _directory(dirs, shard)
-        own = status(directory, True)
-        if not own or names(directory, tombstones.SUFFIX) or not _has_file_changed_at(directory, own.st_mtime):
+        info = status(directory, True)
+        if not info or names(directory, tombstones.SUFFIX) or not _has_file_changed_at(directory, info.st_mtime):
             yield shard
 
 
 def _has_file_changed_at(directory, moment):
     # type: (str, float) -> bool
+    """Return whether an entry of a directory changed at about a time, and so explains the directory's own change."""
     entries = [status(os.path.join(directory, name), True) for name in list_dir(directory)]
     existing = [info for info in entries if info]
     margin = SAME_EVENT + sum(info.st_size for info in existing) / EVENT_RATE
@@ -224,13 +247,18 @@ def _first_fields(dirs, shard):
 
 
 class Caches(object):
-    """Compares the live server's caches with those that a trial server loads from the cloned WAL. Every write adds to their size."""
+    """Compares the live server's caches with those that a trial server loads from the cloned WAL.
+
+    Every write adds to the size of a cache. So the trial server's size must lie between those of the live server before
+    and after the WAL was copied. Use measured() for the copy, then call read_trial(), then differing().
+    """
 
     def __init__(self, api, wal_dir, shards):
         # type: (Any, str, Iterable[str]) -> None
         self._api = api
         self._directories = {shard: os.path.join(wal_dir, os_path(shard)) for shard in shards}
-        self._oldest_segment = {}  # type: Dict[str, List[str]]
+        self._oldest_segment = {}  # type: Dict[str, str]
+        # The sizes by shard id
         self._live_before = {}  # type: Dict[str, int]
         self._live_after = {}  # type: Dict[str, int]
         self._in_trial = {}  # type: Dict[str, int]
@@ -239,7 +267,11 @@ class Caches(object):
     def measured(self):
         # type: () -> Iterator[None]
         """Read the live server's sizes around a block, which makes the last copy of the WAL."""
-        self._oldest_segment = {shard: self._segments(shard)[:1] for shard in self._directories}
+        self._oldest_segment = {}
+        for shard in self._directories:
+            segments = self._segments(shard)
+            if segments:
+                self._oldest_segment[shard] = segments[0]
         self._live_before = self._read(self._api)
         if self._live_before:
             time.sleep(WRITE_SECONDS)
@@ -248,6 +280,7 @@ class Caches(object):
 
     def read_trial(self, trial):
         # type: (Any) -> None
+        """Read the sizes of a trial server that has just started."""
         self._in_trial = self._read(trial)
 
     def differing(self):
@@ -255,18 +288,24 @@ class Caches(object):
         """Return the shards whose cache the cloned WAL does not reproduce."""
         shards = [shard for shard in self._directories if not self._sizes_agree(shard)]
         # A flush changes the sizes, but also saves whatever only the cache had.
-        wait_until(lambda: not any(map(self._is_flushing, shards)), FLUSH_SECONDS)
+        wait_until(lambda: not any(self._is_flushing(shard) for shard in shards), FLUSH_SECONDS)
         return [shard for shard in shards if not self._was_flushed(shard)]
 
     def _sizes_agree(self, shard):
         # type: (str) -> bool
-        number = os.path.basename(shard)
-        before = self._live_before.get(number, UNKNOWN_SIZE)
-        return 0 <= before <= self._in_trial.get(number, UNKNOWN_SIZE) <= self._live_after.get(number, UNKNOWN_SIZE)
+        shard_id = os.path.basename(shard)
+        before = self._live_before.get(shard_id, UNKNOWN_SIZE)
+        in_trial = self._in_trial.get(shard_id, UNKNOWN_SIZE)
+        after = self._live_after.get(shard_id, UNKNOWN_SIZE)
+        return 0 <= before <= in_trial <= after
 
     def _read(self, api):
         # type: (Any) -> Dict[str, int]
-        return api.shard_sizes("cache") if self._directories else {}
+        """Return the size of each of a server's caches. The server is not asked if there is no shard to compare."""
+        if not self._directories:
+            return {}
+        sizes = api.shard_sizes("cache")  # type: Dict[str, int]
+        return sizes
 
     def _segments(self, shard):
         # type: (str) -> List[str]
@@ -274,9 +313,12 @@ class Caches(object):
 
     def _is_flushing(self, shard):
         # type: (str) -> bool
-        """A flush begins a new segment, and removes the earlier ones when it ends."""
+        """Return whether a flush may be under way. It begins a new segment, and in the end removes the earlier ones."""
         return not self._was_flushed(shard) and len(self._segments(shard)) > 1
 
     def _was_flushed(self, shard):
         # type: (str) -> bool
-        return not set(self._oldest_segment[shard]) <= set(self._segments(shard))
+        """Return whether the WAL segment that was the oldest before the copy is gone."""
+        if shard not in self._oldest_segment:
+            return False
+        return self._oldest_segment[shard] not in self._segments(shard)

@@ -30,6 +30,7 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 LOOPBACK = "127.0.0.1"
 TIMEOUT = 5
+BACKLOG = 16
 MAX_BYTES = 1 << 16
 OPENSSL_CONFIG = u"""[req]
 distinguished_name = subject
@@ -60,7 +61,10 @@ def make_key_pair(directory):
 
 
 class Sink(object):
-    """Call receive() when select() finds it readable. lines: the points so far. requests: those that brought them."""
+    """A listener on a free port, for the scheme "udp", "http" or "https". Call receive() when it is readable.
+
+    lines: the points so far. requests: those that brought them.
+    """
 
     def __init__(self, scheme, key_pair=None):
         # type: (str, Optional[KeyPair]) -> None
@@ -68,12 +72,13 @@ class Sink(object):
         self.requests = set()  # type: Set[Request]
         self._scheme = scheme
         self._key_pair = key_pair
+        socket_type = socket.SOCK_DGRAM if scheme == "udp" else socket.SOCK_STREAM
         with runtime().network():
-            self._socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM if scheme == "udp" else socket.SOCK_STREAM)
+            self._socket = socket.socket(socket.AF_INET, socket_type)
         self._socket.settimeout(TIMEOUT)
         self._socket.bind((LOOPBACK, 0))
         if scheme != "udp":
-            self._socket.listen(16)
+            self._socket.listen(BACKLOG)
         self.address = "{0}:{1}".format(*self._socket.getsockname())
 
     def fileno(self):
@@ -86,6 +91,7 @@ class Sink(object):
 
     def receive(self):
         # type: () -> None
+        """Record one datagram or one request."""
         try:
             if self._scheme == "udp":
                 self.lines.update(self._socket.recv(MAX_BYTES).splitlines())
@@ -108,6 +114,7 @@ class Sink(object):
 
 def _secured(connection, pair):
     # type: (Any, KeyPair) -> Any
+    """Return the server's side of TLS on a connection."""
     if not hasattr(ssl, "SSLContext"):  # before Python 2.7.9
         wrap_socket = getattr(ssl, "wrap_socket")  # noqa: B009 (gone in Python 3.12)
         return wrap_socket(connection, pair.key, pair.certificate, True)
@@ -117,6 +124,8 @@ def _secured(connection, pair):
 
 
 class _Handler(BaseHTTPRequestHandler):
+    """Answers one write, and records it in the Sink that it gets as its server."""
+
     server = None  # type: Any
 
     def do_POST(self):
@@ -129,7 +138,8 @@ class _Handler(BaseHTTPRequestHandler):
     def _body(self):
         # type: () -> bytes
         if self.headers.get("Transfer-Encoding") != "chunked":
-            return self.rfile.read(min(MAX_BYTES, int(self.headers.get("Content-Length") or 0)))
+            length = int(self.headers.get("Content-Length") or 0)
+            return self.rfile.read(min(MAX_BYTES, length))
         body = b""
         while len(body) < MAX_BYTES:
             size = int(self.rfile.readline().strip(), 16)
@@ -140,4 +150,4 @@ class _Handler(BaseHTTPRequestHandler):
 
     def log_message(self, *_arguments):  # pylint: disable=arguments-differ
         # type: (*Any) -> None
-        """The supervisor's log is for tracebacks."""
+        """Log nothing: the supervisor's log is for tracebacks."""

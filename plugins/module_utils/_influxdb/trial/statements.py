@@ -2,14 +2,20 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks that an InfluxQL statement only reads, and closes its time range."""
+"""Checks that an InfluxQL statement only reads, and closes its time range.
+
+These statements are sent to the live server, so the check refuses what it cannot be sure of. A statement must begin
+with SELECT or SHOW, and have no INTO and no semicolon outside quotes. From its first slash on, it must not have them
+inside quotes either. Comments and a last semicolon are dropped, and what is sent is rebuilt from the checked tokens.
+
+This is a tokenizer and no parser: a statement that passes may still be invalid, or expensive.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
 import collections
-import itertools
 import re
 
 from ansible.module_utils.common.text.converters import to_native, to_text
@@ -19,7 +25,7 @@ from ..api.query import UNQUOTABLE
 from ..api.timestamps import BILLION, format_time
 
 try:
-    from typing import Any, Dict, List, Optional, Sequence  # noqa: F401 (read by type comments)
+    from typing import Any, List, Optional, Sequence  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -30,12 +36,14 @@ PATTERN = re.compile(r"/(?:\\/|[^/])*/")
 BEFORE_PATTERN = ("SELECT", "FROM", "BY", "~", "=", ",", "(", ".")
 """After any other token, a slash divides."""
 AFTER_WHERE = ("GROUP", "FILL(", "ORDER", "LIMIT", "OFFSET", "SLIMIT", "SOFFSET", "TZ(")
+"""The clauses that can follow the conditions of a SELECT."""
 WRITES = re.compile(r"(?i);|(?<![a-z_])into(?![a-z0-9_])")
 INCOMPLETE = {
     "'": "has an unclosed quote",
     '"': "has an unclosed quote",
     "$": "has a dashboard's variable: write its value, such as time > now() - 1h for $timeFilter",
 }
+"""The tokens that show an unfinished statement, each with its message."""
 UNITS = {"NS": 1, "U": 10**3, "MS": 10**6, "S": BILLION, "M": 60 * BILLION, "H": 3600 * BILLION}
 UNITS.update(D=24 * UNITS["H"], W=7 * 24 * UNITS["H"])
 INTERVAL = re.compile(r"TIME\((\d+)(NS|MS|[USMHDW])")
@@ -52,18 +60,31 @@ def validate(queries):
     if not isinstance(queries, list):
         raise FleetError("The trial queries are not a list. Each " + SHAPE)
     problems = []
-    for number, given in enumerate(queries, 1):
-        item = {}  # type: Dict[str, Any]
-        if isinstance(given, dict):
-            item = given
-        is_complete = item.get("database") and item.get("query") and set(item) <= set(KEYS)
-        problem = _hazard(_tokens(item["query"])) if is_complete else SHAPE
+    for number, entry in enumerate(queries, 1):
+        problem = _entry_problem(entry)
         if problem:
-            # The text is not quoted: a refused one may hold a password.
-            name = ' ("{0}")'.format(to_native(item["name"])) if item.get("name") else ""
-            problems.append("Trial query {0}{1} {2}".format(number, name, problem))
+            problems.append("{0} {1}".format(_entry_label(number, entry), problem))
     if problems:
         raise FleetError(". ".join(problems))
+
+
+def _entry_problem(entry):
+    # type: (Any) -> str
+    """Return what is wrong with an item of the trial queries, or ""."""
+    if not isinstance(entry, dict):
+        return SHAPE
+    has_unknown_keys = not set(entry) <= set(KEYS)
+    if not entry.get("database") or not entry.get("query") or has_unknown_keys:
+        return SHAPE
+    return _hazard(_tokens(entry["query"]))
+
+
+def _entry_label(number, entry):
+    # type: (int, Any) -> str
+    """Return how a message refers to an item. Its text is not quoted: a refused one may hold a password."""
+    if isinstance(entry, dict) and entry.get("name"):
+        return 'Trial query {0} ("{1}")'.format(number, to_native(entry["name"]))
+    return "Trial query {0}".format(number)
 
 
 def _hazard(tokens):
@@ -75,9 +96,11 @@ def _hazard(tokens):
         return "has a character that InfluxQL cannot express"
 
     # The server may disagree about where a regular expression is. So after a slash, quotes excuse nothing.
-    before_slash = list(itertools.takewhile(lambda token: not token.word.startswith("/"), tokens))
-    after_slash = tokens[len(before_slash) :]
-    write = WRITES.search(re.sub(QUOTED, u" ", _text(before_slash)) + _text(after_slash))
+    slash = _first_slash(tokens)
+    before_slash = tokens[:slash]
+    after_slash = tokens[slash:]
+    unquoted = re.sub(QUOTED, u" ", _text(before_slash))
+    write = WRITES.search(unquoted + _text(after_slash))
     if write:
         cause = "a semicolon" if write.group() == u";" else "INTO"
         hint = r" (in a regular expression, write \x3b or [i]nto)" if after_slash else ""
@@ -86,6 +109,15 @@ def _hazard(tokens):
         if token.word in INCOMPLETE:
             return INCOMPLETE[token.word]
     return ""
+
+
+def _first_slash(tokens):
+    # type: (List[Token]) -> int
+    """Return the index of the first division or regular expression, or the number of tokens."""
+    for index, token in enumerate(tokens):
+        if token.word.startswith("/"):
+            return index
+    return len(tokens)
 
 
 def _tokens(query):
@@ -101,11 +133,13 @@ def _tokens(query):
         match = None
         if tokens and tokens[-1].word in BEFORE_PATTERN:
             match = PATTERN.match(text, position)
-        match = match or TOKEN.match(text, position)
         if not match:
+            match = TOKEN.match(text, position)
+        if not match:  # the end of the text
             break
+        word = u"".join(match.group().upper().split())
         space = u" " if blank and tokens else u""
-        tokens.append(Token(u"".join(match.group().upper().split()), space + match.group()))
+        tokens.append(Token(word, space + match.group()))
         position = match.end()
     if tokens and tokens[-1].word == ";":
         tokens.pop()
@@ -135,8 +169,12 @@ def continuous_select(stored):
     # type: (str) -> str
     """Return the SELECT of a continuous query without its INTO clause, or "" if the result could still write."""
     tokens = _tokens(stored)
-    body = tokens[_position(tokens, ["BEGIN"]) + 1 : -1]
-    select = body[: _position(body, ["INTO"])] + body[_position(body, ["FROM"]) :]
+    # The text is CREATE CONTINUOUS QUERY ... BEGIN SELECT ... INTO ... FROM ... END.
+    begin = _position(tokens, ["BEGIN"])
+    body = tokens[begin + 1 : -1]
+    before_into = body[: _position(body, ["INTO"])]
+    after_into = body[_position(body, ["FROM"]) :]
+    select = before_into + after_into
     if _hazard(select) or tokens[-1].word != "END" or select[0].word != "SELECT":
         return ""
     return _text(select).strip()
@@ -146,31 +184,40 @@ def interval_of(select):
     # type: (str) -> Optional[int]
     """Return the nanoseconds of GROUP BY time(), or None."""
     tokens = _tokens(select)
-    grouping = u"".join(token.word for token in tokens[_position(tokens, ["GROUP"]) :])
-    interval = INTERVAL.search(grouping)
-    return int(interval.group(1)) * UNITS[interval.group(2)] if interval else None
+    grouping = tokens[_position(tokens, ["GROUP"]) :]
+    interval = INTERVAL.search(u"".join(token.word for token in grouping))
+    if not interval:
+        return None
+    number, unit = interval.groups()
+    return int(number) * UNITS[unit]
 
 
 def is_random(select):
     # type: (str) -> bool
     """Return whether a statement calls sample(), whose rows differ in every run."""
     words = [token.word for token in _tokens(select)]
-    return ("SAMPLE", "(") in zip(words, words[1:])
+    neighbors = zip(words, words[1:])
+    return ("SAMPLE", "(") in neighbors
 
 
 def closed(query, end, start=None):
     # type: (Any, int, Optional[int]) -> str
-    """Return a statement with a time in place of now(). A SELECT also ends there; its subqueries inherit that."""
-    moment = u"'{0}'".format(format_time(end))
-    tokens = [Token(moment, u" " + moment) if token.word == "NOW()" else token for token in _tokens(query)]
+    """Return a statement with the time end in place of now(). Times are in nanoseconds.
+
+    A SELECT also gets conditions that end it there, and begin it at any start. Its subqueries inherit these.
+    """
+    end_text = u"'{0}'".format(format_time(end))
+    tokens = [Token(end_text, u" " + end_text) if token.word == "NOW()" else token for token in _tokens(query)]
     if tokens[0].word != "SELECT":
         return _text(tokens)
 
-    stop = _position(tokens, AFTER_WHERE)
-    where = _position(tokens[:stop], ["WHERE"])
-    conditions = [u"time < " + moment]
+    after_where = _position(tokens, AFTER_WHERE)
+    where = _position(tokens[:after_where], ["WHERE"])
+    conditions = []
+    if where < after_where:  # the statement has conditions of its own
+        own_conditions = _text(tokens[where + 1 : after_where]).strip()
+        conditions.append(u"({0})".format(own_conditions))
     if start is not None:
-        conditions.insert(0, u"time >= '{0}'".format(format_time(start)))
-    if where < stop:
-        conditions.insert(0, u"({0})".format(_text(tokens[where + 1 : stop]).strip()))
-    return u"{0} WHERE {1}{2}".format(_text(tokens[:where]), u" AND ".join(conditions), _text(tokens[stop:]))
+        conditions.append(u"time >= '{0}'".format(format_time(start)))
+    conditions.append(u"time < " + end_text)
+    return u"{0} WHERE {1}{2}".format(_text(tokens[:where]), u" AND ".join(conditions), _text(tokens[after_where:]))

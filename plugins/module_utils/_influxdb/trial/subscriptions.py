@@ -4,8 +4,10 @@
 
 """Sends points through a subscription of each kind that the live server has, to sinks on loopback.
 
-The test server has the service's configuration, but empty directories. It never learns a real destination, so nothing can reach one.
-If the points do not arrive intact, the running version gets the same test: only a difference between the two is a finding.
+The test server has the service's configuration, but empty directories. It never learns a real destination, so nothing
+can reach one. If the points do not arrive intact, the running version gets the same test. It is a finding only if that
+version delivers them; otherwise the subscriptions are reported as not checked.
+
 The network path to the real destinations, and their certificates and passwords, are not tested.
 """
 
@@ -33,7 +35,6 @@ from ..._http.client import basic_auth
 from ..api.node_client import Api
 from ..api.query import QueryFailed, literal
 from ..api.timestamps import BILLION
-from ..server import rehearsal
 from .raw_request import send
 from .server import Server
 from .sinks import Sink, make_key_pair
@@ -48,8 +49,13 @@ NAME = "dbfleet_trial"
 """Of the database and its policy, and the login, password and path of a destination that has them."""
 DESTINATION = re.compile(r"(udp|https?)://([^/]*@)?[^/]*/?(.?)", re.IGNORECASE)
 SKIPS_VERIFICATION = re.compile(r"(?m)^\s*insecure-skip-verify\s*=\s*true")
-WAIT_SECONDS, SETTLE_SECONDS, RESEND_SECONDS = 10, 1, 0.1
-"""How long the first point may take, and the others after it. A new subscription starts with a delay, so the points are resent."""
+WAIT_SECONDS = 10
+SETTLE_SECONDS = 1
+"""How long the first point may take, and the others after it."""
+RESEND_SECONDS = 0.1
+"""A new subscription starts with a delay, so the points are sent again and again."""
+SHOWN_BYTES = 60
+"""So much of a damaged point appears in a message."""
 
 Kind = collections.namedtuple("Kind", ["scheme", "has_login", "has_path"])
 """The form of a destination."""
@@ -57,24 +63,29 @@ Kind = collections.namedtuple("Kind", ["scheme", "has_login", "has_path"])
 
 def kinds_in_use(rows):
     # type: (List[Dict[str, Any]]) -> Dict[Optional[Kind], List[str]]
-    """Return the subscriptions in SHOW SUBSCRIPTIONS by the kinds of their destinations; None for a form that is not known."""
+    """Return the names of the subscriptions in SHOW SUBSCRIPTIONS by the kinds of their destinations.
+
+    None has those with a destination of an unknown form, or without any.
+    """
     kinds = collections.defaultdict(list)  # type: Dict[Optional[Kind], List[str]]
     for row in rows:
         name = to_native(u'"{0}" on "{1}"."{2}"'.format(row["name"], row["_name"], row["retention_policy"]))
-        for kind in {_kind_of(destination) for destination in row["destinations"] or [u""]}:
+        destinations = row["destinations"] or [u""]
+        for kind in {_kind_of(destination) for destination in destinations}:
             kinds[kind].append(name)
     return dict(kinds)
 
 
 def _kind_of(destination):
     # type: (str) -> Optional[Kind]
-    parts = DESTINATION.match(destination)
-    if not parts:
+    match = DESTINATION.match(destination)
+    if not match:
         return None
-    scheme = to_native(parts.group(1).lower())
+    scheme, login, path_start = match.groups()
+    scheme = to_native(scheme.lower())
     if scheme == "udp":
-        return Kind(scheme, False, False)
-    return Kind(scheme, bool(parts.group(2)), bool(parts.group(3)))
+        return Kind(scheme, has_login=False, has_path=False)
+    return Kind(scheme, has_login=bool(login), has_path=bool(path_start))
 
 
 def _is_disabled(live):
@@ -95,18 +106,20 @@ class EmptyServer(Server):
     def _invocation(self, home):
         # type: (str) -> Tuple[List[str], Dict[str, str]]
         arguments, environ = super(EmptyServer, self)._invocation(home)
-        own = self.variables(rehearsal.service_environment(self._params))
+        # A trial server has its subscriber turned off. Here the service's own variable or configuration decides.
+        service_variables = self._service_variables()
         del environ["INFLUXDB_SUBSCRIBER_ENABLED"]
-        if "INFLUXDB_SUBSCRIBER_ENABLED" in own:
-            environ["INFLUXDB_SUBSCRIBER_ENABLED"] = own["INFLUXDB_SUBSCRIBER_ENABLED"]
-        environ["INFLUXDB_HTTP_AUTH_ENABLED"] = "false"
-        if self.key_pair and not self._skips_verification(own):
+        if "INFLUXDB_SUBSCRIBER_ENABLED" in service_variables:
+            environ["INFLUXDB_SUBSCRIBER_ENABLED"] = service_variables["INFLUXDB_SUBSCRIBER_ENABLED"]
+        environ["INFLUXDB_HTTP_AUTH_ENABLED"] = "false"  # an empty server has no users
+        if self.key_pair and not self._skips_verification(service_variables):
             certificate = self.copy(self.key_pair.certificate, "sink.crt")
-            environ["INFLUXDB_SUBSCRIBER_CA_CERTS"] = certificate.replace(self.directory, home, 1)
+            environ["INFLUXDB_SUBSCRIBER_CA_CERTS"] = self._as_reached(certificate, home)
         return arguments, environ
 
     def _skips_verification(self, variables):
         # type: (Dict[str, str]) -> bool
+        """Return whether the service's subscriber accepts any certificate."""
         override = variables.get("INFLUXDB_SUBSCRIBER_INSECURE_SKIP_VERIFY")
         if override:
             return override.lower() in ("true", "t", "1")
@@ -114,7 +127,10 @@ class EmptyServer(Server):
 
 
 class Subscriptions(object):
-    """directory: for the test servers. memory: their limit in bytes. on_start: receives the process ID of each."""
+    """The check of the subscriptions.
+
+    directory: for the test servers. memory: their limit in bytes. on_start: receives the process ID of each.
+    """
 
     def __init__(self, params, directory, memory, on_start):
         # type: (Dict[str, Any], str, int, Callable[[int], None]) -> None
@@ -126,6 +142,7 @@ class Subscriptions(object):
 
     def check(self, live, binary, version, outcome):
         # type: (Any, str, str, Any) -> None
+        """Test a version's binary with the kinds of subscription in use, and add the results to an Outcome."""
         try:
             rows = live.query(u"SHOW SUBSCRIPTIONS")
         except QueryFailed as failure:
@@ -138,49 +155,54 @@ class Subscriptions(object):
 
         def leave_out(kind, cause):
             # type: (Optional[Kind], str) -> None
-            outcome.not_checked(
-                "that {0} delivers the subscriptions {1}".format(version, name_list(names[kind], 3)), cause
-            )
+            question = "that {0} delivers the subscriptions {1}".format(version, name_list(names[kind], 3))
+            outcome.not_checked(question, cause)
 
-        if None in names:
-            leave_out(None, "a destination is neither HTTP, HTTPS nor UDP")
-        kinds = sorted(kind for kind in names if kind)
-        secured = [kind for kind in kinds if kind.scheme == "https"]
-        if secured:
-            try:
-                self._key_pair = make_key_pair(self._directory)
-            except FleetError as error:
-                for kind in secured:
-                    leave_out(kind, problem_of(error))
-                    kinds.remove(kind)
-
+        kinds = self._testable_kinds(names, leave_out)
         problems = self._problems(binary, self._params["config"], kinds)
-        running = self._problems(
-            self._params["program"], self._params["running_config"] or self._params["config"], sorted(problems)
-        )
+        running_config = self._params["running_config"] or self._params["config"]
+        running_problems = self._problems(self._params["program"], running_config, sorted(problems))
+
         broken = []
         for kind in sorted(problems):
-            if kind in running:
-                leave_out(kind, "the test fails on the running version too: " + running[kind])
+            if kind in running_problems:
+                leave_out(kind, "the test fails on the running version too: " + running_problems[kind])
             else:
                 broken.append("{0} over {1}: {2}".format(name_list(names[kind], 3), kind.scheme, problems[kind]))
         if broken:
             message = "{0} does not deliver subscriptions that work now: {1}".format(version, "; ".join(broken))
-            outcome.differs(
-                ID, message, "create them with a destination of another protocol, or choose another version"
-            )
-        delivered = sorted({kind.scheme for kind in kinds}.difference(kind.scheme for kind in problems))
+            remedy = "create them with a destination of another protocol, or choose another version"
+            outcome.differs(ID, message, remedy)
+
+        tested_schemes = {kind.scheme for kind in kinds}
+        failed_schemes = {kind.scheme for kind in problems}
+        delivered = sorted(tested_schemes - failed_schemes)
         if delivered:
             outcome.holds("subscriptions over " + " and ".join(delivered))
+
+    def _testable_kinds(self, names, leave_out):
+        # type: (Dict[Optional[Kind], List[str]], Callable[[Optional[Kind], str], None]) -> List[Kind]
+        """Return the kinds in use that can have a sink, and leave out the others. Creates the key pair for HTTPS."""
+        if None in names:
+            leave_out(None, "a destination is neither HTTP, HTTPS nor UDP")
+        kinds = sorted(kind for kind in names if kind is not None)
+        https_kinds = [kind for kind in kinds if kind.scheme == "https"]
+        if https_kinds:
+            try:
+                self._key_pair = make_key_pair(self._directory)
+            except FleetError as error:
+                for kind in https_kinds:
+                    leave_out(kind, problem_of(error))
+                    kinds.remove(kind)
+        return kinds
 
     def _problems(self, binary, config, kinds):
         # type: (str, str, List[Kind]) -> Dict[Kind, str]
         """Return what is wrong with each kind that a version does not deliver intact."""
         if not kinds:
             return {}
-        server = EmptyServer(
-            binary, dict(self._params, config=config), os.path.join(self._directory, "subscriber"), self._memory
-        )
+        home = os.path.join(self._directory, "subscriber")
+        server = EmptyServer(binary, dict(self._params, config=config), home, self._memory)
         server.key_pair = self._key_pair
         sinks = {kind: Sink(kind.scheme, self._key_pair) for kind in kinds}
         points = _points()
@@ -196,8 +218,13 @@ class Subscriptions(object):
             server.stop()
             for sink in sinks.values():
                 sink.close()
-        problems = {kind: refusals.get(kind) or delivery_problem(kind, sinks[kind], points) for kind in kinds}
-        return {kind: problem for kind, problem in problems.items() if problem}
+
+        problems = {}
+        for kind in kinds:
+            problem = refusals.get(kind) or delivery_problem(kind, sinks[kind], points)
+            if problem:
+                problems[kind] = problem
+        return problems
 
 
 def _points():
@@ -233,15 +260,22 @@ def _deliver(params, points, sinks):
         response = send(params, "POST", "/write", {"db": NAME, "rp": NAME}, b"\n".join(points))
         if response.status != 204:
             raise FleetError("a write got HTTP {0}".format(response.status))
-        resend = monotonic() + RESEND_SECONDS
-        while monotonic() < resend:
-            for sink in select.select(sinks, [], [], RESEND_SECONDS)[0]:
-                sink.receive()
+        _receive(sinks, RESEND_SECONDS)
         for sink in list(deadlines):
             if sink.lines:
                 deadlines[sink] = min(deadlines[sink], monotonic() + SETTLE_SECONDS)
             if sink.lines.issuperset(points) or monotonic() > deadlines[sink]:
                 del deadlines[sink]
+
+
+def _receive(sinks, seconds):
+    # type: (List[Sink], float) -> None
+    """Let some sinks take what arrives, for at least a time."""
+    deadline = monotonic() + seconds
+    while monotonic() < deadline:
+        readable, _writable, _failed = select.select(sinks, [], [], seconds)
+        for sink in readable:
+            sink.receive()
 
 
 def delivery_problem(kind, sink, points):
@@ -251,15 +285,18 @@ def delivery_problem(kind, sink, points):
         return "no point arrives"
     garbled = sorted(sink.lines.difference(points))
     if garbled:
-        return "points arrive damaged, such as '{0}'".format(to_native(garbled[0][:60].decode("ascii", "replace")))
+        example = garbled[0][:SHOWN_BYTES].decode("ascii", "replace")
+        return "points arrive damaged, such as '{0}'".format(to_native(example))
     if len(sink.lines) < len(points):
         return "{0} of {1} points arrive".format(len(sink.lines), len(points))
+
+    expected_path = "/{0}/write".format(NAME) if kind.has_path else "/write"
     for request in sink.requests:
         url = urlsplit(request.path)
         query = parse_qs(url.query)
         if query.get("db") != [NAME] or query.get("rp") != [NAME]:
             return "the request does not name the database and retention policy"
-        if url.path != ("/{0}/write".format(NAME) if kind.has_path else "/write"):
+        if url.path != expected_path:
             return "the request goes to another path"
         if kind.has_login and request.authorization != basic_auth(NAME, NAME)["Authorization"]:
             return "the request lacks the login of the destination"

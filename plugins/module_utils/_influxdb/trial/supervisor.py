@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The background process that enforces a trial's limits and removes it, however the worker or the controller ends."""
+"""The background process that enforces a trial's limits and removes it, however the worker or the controller ends.
+
+It forks the worker, and stops the trial if the trial server exceeds its memory limit, if the node runs short of memory
+or disk space, if the controller stops renewing the lease, or on SIGTERM. The worker and its servers are one process
+group, which is killed in every case, even if the supervisor is killed itself.
+
+The result is written only after the servers and their data are gone. It has no comparison if there was a problem. A
+supervisor that is killed leaves its files behind, for the next call of the module to remove.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -22,7 +30,7 @@ from .worker import Worker
 from .workspace import wait_for_exit
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -31,31 +39,31 @@ LEASE_MARGIN = 10
 """Seconds that the controller may take between two calls, in addition to its reconnect timeout."""
 
 KILL_SWITCH = ["/bin/sh", "-c", "read line; kill -9 0"]
-"""Leads the process group of the worker and the server, and kills it when its input closes: also if the supervisor is killed."""
+"""Leads the process group of the worker and the server, and kills it when its input, held by the supervisor, closes."""
 
 
 class Supervisor(object):
-    """plan: the limits, which become part of the result."""
+    """Supervises one trial. plan: its limits, which become part of the result."""
 
     def __init__(self, params, workspace, plan):
         # type: (Dict[str, Any], Any, Dict[str, Any]) -> None
         self._params = params
         self._workspace = workspace
         self._plan = plan
-        self._limit = plan["memory_limit_bytes"]
-        self._peak = 0
-        self._reason = ""
+        self._memory_limit = plan["memory_limit_bytes"]
+        self._peak_memory = 0
         self._begun = time.time()
         self._is_terminated = False
 
     def run(self):
         # type: () -> None
-        """The result stays available until the lease ends, because a response can get lost."""
+        """Run the trial, publish its result, and remove the workspace when the lease ends."""
         signal.signal(signal.SIGTERM, self._terminate)
         try:
-            problem = self._supervise()
+            abort = self._supervise()
             self._workspace.remove_data()
-            write_json(self._workspace.result, self._result(problem))
+            write_json(self._workspace.result, self._result(abort))
+            # The result stays available, because a response can get lost.
             while self._is_wanted():
                 time.sleep(PAUSE)
         finally:
@@ -67,81 +75,99 @@ class Supervisor(object):
 
     def _is_wanted(self):
         # type: () -> bool
+        """Return whether the controller has renewed the lease in time, and no SIGTERM has come."""
         lease = status(self._workspace.lease, True)
-        is_current = (
-            lease is not None and time.time() < lease.st_mtime + self._params["reconnect_timeout"] + LEASE_MARGIN
-        )
-        return is_current and not self._is_terminated
+        if lease is None or self._is_terminated:
+            return False
+        expiry = lease.st_mtime + self._params["reconnect_timeout"] + LEASE_MARGIN  # type: float
+        return time.time() < expiry
 
     def _supervise(self):
-        # type: () -> str
+        # type: () -> Optional[resources.Abort]
+        """Run the worker, and leave none of its processes. Return why it was stopped, or None if it ended by itself."""
         # pylint: disable-next=ansible-bad-function
         switch = subprocess.Popen(KILL_SWITCH, stdin=subprocess.PIPE, preexec_fn=os.setpgrp)
-        worker = fork(lambda: self._work(switch))
+        worker_pid = fork(lambda: self._work(switch))
         try:
-            os.setpgid(worker, switch.pid)
-            return self._watch(worker)
+            os.setpgid(worker_pid, switch.pid)
+            return self._watch(worker_pid)
         finally:
             os.killpg(switch.pid, signal.SIGKILL)
             switch.wait()
-            wait_for_exit(worker)
-            wait_for_exit(read_json(self._workspace.status).get("pid"))
+            wait_for_exit(worker_pid)
+            wait_for_exit(self._workspace.server_pid())
 
     def _work(self, switch):
         # type: (Any) -> None
+        """Be the worker, in the forked process."""
         os.setpgid(0, switch.pid)
         switch.stdin.close()
         signal.signal(signal.SIGTERM, signal.SIG_DFL)
-        Worker(self._params, self._workspace, self._limit).run()
+        Worker(self._params, self._workspace, self._memory_limit).run()
 
-    def _watch(self, worker):
-        # type: (int) -> str
-        """Return why the trial must be stopped, or "" when the worker has ended.
-
-        RLIMIT_DATA alone is not enough: before Linux 4.7 it ignores mmap, and later it admits the one allocation that crosses it.
-        """
-        problem = ""
-        while not problem and not os.waitpid(worker, os.WNOHANG)[0]:
+    def _watch(self, worker_pid):
+        # type: (int) -> Optional[resources.Abort]
+        """Wait until the trial must be stopped, and return why; or until the worker has ended, and return None."""
+        while not _has_exited(worker_pid):
             time.sleep(PAUSE)
-            self._peak = max(self._peak, resources.process_memory(read_json(self._workspace.status).get("pid")))
-            if self._peak > self._limit:
-                problem, self._reason = resources.over_limit(self._limit), "memory"
-            elif not self._is_wanted():
-                problem = "The trial was cancelled."
-            else:
-                problem, self._reason = resources.shortage(
-                    self._workspace.path, self._workspace.storage, self._params["data_dir"]
-                )
-        return problem
+            # RLIMIT_DATA alone is not enough: before Linux 4.7 it ignores mmap, and later it admits the one allocation
+            # that crosses it.
+            server_memory = resources.process_memory(self._workspace.server_pid())
+            self._peak_memory = max(self._peak_memory, server_memory)
+            if self._peak_memory > self._memory_limit:
+                return resources.Abort(resources.over_limit(self._memory_limit), "memory")
+            if not self._is_wanted():
+                return resources.Abort("The trial was cancelled.", None)
+            shortage = resources.shortage(self._workspace.path, self._workspace.storage, self._params["data_dir"])
+            if shortage:
+                return shortage
+        return None
 
-    def _result(self, problem):
-        # type: (str) -> Dict[str, Any]
-        """Return the result of influxdb_trial. problem: why the supervisor stopped the trial, or ""."""
+    def _result(self, abort):
+        # type: (Optional[resources.Abort]) -> Dict[str, Any]
+        """Return the result of influxdb_trial. abort: why the supervisor stopped the trial, if it did."""
         reported = read_json(self._workspace.status)
-        problem = problem or reported.get("problem", "")
+        problem = reported.get("problem", "")
+        reason = reported.get("reason")
+        if abort:
+            problem = abort.message
+            reason = abort.reason or reason
         if not problem and "comparison" not in reported:
-            problem = "The trial ended unexpectedly: {0}.".format(self._last_words())
-        return dict(
+            problem = "The trial ended unexpectedly: {0}.".format(self._last_error())
+
+        result = dict(
             self._plan,
             problem=problem,
-            comparison={} if problem else reported["comparison"],
-            served={} if problem else reported["served"],
-            probes_passed=[] if problem else reported.get("probes_passed", []),
-            tags_passed=[] if problem else reported.get("tags_passed", []),
             queries=reported.get("queries", []),
             findings=reported.get("findings", []),
             passed=reported.get("passed", []),
-            reason=self._reason or reported.get("reason"),
+            reason=reason,
             seconds=round(time.time() - self._begun, 1),
             version=reported.get("version"),
             startup_seconds=reported.get("startup_seconds"),
-            peak_memory_bytes=self._peak or None,
+            peak_memory_bytes=self._peak_memory or None,
+        )
+        if problem:
+            return dict(result, comparison={}, served={}, probes_passed=[], tags_passed=[])
+        return dict(
+            result,
+            comparison=reported["comparison"],
+            served=reported["served"],
+            probes_passed=reported.get("probes_passed", []),
+            tags_passed=reported.get("tags_passed", []),
         )
 
-    def _last_words(self):
+    def _last_error(self):
         # type: () -> str
         """Return the last line of the worker's traceback."""
         lines = procfs.read_text(self._workspace.log).splitlines()
         if len(lines) > 1 and lines[-1]:
             return lines[-1]
         return "its worker was killed"
+
+
+def _has_exited(child_pid):
+    # type: (int) -> bool
+    """Return whether a child process has ended, and reap it if so."""
+    reaped_pid, _status = os.waitpid(child_pid, os.WNOHANG)
+    return reaped_pid != 0

@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Counts what the live server serves of some shards, in responses that are small enough for its limits and its memory."""
+"""Counts what the live server serves of some shards, in responses that are small enough for its limits and its memory.
+
+The fields of a shard are those that the server lists. A query that would be large, judging by a sample of the shard's
+files, is split before it is sent. One that the server rejects is split afterwards, or loses its sums. If that does not
+help, the rest of the shard is skipped and recorded as such, unless a client has dropped it.
+
+At the level "points", numbers are counted and added up. Strings and booleans are counted, and in a shard with a cache
+also read for checksums, up to MAX_VALUES in a round. Another level reads only which fields each series has.
+Not counted: _internal, policies that InfluxQL does not reach, and names that it cannot express.
+"""
 
 from __future__ import absolute_import, division, print_function
 
@@ -43,21 +52,30 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-KEYS_PER_QUERY, QUERY_MEMORY = 40000, 128 << 20
-KEY_BYTES, POINT_BYTES = 2500, 16
+KEYS_PER_QUERY = 40000
+QUERY_MEMORY = 128 << 20
+"""A query is split if it reads more keys, or takes more bytes of the server's memory."""
+KEY_BYTES = 2500
+POINT_BYTES = 16
 """The server opens a cursor and decodes a block for each key and function, before it returns the first row."""
-SMALL_INDEX, SMALL_WAL = 200 << 10, 2 << 20
+SMALL_INDEX = 200 << 10
+SMALL_WAL = 2 << 20
 """Bytes up to which a shard is queried without counting its keys first."""
 MAX_VALUES = 200000
 """So many strings and booleans are read one by one in a round."""
 SYSTEM_SOURCES = ("_fieldKeys", "_measurements", "_name", "_series", "_tagKey", "_tagKeys", "_tags")
 """A client can write to these measurements, but a query that names one fails."""
 LATEST = 2**63 - 3
+"""The time ranges of shards are clipped to this many nanoseconds around the epoch, which InfluxQL can express."""
+
+Reading = collections.namedtuple("Reading", ["query", "result"])
+"""A Count, and the live server's Tally of each key."""
 
 
 class Metadata(object):
     """The query for the databases, policies, shards, users and the like, in the form of a Count."""
 
+    is_metadata = True
     shard = ""
 
     def __init__(self, excluded=()):
@@ -77,7 +95,8 @@ def listed_shards(api):
     """Return the time range of each shard that queries reach, by its path."""
     selections = {}
     for shard in api.shards():
-        database, policy = to_text(shard["database"]), to_text(shard["policy"])
+        database = to_text(shard["database"])
+        policy = to_text(shard["policy"])
         if database == INTERNAL or not api.names(database, policy):
             continue
         start = max(-LATEST, parse_time(shard["start"]))
@@ -95,9 +114,11 @@ def overlaps_any(selection, others):
 
 
 class ValueCounter(object):
-    """shards: a result of listed_shards. skipped: what could not be counted, by shard or policy.
+    """Counts on the live server, and records what it has to leave out. shards: a result of listed_shards.
 
-    without_checksums: the shards whose strings and booleans were only counted. unnameable: the policies with fields that no query can name.
+    skipped: what could not be counted and why, by shard or policy.
+    without_checksums: the shards whose strings and booleans were only counted.
+    unnameable: the policies with fields that no query can name.
     """
 
     def __init__(self, api, dirs, level, shards):
@@ -114,8 +135,8 @@ class ValueCounter(object):
         self._field_types = {}  # type: Dict[Tuple[Any, Any], Dict[Tuple[str, str], Optional[str]]]
 
     def take(self, plan, report):
-        # type: (Any, Callable[[int, int], None]) -> Iterator[Tuple[Count, Dict[Any, Tally]]]
-        """Yield each query of a CountPlan with its result."""
+        # type: (Any, Callable[[int, int], None]) -> Iterator[Reading]
+        """Yield the readings for a CountPlan. report: receives the number of shards so far, and that of all."""
         # The shards that clients are writing to come last, close to the snapshot.
         shards = sorted(plan.shards(), key=lambda shard: (self._has_wal(shard), self._shards[shard].start))
         self._values_left = MAX_VALUES
@@ -134,6 +155,7 @@ class ValueCounter(object):
             known = self._fields_of(self._api, shard)
             added = {name: kind for name, kind in self._fields_of(trial, shard).items() if name not in known}
             query = self._query(shard, plan, added)
+            # If the live server has failed to list the policy's fields, all of them would seem to be new.
             if query.fields and os.path.dirname(shard) not in self.skipped:
                 yield query
 
@@ -155,9 +177,10 @@ class ValueCounter(object):
 
     def _was_dropped(self, scope, failure):
         # type: (str, QueryFailed) -> bool
-        """Return whether the server no longer lists the shards that it did not find. Damage can cause the same error."""
+        """Return whether a query has failed because its shard or policy no longer exists."""
         if not scope or "not found" not in failure.error:
             return False
+        # Damage can cause the same error, but then the server still lists the shards.
         shards = [shard for shard in self._shards if scope in (shard, os.path.dirname(shard))]
         return set(listed_shards(self._api)).isdisjoint(shards)
 
@@ -174,20 +197,25 @@ class ValueCounter(object):
                 by_measurement[measurement].append((field, types[measurement, field]))
         fields = tuple((measurement, tuple(by_measurement[measurement])) for measurement in sorted(by_measurement))
         if self._level == "points":
-            return Count(shard, self._shards[shard], fields, COUNT, True)
-        return Count(shard, self._shards[shard], fields, FIRST, False)
+            return Count(shard, self._shards[shard], fields, COUNT, sums=True)
+        return Count(shard, self._shards[shard], fields, FIRST, sums=False)
 
     def _count_shard(self, whole):
-        # type: (Count) -> Iterator[Tuple[Count, Any]]
-        """Yield the readings of a shard. Only a sum or a checksum shows an overwrite that the files lack."""
+        # type: (Count) -> Iterator[Reading]
+        """Yield the readings of the query for a shard."""
         if not whole.fields:
             return
         sample = None if self._is_small(whole.shard) else self._sample(whole.shard)
         # Cut at the present, so that points that arrive before the snapshot cannot make up for lost ones.
-        for part in whole.of_each(whole.selection.cut(int(time.time()) * BILLION)) or [whole]:
+        now = int(time.time()) * BILLION
+        parts = whole.of_each(whole.selection.cut(now))
+        if not parts:
+            parts = [whole]
+        for part in parts:
             if part.function == FIRST or self._has_empty_cache(part.shard):
                 readings = self._count(part, sample)
             else:
+                # The cache may hold an overwrite that the files lack, and only a sum or a checksum shows that.
                 numbers, others = part.by_type()
                 readings = itertools.chain(self._count(numbers, sample), self._read_values(others, sample))
             for reading in readings:
@@ -201,71 +229,88 @@ class ValueCounter(object):
         return self._cache_sizes.get(os.path.basename(shard)) == 0
 
     def _read_values(self, whole, sample):
-        # type: (Count, Optional[Sample]) -> Iterator[Tuple[Count, Any]]
+        # type: (Count, Optional[Sample]) -> Iterator[Reading]
         """Like _count, but with checksums of the values as far as MAX_VALUES allows."""
-        for query, counts in self._count(whole, sample):
-            number = sum(tally.values for tally in counts.values())
-            reading = (query, counts)
-            if number > self._values_left:
-                self.without_checksums.add(query.shard)
-            elif number:
-                self._values_left -= number
-                by_value = query._replace(function=VALUES, sums=False)
-                try:
-                    reading = (by_value, by_value.read(self._api))
-                except QueryFailed:
-                    self.without_checksums.add(query.shard)
-            yield reading
+        for counted in self._count(whole, sample):
+            yield self._with_checksums(counted)
+
+    def _with_checksums(self, counted):
+        # type: (Reading) -> Reading
+        """Return a reading of the values that another one has counted; or that one, if they cannot be read."""
+        number = sum(tally.values for tally in counted.result.values())
+        if number == 0:
+            return counted
+        if number > self._values_left:
+            self.without_checksums.add(counted.query.shard)
+            return counted
+
+        self._values_left -= number
+        by_value = counted.query._replace(function=VALUES, sums=False)
+        try:
+            return Reading(by_value, by_value.read(self._api))
+        except QueryFailed:
+            self.without_checksums.add(counted.query.shard)
+            return counted
 
     def _count(self, query, sample):
-        # type: (Count, Optional[Sample]) -> Iterator[Tuple[Count, Any]]
-        """Yield the query with its result. If it is too large or fails, yield its parts with theirs."""
+        # type: (Count, Optional[Sample]) -> Iterator[Reading]
+        """Yield the reading of a query. If it is too large or fails, yield those of its parts.
+
+        sample: None for a small shard, which is sampled only if a query fails.
+        """
         if not query.fields or query.shard in self.skipped:
             return
         parts = []  # type: List[Count]
-        if sample:
+        if sample is not None:
             sample = query.share(sample)
             if _is_large(query, sample):
                 parts = query.split(sample.keys)
         if not parts:
             try:
-                yield query, query.read(self._api)
+                yield Reading(query, query.read(self._api))
                 return
             except QueryFailed as failure:
-                sample = sample or query.share(self._sample(query.shard))
+                if sample is None:
+                    sample = query.share(self._sample(query.shard))
                 parts = self._smaller(query, sample.keys, failure)
+                if not parts:
+                    self.skip(query.shard, failure)
         for part in parts:
             for reading in self._count(part, sample):
                 yield reading
 
-    def _smaller(self, query, sample, failure):
+    def _smaller(self, query, sample_keys, failure):
         # type: (Count, List[Any], QueryFailed) -> List[Count]
-        """Return what to try instead of a query that failed."""
-        parts = []  # type: List[Count]
+        """Return the queries to try instead of one that failed; none if nothing can help."""
         if failure.is_limit:
-            parts = query.split(sample) or query.of_each(query.selection.by_time())
-        elif len(query.fields) > 1 and not self._was_dropped(query.shard, failure):
-            parts = query.split(sample)
-        elif query.sums:  # JSON cannot express a sum that overflows
-            parts = [query._replace(sums=False)]
-        if not parts:
-            self.skip(query.shard, failure)
-        return parts
+            return query.split(sample_keys) or query.of_each(query.selection.by_time())
+        has_several_measurements = len(query.fields) > 1
+        if has_several_measurements and not self._was_dropped(query.shard, failure):
+            return query.split(sample_keys)
+        if query.sums:  # JSON cannot express a sum that overflows
+            return [query._replace(sums=False)]
+        return []
 
     def _fields_of(self, api, shard):
         # type: (Any, str) -> Dict[Tuple[str, str], Optional[str]]
-        """Return the type of each measurement and field that a server lists in a shard's policy."""
+        """Return the type of each measurement and field that a server lists in a shard's policy. It is asked once."""
         place = place_of(self._shards[shard])
         if (api, place) not in self._field_types:
-            try:
-                listed = _show_fields(api, *api.names(*place))
-            except QueryFailed as failure:
-                listed = {}
-                self.skip(os.path.dirname(shard), failure)
-            self._field_types[api, place] = {name: kind for name, kind in listed.items() if _can_select(*name)}
-            if len(self._field_types[api, place]) < len(listed):
-                self.unnameable.add(os.path.dirname(shard))
+            self._field_types[api, place] = self._selectable_fields(api, place, os.path.dirname(shard))
         return self._field_types[api, place]
+
+    def _selectable_fields(self, api, place, policy_path):
+        # type: (Any, Tuple[str, str], str) -> Dict[Tuple[str, str], Optional[str]]
+        """Return the types of a policy's fields that a query can name, and record what is left out."""
+        try:
+            listed = _show_fields(api, *api.names(*place))
+        except QueryFailed as failure:
+            self.skip(policy_path, failure)
+            return {}
+        selectable = {name: kind for name, kind in listed.items() if _can_select(*name)}
+        if len(selectable) < len(listed):
+            self.unnameable.add(policy_path)
+        return selectable
 
     def _is_small(self, shard):
         # type: (str) -> bool
@@ -274,12 +319,12 @@ class ValueCounter(object):
 
     def _sample(self, shard):
         # type: (str) -> Sample
-        """The files only suggest where to split, so damage to them does not matter here."""
+        """Return a sample of a shard's keys; an empty one if its files are damaged."""
         try:
             with Shard(self._dirs, os_path(shard)) as files:
                 return sample_of(files)
-        except Damaged:
-            return Sample([], 1, 0, 0)
+        except Damaged:  # the files only suggest where to split, so that does not matter here
+            return Sample(keys=[], weight=1, points=0, latest=0)
 
 
 def _show_fields(api, database, policy):
@@ -294,7 +339,9 @@ def _show_fields(api, database, policy):
         # To clients, "time" is the timestamp. 1.12 stores a field of that name, which only 2.x then counts.
         if row["fieldKey"] == u"time":
             continue
-        types[name] = kind if types.get(name, kind) == kind else None
+        if name in types and types[name] != kind:
+            kind = None
+        types[name] = kind
     return types
 
 
@@ -308,6 +355,7 @@ def _is_large(query, sample):
     # type: (Count, Sample) -> bool
     """Return whether a query would take too much of the server's memory."""
     key_count = len(sample.keys) * sample.weight
+    # A range that begins after the last stored time decodes no block.
     points = sample.points if sample.latest >= query.selection.start else 0
     functions = 2 if query.sums else 1
     memory = key_count * functions * (KEY_BYTES + POINT_BYTES * points)

@@ -2,12 +2,22 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps of a trial: read the live server, start another version on a clone of its files, and compare the two."""
+"""The steps of a trial: read the live server, start another version on a clone of its files, and compare the two.
+
+The first round checks everything but subscriptions: the start within the service's limits, the data, the queries and
+the logins. If its server leaves shards unopened, or exits without having reached a limit, the round is repeated once
+before that counts. Later rounds, each on a fresh clone, compare only the data that is still in question (served.py).
+The subscriptions of 1.x come last, on an empty server. The live server and its files are only read.
+
+The worker reports through the workspace's status file, which ends with a comparison or a problem. It does not clean up
+after itself: the supervisor kills what is left of its servers, and removes their files.
+"""
 
 from __future__ import absolute_import, division, print_function
 
 __metaclass__ = type
 
+import collections
 import contextlib
 import os
 import time
@@ -30,7 +40,7 @@ from ..verify.check import Check
 from ..verify.verify import Verification
 from . import clone, logins, queries, service_limits
 from .continuous import ContinuousQueries
-from .limit_watch import attainable
+from .limit_watch import UNKNOWN_SHARD, attainable
 from .outcome import Outcome
 from .screening import Screening
 from .served import Served
@@ -39,7 +49,7 @@ from .shards_to_count import Caches
 from .subscriptions import Subscriptions
 
 try:
-    from typing import Any, Dict, Iterator, Set, Tuple  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Iterator, Set  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -50,21 +60,24 @@ CRASH_SECONDS = 1
 TIMEOUT_FACTOR = 10
 """How many times longer than the live server the trial server, whose caches are cold, may take for a query."""
 
+Clone = collections.namedtuple("Clone", ["dirs", "converted"])
+"""dirs: the cloned parts, in the live server's layout. converted: the argument of that name for Builder.finish."""
+
 
 class _ShardsUnopened(Exception):
     """The first trial server has started without some shards."""
 
 
 class Worker(object):
-    """Reports through the workspace's status file, which ends with a comparison or a problem."""
+    """Runs one trial. params: the options of influxdb_trial. memory_limit: that of its servers, in bytes."""
 
-    def __init__(self, params, workspace, limit):
+    def __init__(self, params, workspace, memory_limit):
         # type: (Dict[str, Any], Any, int) -> None
-        self._params = dict(
-            params, backup_dir=path_text(workspace.storage), cluster=False, resume=None
-        )  # type: Dict[str, Any]
+        self._params = dict(params)
+        # What the jobs of the verification expect
+        self._params.update(backup_dir=path_text(workspace.storage), cluster=False, resume=None)
         self._workspace = workspace
-        self._limit = limit
+        self._memory_limit = memory_limit
         self._dirs = snapshot.directories(params)
         self._queries = queries.of_operator(params["queries"], time.time())
         self._is_v2 = bool(params["bolt_path"] or params["conversion"])
@@ -72,28 +85,29 @@ class Worker(object):
         self._service_limits = {}  # type: Dict[Any, Any]
         self._live = None  # type: Any
         self._status = {}  # type: Dict[str, Any]
-        self._by_files = {}  # type: Dict[str, Any]
+        self._file_comparison = {}  # type: Dict[str, Any]
 
     def run(self):
         # type: () -> None
         job.lower_io_priority()
         try:
             self._workspace.create_storage(self._dirs["data"])
-            package = self._params["package"]
-            program = runtime().program_of(package, self._unpack) if package else self._params["program"]
+            program = self._params["program"]
+            if self._params["package"]:
+                program = runtime().program_of(self._params["package"], self._unpack)
             with execution.runnable(program) as binary:
-                self._try(binary)
+                self._run_checks(binary)
         except FleetError as error:
             self._report(problem=str(error), reason=error.facts.get("reason"))
         except EnvironmentError as error:
             self._report(problem="The trial could not be set up: {0}.".format(error))
 
-    def _try(self, binary):
+    def _run_checks(self, binary):
         # type: (str) -> None
         if self._params["verify_files"]:
-            self._check()
+            self._check_live_files()
         self._live = connect(self._params)
-        self._read_limits()
+        self._read_service_limits()
         try:
             served = self._first_round(binary, is_retry=False)
         except (Exited, _ShardsUnopened):
@@ -106,10 +120,10 @@ class Worker(object):
             self._check_subscriptions(binary)
 
         record = served.record()
-        comparison = _combined(self._by_files, record) if self._by_files else record
+        comparison = _combined(self._file_comparison, record) if self._file_comparison else record
         self._report(served=record, comparison=comparison, findings=self._outcome.findings, passed=self._outcome.passed)
 
-    def _read_limits(self):
+    def _read_service_limits(self):
         # type: () -> None
         package_dir = self._workspace.package if self._params["package"] else None
         limits = service_limits.of_service(self._params, package_dir)
@@ -131,13 +145,14 @@ class Worker(object):
 
         server = self._new_server(binary)
         caches = Caches(self._live, self._dirs["wal"], served.uncounted)
-        dirs, converted = self._clone(server, binary, set(), caches)
-        users.note_clone(dirs)
+        cloned = self._clone(server, binary, unneeded=set(), caches=caches)
+        users.note_clone(cloned.dirs)
         if self._params["verify_files"]:
-            self._snapshot(dirs, converted)
+            self._snapshot(cloned)
         started = self._start(server)
         if self._params["verify_files"]:
-            start.capture(snapshot.finished(self._workspace.storage)[-1], time.time())
+            taken = snapshot.finished(self._workspace.storage)[-1]
+            start.capture(taken, time.time())
         self._report(**started)
         server.watch.check_connections(server.process.pid, self._params["process"])
         self._check_opened(server, is_retry)
@@ -157,8 +172,10 @@ class Worker(object):
         """Compare what is still in question, on a fresh clone."""
         self._read_live(served, "confirming a difference")
         server = self._new_server(binary)
-        self._clone(server, binary, served.unneeded_shards(), Caches(self._live, self._dirs["wal"], ()))
-        with self._using(server, self._start(server)["url"]) as params:
+        no_caches = Caches(self._live, self._dirs["wal"], shards=())  # only the first round compares them
+        self._clone(server, binary, served.unneeded_shards(), no_caches)
+        started = self._start(server)
+        with self._using(server, started["url"]) as params:
             served.compare(connect(params))
 
     def _read_live(self, served, phase):
@@ -169,14 +186,14 @@ class Worker(object):
 
     def _new_server(self, binary):
         # type: (str) -> Server
-        kind = Server2 if self._is_v2 else Server
-        return kind(
-            binary, self._params, os.path.join(self._workspace.storage, "server"), self._limit, self._service_limits
-        )
+        """Return a server that is not started, in an empty directory."""
+        server_class = Server2 if self._is_v2 else Server
+        home = os.path.join(self._workspace.storage, "server")
+        return server_class(binary, self._params, home, self._memory_limit, self._service_limits)
 
     def _start(self, server):
         # type: (Server) -> Dict[str, Any]
-        """Return the url and startup_seconds."""
+        """Start a server, and return its url and startup_seconds."""
         server.begin()
         self._report(phase="start-up", pid=server.process.pid)
         return server.await_start()
@@ -186,8 +203,10 @@ class Worker(object):
         # type: (Server, str) -> Iterator[Dict[str, Any]]
         """Yield the options that reach a trial server, and stop it afterwards."""
         self._report(phase="comparison")
+        params = dict(self._params, url=url, timeout=self._params["timeout"] * TIMEOUT_FACTOR)
+        params.update(_options(server.dirs))
         try:
-            yield dict(self._params, url=url, timeout=self._params["timeout"] * TIMEOUT_FACTOR, **_options(server.dirs))
+            yield params
         except FleetError:
             server.ensure_running(CRASH_SECONDS)  # a crash says more than the error that it causes
             raise
@@ -196,12 +215,16 @@ class Worker(object):
 
     def _check_opened(self, server, is_retry):
         # type: (Server, bool) -> None
-        """Report the shards that the trial server has failed to open, unless they are known to be damaged."""
-        damaged = {os.path.basename(shard) for shard in self._params["exclude"]}
-        errors = {shard: error for shard, error in server.watch.unopened.items() if shard not in damaged}
+        """Report the shards that the trial server has failed to open, unless they are known to be damaged.
+
+        The first attempt raises _ShardsUnopened instead.
+        """
+        damaged_ids = {os.path.basename(shard) for shard in self._params["exclude"]}
+        unopened = server.watch.unopened
+        errors = {shard_id: error for shard_id, error in unopened.items() if shard_id not in damaged_ids}
         # Some versions log a shard twice, and only once with its id.
-        if len(server.watch.unopened) > 1:
-            errors.pop("", None)
+        if len(unopened) > 1:
+            errors.pop(UNKNOWN_SHARD, None)
         if not errors:
             return
         if not is_retry:
@@ -214,39 +237,46 @@ class Worker(object):
         # type: (str) -> None
         self._report(phase="subscriptions")
         subscriptions = Subscriptions(
-            self._params, self._workspace.storage, self._limit, lambda pid: self._report(pid=pid)
+            self._params, self._workspace.storage, self._memory_limit, on_start=lambda pid: self._report(pid=pid)
         )
         subscriptions.check(self._live, binary, self._status["version"], self._outcome)
 
     def _clone(self, server, binary, unneeded, caches):
-        # type: (Any, str, Set[str], Caches) -> Tuple[Dict[str, str], Any]
-        """Give the server its data. Return the clone's parts, and the argument converted for their snapshot."""
+        # type: (Any, str, Set[str], Caches) -> Clone
+        """Give the server the data of the live one, converted or downgraded as the real change would do."""
         self._report(phase="snapshot")
         dirs = server.v1_dirs if self._params["conversion"] else server.dirs
         clone.clone(self._dirs, dirs, unneeded, caches.measured())
         if "bolt" in dirs:
             clone.clone_bolt(self._dirs["bolt"], dirs["bolt"], self._params)
-        if not self._params["conversion"]:
-            clone.downgrade(self._dirs, dirs, self._params, os.path.dirname(binary))
-            return dirs, None
+        if self._params["conversion"]:
+            names = self._convert(server, binary)
+            return Clone(dirs, converted=(server.dirs, names))
+        clone.downgrade(self._dirs, dirs, self._params, os.path.dirname(binary))
+        return Clone(dirs, converted=None)
 
+    def _convert(self, server, binary):
+        # type: (Any, str) -> Dict[str, str]
+        """Convert a server's clone of 1.x to 2.x, and return the new name of each DATABASE/POLICY."""
         # Each round converts afresh, and must find nothing of the previous one.
         records = os.path.join(self._workspace.storage, "conversion")
         remove_entry(records)
         make_dir(records)
         setup = dict(self._params["conversion"], program=binary, token=self._params["token"], user=self._params["user"])
-        setup.update(_options(dirs))
+        setup.update(_options(server.v1_dirs))
         conversion = Conversion(server.dirs, setup, records)
         conversion.perform(lambda _note: None)
-        return dirs, (server.dirs, conversion.names())
+        return conversion.names()
 
     def _report(self, **facts):
         # type: (**Any) -> None
+        """Add to the status file."""
         self._status.update(facts)
         write_json(self._workspace.status, self._status)
 
     def _complete(self, phase, work):
         # type: (str, job.Job) -> Dict[str, Any]
+        """Run a resumable job to its end, reporting its progress, and return its result."""
         self._report(phase=phase)
         result = work.run()
         while "resume" in result:
@@ -257,6 +287,7 @@ class Worker(object):
 
     def _unpack(self):
         # type: () -> str
+        """Unpack the package, and return the path of its influxd, which is renamed to PROCESS_NAME."""
         staging.unpack(self._params["package"], self._workspace.package, self._params["program"])
         packaged = self._workspace.package + self._params["program"]
         if not os.path.isfile(packaged):
@@ -265,27 +296,31 @@ class Worker(object):
         os.rename(packaged, binary)
         return binary
 
-    def _check(self):
+    def _check_live_files(self):
         # type: () -> None
+        """Run the data check of an upgrade, and keep its baseline for the later steps."""
         checked = self._complete("data check", Check(self._params))
         if checked["damage"] and not self._params["accept_damage"]:
             raise FleetError(
                 "Production's files are damaged: " + name_list(checked["damage"], 3),
                 remedy="repair them before any restart",
             )
-        write_json(os.path.join(self._workspace.storage, snapshot.CHECKED), checked["baseline"])
-        self._params["exclude"] = self._params["exclude"] + checked["baseline"]["damaged"]
-        self._params["unserved"] = checked["baseline"]["unserved"]
-        self._params["served_shards"] = checked["baseline"]["served_shards"]
+        baseline = checked["baseline"]
+        write_json(os.path.join(self._workspace.storage, snapshot.CHECKED), baseline)
+        self._params["exclude"] = self._params["exclude"] + baseline["damaged"]
+        self._params["unserved"] = baseline["unserved"]
+        self._params["served_shards"] = baseline["served_shards"]
 
-    def _snapshot(self, dirs, converted):
-        # type: (Dict[str, str], Any) -> None
-        """The trial server has no clients, so nothing that it changes is attributed to them."""
+    def _snapshot(self, cloned):
+        # type: (Clone) -> None
+        """Take the snapshot of a clone with which its files are compared after the start."""
         remove_entry(os.path.join(self._workspace.storage, "snapshots"))
-        builder = snapshot.Builder(dirs, self._workspace.storage)
+        builder = snapshot.Builder(cloned.dirs, self._workspace.storage)
         builder.prepare()
         builder.check_new_files()
-        replace(os.path.join(builder.finish(snapshot.UPGRADE, converted=converted).activity, "complete"), b"")
+        taken = builder.finish(snapshot.UPGRADE, converted=cloned.converted)
+        # The trial server has no clients, so nothing that it changes is attributed to them.
+        replace(os.path.join(taken.activity, "complete"), b"")
 
     def _verify(self, params, served, caches):
         # type: (Dict[str, Any], Served, Caches) -> Any
@@ -295,27 +330,32 @@ class Worker(object):
         served.compare(trial)
         ping = Probe(params["url"] + "/ping", certificate=params["certificate"]).request(params["timeout"])
         self._report(version=ping.version)
-        shards = served.uncounted.union(params["deferred_shards"])
-        if shards:
-            probed = self._complete("probes", Screening(params, shards))
+
+        # A shard that was not counted needs other evidence: its probes and its cache. Without that, it is counted next.
+        shards_to_probe = served.uncounted.union(params["deferred_shards"])
+        if shards_to_probe:
+            probed = self._complete("probes", Screening(params, shards_to_probe))
             self._report(probes_passed=probed["served"], tags_passed=probed["tags_passed"])
             failed = [shard for shard in probed["failed"] if shard in served.uncounted]
             served.count_too(failed + caches.differing())
         if params["verify_files"]:
-            self._by_files = self._complete("verification", Verification(params))["comparison"]
+            self._file_comparison = self._complete("verification", Verification(params))["comparison"]
         return trial
 
 
 def _options(dirs):
     # type: (Dict[str, str]) -> Dict[str, str]
+    """Return the module options that name some parts."""
     return {snapshot.option(part): path_text(path) for part, path in dirs.items()}
 
 
 def _combined(by_files, served):
     # type: (Dict[str, Any], Dict[str, Any]) -> Dict[str, Any]
+    """Return the record of the comparison of files, with what the comparison with the live server found or skipped."""
     record = dict(by_files, skipped=by_files["skipped"] + served["skipped"])
     if served["skipped"]:
         record["partial_accepted"] = False
     if served["differences"]:
-        record.update(differences=served["differences"] + by_files["differences"], sentence=served["sentence"])
+        record["differences"] = served["differences"] + by_files["differences"]
+        record["sentence"] = served["sentence"]
     return record

@@ -23,7 +23,7 @@ from ..._host import execution, procfs
 from ..._host.files import remove_entry
 from ..._host.job import Lock, wait_until
 from ..._host.paths import list_dir, os_path, path_text
-from ..._host.store import make_dir
+from ..._host.store import make_dir, read_json
 from ..formats.shard import unless_removed
 from ..snapshot import placement
 
@@ -34,18 +34,25 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 NAME = "trial"
 EXIT_PAUSE = 0.02
+EXIT_SECONDS = 60
+"""How long a killed process may take to disappear."""
 STOP_SECONDS = 300
+"""How long a cancelled trial may take to release the lock."""
 
 
 def wait_for_exit(pid):
     # type: (Optional[int]) -> None
     """Wait until a killed server can no longer create files."""
-    process = procfs.process(pid) if pid else None
+    if not pid:
+        return
+    process = procfs.process(pid)
     if process:
-        wait_until(lambda: not procfs.alive(process), 60, pause=EXIT_PAUSE)
+        wait_until(lambda: not procfs.alive(process), EXIT_SECONDS, pause=EXIT_PAUSE)
 
 
 class Workspace(object):
+    """The paths of the one trial that a state directory can have."""
+
     def __init__(self, state_dir):
         # type: (str) -> None
         self.path = os.path.join(os.path.abspath(os_path(state_dir)), NAME)
@@ -57,16 +64,23 @@ class Workspace(object):
         self.package = os.path.join(self.path, "package")
         self.storage = os.path.join(self.path, "storage")
 
+    def server_pid(self):
+        # type: () -> Optional[int]
+        """Return the process ID of the server that the worker has started last, or None."""
+        return read_json(self.status).get("pid")
+
     def storage_for(self, data_dir):
         # type: (str) -> str
+        """Return where the storage must really be for a data directory."""
         parent = placement.external_parent(data_dir, self.path)
         return os.path.join(parent, NAME) if parent else self.storage
 
     def create_storage(self, data_dir):
         # type: (str) -> None
-        """The link comes first, so that the directory can be found after any interruption."""
+        """Create the storage directory, and a link to it if it is outside the workspace."""
         target = self.storage_for(data_dir)
         if target != self.storage:
+            # The link comes first, so that the directory can be found after any interruption.
             os.symlink(target, self.storage)
             make_dir(os.path.dirname(target))
             remove_entry(target)
@@ -74,6 +88,7 @@ class Workspace(object):
 
     def remove_data(self):
         # type: () -> None
+        """Remove the storage, wherever it is, the unpacked package, and the binaries that killed processes copied."""
         parent = os.path.dirname(os.path.realpath(self.storage))
         if parent.endswith(placement.SNAPSHOTS_SUFFIX) and os.path.isdir(parent):
             remove_entry(os.path.join(parent, NAME))
@@ -95,9 +110,14 @@ class Workspace(object):
 
     def remove(self):
         # type: () -> None
-        """The lock goes last: once it is gone, another process may finish the removal."""
+        """Remove the whole workspace."""
         self.remove_data()
-        for name in sorted(list_dir(self.path), key="lock".__eq__):
+        names = list_dir(self.path)
+        # The lock goes last: once it is gone, another process may finish the removal.
+        if "lock" in names:
+            names.remove("lock")
+            names.append("lock")
+        for name in names:
             remove_entry(os.path.join(self.path, name))
         with unless_removed():
             os.rmdir(self.path)
