@@ -71,7 +71,7 @@ def transfer(db: ToEnterprise) -> None:
 def await_dual_writes(db: ToEnterprise) -> None:
     """Wait for the server's clients to write to the cluster too. If some still do not, leave that to the operator."""
     db.watched = modules.watch_server(db, db.watch)
-    retries = db.wait // max(db.watch, 1)  # each attempt watches the cluster for db.watch seconds
+    retries = max(db.wait, 0) // max(db.watch, 1)  # each attempt watches the cluster for db.watch seconds
     for retries_left in reversed(range(retries + 1)):
         in_cluster = db.cluster_client.call(
             "influxdb_writers_info", data_nodes=db.move["data_nodes"], seconds=db.watch, **db.data_options

@@ -176,12 +176,16 @@ def test_a_rollback_is_complete_only_if_data_and_service_are_verified(data, serv
     assert modules.arguments("node_service")[0]["restarted"]
 
 
-@pytest.mark.parametrize(("cluster", "waits"), [([IDLE, WRITING], False), ([IDLE, IDLE, IDLE], True)])
-def test_the_wait_for_dual_writes_ends_without_a_failure(cluster, waits):
+@pytest.mark.parametrize(
+    ("seconds", "cluster", "waits"), [(20, [IDLE, WRITING], False), (20, [IDLE, IDLE, IDLE], True), (-20, [IDLE], True)]
+)
+def test_the_wait_for_dual_writes_ends_without_a_failure(seconds, cluster, waits):
     counts = dict.fromkeys(("stored_values", "expired_values", "conflicting_values", "refused_values"), 0)
     transfer = {**counts, "changed": False, "progress": {"shards_total": 1}}
     responses = [WRITING, *cluster]
-    db, _modules = scope({"influxdb_writers_info": responses, "influxdb_transfer": transfer}, {"wait": 20, "watch": 10})
+    db, _modules = scope(
+        {"influxdb_writers_info": responses, "influxdb_transfer": transfer}, {"wait": seconds, "watch": 10}
+    )
     copy.transfer(db)
     copy.await_dual_writes(db)
     assert db.fleet.phase_detail == "nothing new to copy"
