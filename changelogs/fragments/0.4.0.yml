@@ -48,6 +48,7 @@ bugfixes:
   - cleanup - remove the data of InfluxDB 1.x after a conversion also if the state directory's path contains ``~``.
   - influxdb_to_enterprise - no block of a damaged TSM file reaches the cluster.
   - influxdb_enterprise - a series whose key is not UTF-8 is no longer reported as missing from a replica of another shard.
+  - A byte that is not UTF-8 after a ``#`` in a TOML string is reported as invalid TOML instead of an internal error.
   - cloudant_db - skip only the ``sleep 5`` of CouchDB's ``postinst``, and no other wait of a package script.
   - Containers - refuse an unapplied change of a volume or network, and an image that keeps its data elsewhere.
   - Containers - no longer refuse projects of docker-compose 1, an ``.env`` that is also an ``env_file``, a broken inactive profile, lists of included
