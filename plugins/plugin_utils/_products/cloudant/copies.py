@@ -2,100 +2,128 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Evaluate the results of cloudant_copies_info."""
+"""Decides from recordings whether the replicas of a cluster's shards have caught up.
+
+Before CouchDB 3.0, a node exposes its shards only on its loopback interface. cloudant_copies_info therefore records
+them on each member, and this file replays the recordings through the Observer that cloudant_sync runs on live nodes.
+Replicas are in sync when the checkpoints of the later recordings have reached the sequences of the earlier ones.
+
+A missing recording, or a change of the members, is an error and never counts as in sync. Documents are not compared,
+and writes after the earlier recordings are not waited for.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from ....module_utils._couchdb.node.copies import RecordedClient
 from ....module_utils._couchdb.node.sync import Node, Observer
 from ....module_utils._errors import FleetError
+from ..._records import Facts, Result
 
-Recording = Mapping[str, Any]
-Results = Sequence[Mapping[str, Any] | None]
+Recording = Facts
+"""One node's shards: "copies" in a result of cloudant_copies_info."""
+Results = Sequence[Facts | None]
 
 
 def compared(
     later: Results,
     earlier: Results,
     subject: str | None = None,
-    previous: Mapping[str, Any] | None = None,
+    previous: Facts | None = None,
     waited: float = 0,
-) -> dict[str, Any]:
-    """Return a result like that of cloudant_sync, or msg and reason.
+) -> Result:
+    """Return a result like that of cloudant_sync, or else msg and reason.
 
-    Both lists hold a result for every member. The later checkpoints must have reached the earlier sequences.
-    subject limits the check to one node's pairs. With the previous poll's result, which may be empty, see with_stall.
+    later and earlier hold a result of cloudant_copies_info for every member. subject, an Erlang name, limits the check
+    to that node's replica pairs. If previous is given, even as {}, the result also has the keys of with_stall.
     """
     try:
         result = _compared(_recordings(later), _recordings(earlier), subject)
     except FleetError as error:
         return {**error.facts, "msg": str(error)}
-    return result if previous is None else with_stall(result, previous, float(waited))
+    if previous is None:
+        return result
+    return with_stall(result, previous, float(waited))
 
 
-def with_stall(result: Mapping[str, Any], previous: Mapping[str, Any], waited: float) -> dict[str, Any]:
-    """Add stalled, the seconds since the most pairs were done or the fewest changes were pending. waited: since the first poll."""
-    before = previous.get("best") or {"done": -1, "pending": result["pending"], "waited": waited}
-    best = {"done": max(result["pairs"]["done"], before["done"]), "pending": min(result["pending"], before["pending"])}
-    best["waited"] = before["waited"] if best.items() <= before.items() else waited
-    return {**result, "best": best, "stalled": waited - best["waited"]}
+def with_stall(result: Facts, previous: Facts, waited: float) -> Result:
+    """Return a poll's result with "stalled", the seconds without progress, and "best", which the next poll needs.
 
-
-def formats(result: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the newest disk format among the recorded shards of each database."""
-    copies = result["copies"]["shards"]
+    Progress means more finished pairs, or fewer pending changes, than in any earlier poll. previous is the result of
+    the previous poll, and waited the seconds since the first one.
+    """
+    # No poll has -1 finished pairs, so the first one always counts as progress.
+    best_before = previous.get("best") or {"done": -1, "pending": result["pending"], "waited": waited}
+    most_done = max(result["pairs"]["done"], best_before["done"])
+    least_pending = min(result["pending"], best_before["pending"])
+    has_progressed = most_done != best_before["done"] or least_pending != best_before["pending"]
+    progressed_at = waited if has_progressed else best_before["waited"]
     return {
-        name: max(found)
-        for name, ranges in result["copies"]["maps"].items()
-        if (found := [copies[shard]["disk_format"] or 0 for shard, _nodes in ranges.values() if shard in copies])
+        **result,
+        "best": {"done": most_done, "pending": least_pending, "waited": progressed_at},
+        "stalled": waited - progressed_at,
     }
 
 
-def _compared(later: Sequence[Recording], earlier: Sequence[Recording], subject: str | None) -> dict[str, Any]:
-    before = {recording["name"]: recording for recording in earlier}
-    if before.keys() != {recording["name"] for recording in later}:
+def formats(result: Facts) -> dict[str, int]:
+    """Return the newest disk format of each database that has shards on the node. An unreported format counts as 0."""
+    replicas = result["copies"]["shards"]
+    newest = {}
+    for database, ranges in result["copies"]["maps"].items():
+        local_shards = [shard for shard, _nodes in ranges.values() if shard in replicas]
+        if local_shards:
+            newest[database] = max(replicas[shard]["disk_format"] or 0 for shard in local_shards)
+    return newest
+
+
+def _compared(later: Sequence[Recording], earlier: Sequence[Recording], subject: str | None) -> Result:
+    """Replay both sets of recordings as two polls, and return the result of the second."""
+    earlier_by_name = {recording["name"]: recording for recording in earlier}
+    if set(earlier_by_name) != {recording["name"] for recording in later}:
         raise FleetError(
             f"The members changed from {_names(earlier)} to {_names(later)}",
             "the same nodes twice",
             "check whether a node changed its name, and record all members again",
             reason="members",
         )
-    clients = [RecordedClient(dict(before[recording["name"]])) for recording in later]
-    observer = Observer(
-        [Node(client, now["host"], now["port"]) for client, now in zip(clients, later, strict=True)], _each, subject
-    )
-    observer.observe()
-    for client, now in zip(clients, later, strict=True):
-        client.recording = dict(now)
+    clients = []
+    nodes = []
+    for recording in later:
+        client = RecordedClient(dict(earlier_by_name[recording["name"]]))
+        clients.append(client)
+        nodes.append(Node(client, recording["host"], recording["port"]))
+    observer = Observer(nodes, _for_each_node, subject)
+    observer.observe()  # the first poll sets the sequences to wait for
+    for client, recording in zip(clients, later, strict=True):
+        client.recording = dict(recording)
     return observer.observe().describe()
 
 
 def _recordings(results: Results) -> list[Recording]:
+    """Return the recording in each result. Raises FleetError if one is missing, or if there are no results."""
     if not results:
         raise FleetError(
             "No nodes were recorded", "a result of cloudant_copies_info from every member", reason="members"
         )
-    return [_recording(result or {}, f"{number} of {len(results)}") for number, result in enumerate(results, 1)]
-
-
-def _recording(result: Mapping[str, Any], place: str) -> Recording:
-    if "copies" not in result:
-        raise FleetError(
-            f"Result {place} has no shards: {result.get('msg', 'nothing was recorded')}",
-            "a result of cloudant_copies_info from every member",
-            "fix that node, and record all members again",
-            reason=result.get("reason", "unreachable"),
-        )
-    recording: Recording = result["copies"]
-    return recording
+    recordings = []
+    for number, result in enumerate(results, 1):
+        result = result or {}
+        if "copies" not in result:
+            raise FleetError(
+                f"Result {number} of {len(results)} has no shards: {result.get('msg', 'nothing was recorded')}",
+                "a result of cloudant_copies_info from every member",
+                "fix that node, and record all members again",
+                reason=result.get("reason", "unreachable"),
+            )
+        recordings.append(result["copies"])
+    return recordings
 
 
 def _names(recordings: Sequence[Recording]) -> str:
     return ", ".join(sorted(recording["name"] for recording in recordings))
 
 
-def _each(function: Callable[[Node], Any], nodes: Sequence[Node]) -> list[Any]:
+def _for_each_node(function: Callable[[Node], Any], nodes: Sequence[Node]) -> list[Any]:
     return [function(node) for node in nodes]

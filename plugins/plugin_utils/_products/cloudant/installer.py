@@ -15,19 +15,26 @@ from .local import of_installer
 
 
 def check(fleet: Fleet, candidate: Facts) -> None:
-    names = ["ansible_distribution", "ansible_distribution_major_version", "ansible_os_family"]
-    system = fleet.host.call("ansible.builtin.setup", gather_subset=["distribution"], filter=names)["ansible_facts"]
-    fleet.findings += of_installer(candidate, fleet.variables["fleet_package"], system)
+    """Add the findings about the installer. candidate is its result of fleet_package."""
+    fact_names = ["ansible_distribution", "ansible_distribution_major_version", "ansible_os_family"]
+    setup = fleet.host.call("ansible.builtin.setup", gather_subset=["distribution"], filter=fact_names)
+    fleet.findings += of_installer(candidate, fleet.variables["fleet_package"], setup["ansible_facts"])
 
 
 def stage(fleet: Fleet, kind: str) -> None:
-    """The dry run finds a mismatched host name or an unhashed password while the old version still serves."""
+    """Copy the installer to the node, and require that a dry run of the installation passes."""
     stage_installer(fleet)
     fleet.staged_detail = f"{posixpath.basename(fleet.installer)}, no rollback"
+    # The dry run finds a mismatched host name or an unhashed password while the old version still serves.
     fleet.host.dry_run.call("cloudant_install", **options(fleet, kind, fleet.installer))
 
 
 def options(fleet: Fleet, kind: str, path: str) -> Facts:
-    """Return the options of cloudant_install."""
-    change = {"id": fleet.plan_node["backup_id"], "version": fleet.plan_node["to"]}
-    return {"kind": kind, **change, "installer": path, "state_dir": fleet.state_dir}
+    """Return the options of cloudant_install. kind is "db" or "lb", and path the installer's on the node."""
+    return {
+        "kind": kind,
+        "id": fleet.plan_node["backup_id"],
+        "version": fleet.plan_node["to"],
+        "installer": path,
+        "state_dir": fleet.state_dir,
+    }

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Check that the load balancers can take a database node out of rotation."""
+"""Checks that the load balancers can take a database node out of rotation.
+
+A balancer notices maintenance mode only if its health check requests /_up. There are two sources of evidence: a dry run
+of cloudant_maintenance, which reads the balancers in cloudant_db_balancers, and the server's log, in which a request
+without a Host header counts as a health check. A source that shows nothing leads to a "not checked" note.
+
+The log does not tell a load balancer from another such client, so that finding can be accepted. A health check that
+sends a Host header is not seen.
+"""
 
 from __future__ import annotations
 
@@ -20,58 +28,64 @@ REFUSALS = {
     "no-effect": "maintenance-unsure",
 }
 """Finding ids by the failure reason of cloudant_maintenance."""
-CHECK = re.compile(r"^\[notice\] \S+ \S+ \S+ \S+ undefined (\S+) \S+ (?:GET|HEAD|OPTIONS) (\S+) \d+ ", re.MULTILINE)
+HEALTH_CHECK = re.compile(
+    r"^\[notice\] \S+ \S+ \S+ \S+ undefined (\S+) \S+ (?:GET|HEAD|OPTIONS) (\S+) \d+ ", re.MULTILINE
+)
 """Matches the client and path of a logged request without a Host header."""
-LATEST = 10
-"""Only recent health checks count, because the balancer may have been reconfigured."""
+RECENT_CHECKS = 10
+"""Only so many of a client's latest health checks count, because the balancer may have been reconfigured."""
 
 
 def drain_findings(result: Facts) -> list[Finding]:
-    """Return findings for a dry run of cloudant_maintenance. Unreachable servers have their own findings."""
+    """Return errors if a dry run of cloudant_maintenance refused, or saw that a balancer does not show the node as UP.
+
+    Unreachable servers have their own findings.
+    """
     if result.get("reason") in REFUSALS:
-        return [finding(REFUSALS[result["reason"]], "error", *split_remedy(result["msg"]))]
-    return [
-        finding(
-            "balancer-server-down",
-            "error",
-            f"{one['stats_url']} shows {one['server']} as {one['status']}, although the node is up",
-            "fix its health check, or enable the server in HAProxy",
-        )
-        for one in (result.get("seen") or {}).get("balancers", ())
-        if one["status"] and not one["status"].startswith("UP")
-    ]
+        message, remedy = split_remedy(result["msg"])
+        return [finding(REFUSALS[result["reason"]], "error", message, remedy)]
+    seen = result.get("seen") or {}
+    findings = []
+    for balancer in seen.get("balancers", ()):
+        status = balancer["status"]
+        if status and not status.startswith("UP"):
+            message = f"{balancer['stats_url']} shows {balancer['server']} as {status}, although the node is up"
+            remedy = "fix its health check, or enable the server in HAProxy"
+            findings.append(finding("balancer-server-down", "error", message, remedy))
+    return findings
 
 
 def drain_gaps(result: Facts) -> list[Finding]:
-    """Return a note if the dry run of cloudant_maintenance gave no result. The real run still refuses to stop an undrained node."""
+    """Return a note if the dry run of cloudant_maintenance gave no result."""
     if result.get("seen") or result.get("reason") in REFUSALS:
         return []
-    cause = split_remedy(result.get("msg") or "the dry run gave no result")[0]
+    # A note is enough, because the real run still refuses to stop an undrained node.
+    cause, _remedy = split_remedy(result.get("msg") or "the dry run gave no result")
     return [not_checked("beforehand whether the node can leave the load balancers", cause)]
 
 
 def health_check_gaps(log: Facts) -> list[Finding]:
-    """Return a note unless the log shows a health check."""
-    if CHECK.search(str(log.get("stdout") or "")):
+    """Return a note unless the log shows a health check. log has the end of the server's log file in stdout."""
+    if HEALTH_CHECK.search(str(log.get("stdout") or "")):
         return []
     cause = "cloudant_db_balancers is empty, and the server's log file is unreadable or shows no health check"
     return [not_checked("whether load balancers stop sending requests in maintenance mode", cause)]
 
 
 def health_check_findings(log: Facts) -> list[Finding]:
-    """Return findings for health checks of a path other than /_up, which the log shows without a Host header."""
-    requested: dict[str, list[str]] = {}
-    for peer, page in CHECK.findall(str(log.get("stdout") or "")):
-        requested.setdefault(peer, []).append(page)
+    """Return a blocker for each client in the log whose recent health checks do not include /_up."""
+    paths_by_client: dict[str, list[str]] = {}
+    for client, path in HEALTH_CHECK.findall(str(log.get("stdout") or "")):
+        paths_by_client.setdefault(client, []).append(path)
     remedy = (
         "set 'option httpchk GET /_up' and 'http-check disable-on-404' in the backend of HAProxy; or add balancer-check to"
         " fleet_accept if that client is not a load balancer"
     )
     findings = []
-    for peer, pages in sorted(requested.items()):
-        recent = sorted(set(pages[-LATEST:]))
+    for client, paths in sorted(paths_by_client.items()):
+        recent = sorted(set(paths[-RECENT_CHECKS:]))
         if "/_up" not in recent:
-            message = f"{peer} checks {some(recent)} instead of /_up, so it would keep sending requests to a node in maintenance mode"
+            message = f"{client} checks {some(recent)} instead of /_up, so it would keep sending requests to a node in maintenance mode"
             findings.append(finding("balancer-check", "blocker", message, remedy))
     return findings
 

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Decides which of a node's clients another version of CouchDB would refuse."""
+"""Decides which of a node's clients another version of CouchDB would refuse.
+
+The node's log shows which endpoints the clients use. module_utils/_couchdb/observe/routes.py has the versions that add,
+remove or restrict each endpoint (ROUTES), and those that change its behavior (BEHAVIOR). An endpoint that the target
+lacks is a blocker. So is one that the target newly reserves for administrators, unless the client is one or the
+operator's ini files keep it open. A changed behavior has the severity of its row.
+
+Requests that the log does not show, and changes that the tables do not list, are not seen.
+"""
 
 from __future__ import annotations
 
@@ -13,56 +21,76 @@ from ....module_utils._clients import coverage, verdict
 from ....module_utils._clients.behavior import Row
 from ....module_utils._couchdb.observe.routes import BEHAVIOR, LISTINGS, ROUTES, Route, exists
 from ..._records import Facts, Finding, Result
-from ..._versions import release
-from .configuration import effective_settings
-
-Version = tuple[int, ...]
+from ..._versions import Release, release
+from .configuration import Settings, effective_settings, operator_files
 
 
 def client_findings(usage: Result, files: Sequence[Facts], source: str, target: str) -> list[Finding]:
-    """Return the findings for a usage, given the node's ini files."""
-    old, new = release(source), release(target)
-    settings = effective_settings([file for file in files if not file["path"].endswith("/default.ini")])
+    """Return the findings for a node's usage, given its ini files."""
+    old = release(source)
+    new = release(target)
+    settings = effective_settings(operator_files(files))
     rows = {row.name: row for row in behavior_rows(source, target)}
 
     def judge(use: Result) -> verdict.Break | None:
-        name = use["endpoint"]
-        if name in rows:
-            row = rows[name]
+        """Return how the target breaks a use, or None if it does not."""
+        endpoint = use["endpoint"]
+        if endpoint in rows:
+            row = rows[endpoint]
             return verdict.Break(row.finding, row.severity, f"CouchDB {target} {row.effect}", row.remedy)
-        if name not in ROUTES:  # the row of another change
+        if endpoint not in ROUTES:  # the row of another change
             return None
-        route = ROUTES[name]
+        route = ROUTES[endpoint]
         if _is_lost(route, old, new):
-            remedy = f"use {route.instead}" if route.instead else "stop these requests"
-            return verdict.Break("clients-unsupported", "blocker", f"CouchDB {target} does not have {name}", remedy)
-        is_open = name in LISTINGS and settings.get(("chttpd", "admin_only_all_dbs")) == "false"
-        if _is_restricted(route, old, new) and not is_open and ("admins", use["user"]) not in settings:
-            remedy = "log in as a server administrator"
-            remedy += ", or set [chttpd] admin_only_all_dbs = false" if name in LISTINGS else ""
-            effect = f"CouchDB {target} serves {name} only to administrators"
-            return verdict.Break("clients-unauthorized", "blocker", effect, remedy)
+            return _unsupported(endpoint, target)
+        if _is_restricted(route, old, new) and not _keeps_access(use, settings):
+            return _unauthorized(endpoint, target)
         return None
 
-    breaks = [name for name in ROUTES if judge({"endpoint": name, "user": ""})]
-    change = coverage.Change(f"CouchDB {target}", breaks, coverage.is_routine(old, new), unseen=())
-    return cast(list[Finding], verdict.findings(usage, judge, coverage.with_rows(change, rows.values())))
+    broken_endpoints = [endpoint for endpoint in ROUTES if judge({"endpoint": endpoint, "user": ""})]
+    change = coverage.Change(f"CouchDB {target}", broken_endpoints, coverage.is_routine(old, new), unseen=())
+    change = coverage.with_rows(change, rows.values())
+    return cast(list[Finding], verdict.findings(usage, judge, change))
+
+
+def _keeps_access(use: Facts, settings: Settings) -> bool:
+    """Return whether a client can still use an endpoint that becomes reserved for administrators."""
+    if use["endpoint"] in LISTINGS and settings.get(("chttpd", "admin_only_all_dbs")) == "false":
+        return True
+    return ("admins", use["user"]) in settings
+
+
+def _unsupported(endpoint: str, target: str) -> verdict.Break:
+    replacement = ROUTES[endpoint].instead
+    remedy = f"use {replacement}" if replacement else "stop these requests"
+    return verdict.Break("clients-unsupported", "blocker", f"CouchDB {target} does not have {endpoint}", remedy)
+
+
+def _unauthorized(endpoint: str, target: str) -> verdict.Break:
+    effect = f"CouchDB {target} serves {endpoint} only to administrators"
+    remedy = "log in as a server administrator"
+    if endpoint in LISTINGS:
+        remedy += ", or set [chttpd] admin_only_all_dbs = false"
+    return verdict.Break("clients-unauthorized", "blocker", effect, remedy)
 
 
 def row_names(source: str, target: str) -> set[str]:
-    """Return the names of the rows that apply to a change between two versions, whatever the settings."""
-    old, new = release(source), release(target)
-    names = {name for name, route in ROUTES.items() if _is_lost(route, old, new) or _is_restricted(route, old, new)}
-    return names | {row.name for row in behavior_rows(source, target)}
+    """Return the names of the routes and behavior rows that a change of version affects, whatever the settings."""
+    old = release(source)
+    new = release(target)
+    routes = {name for name, route in ROUTES.items() if _is_lost(route, old, new) or _is_restricted(route, old, new)}
+    return routes | {row.name for row in behavior_rows(source, target)}
 
 
 def behavior_rows(source: str, target: str) -> list[Row]:
+    """Return the changes of behavior between two versions."""
     return [row for row in BEHAVIOR if row.applies(release(source), release(target))]
 
 
-def _is_lost(route: Route, old: Version, new: Version) -> bool:
+def _is_lost(route: Route, old: Release, new: Release) -> bool:
     return exists(route, old) and not exists(route, new)
 
 
-def _is_restricted(route: Route, old: Version, new: Version) -> bool:
+def _is_restricted(route: Route, old: Release, new: Release) -> bool:
+    """Return whether the change reserves the route for administrators."""
     return bool(route.restricted and old < route.restricted <= new)

@@ -2,47 +2,70 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Findings about behavior that changes between CouchDB versions."""
+"""Findings about behavior that changes between CouchDB versions.
+
+Each rule names the first version with the new behavior. Settings with which the target would not start are errors. A
+repeated key whose value would change is a blocker. Changed defaults, removed APIs and another JavaScript engine never
+stop a run.
+
+The rules read the node's ini files and vm.args, and the new package's dependencies and file names. They do not see
+whether a client depends on the old behavior (clients.py looks at that), nor any change that is not listed here.
+"""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from ....module_utils._couchdb.config import config
 from ..._node.checks import finding, some
-from ..._records import Facts, Finding
-from ..._versions import release
-from .configuration import (
-    effective_settings,
-    setting,
-)
+from ..._records import Facts, Finding, Severity
+from ..._versions import Release, release
+from .configuration import effective_settings, operator_files, setting, setting_label
 
-NEEDS_ADMINISTRATOR, NEEDS_COOKIE = (3, 0), (3, 2)
-"""The first versions that refuse to start without an administrator, and with the former default cookie."""
+NEEDS_ADMINISTRATOR = (3, 0)
+"""The first version that refuses to start without an administrator."""
+NEEDS_COOKIE = (3, 2)
+"""The first version that refuses to start with FORMER_DEFAULT_COOKIE."""
+REMOVES_OLD_APIS = (3, 0)
+"""The first version without port 5986, replication endpoints without a URL, and the fields disk_size and data_size."""
+OFFERS_NEWER_SPIDERMONKEY = (3, 0)
+"""The first version that can be built with another JavaScript engine than LEGACY_ENGINE."""
+OFFERS_QUICKJS = (3, 4)
+"""The first version in which [couchdb] js_engine can select QuickJS."""
+
+FORMER_DEFAULT_COOKIE = "monster"
+LEGACY_ENGINE = "spidermonkey 1.8.5"
+MOZJS = re.compile(r"mozjs-?(?P<version>\d+)|couch-js")
+"""Matches SpiderMonkey's packages and libraries. couch-js is the rpm of 1.8.5."""
+
+
+class ChangedDefault(NamedTuple):
+    since: Release  # the first version with the new default
+    section: str
+    key: str
+    former_value: str  # keeps the old behavior
+    effect: str  # of the new default
+
 
 CHANGED_DEFAULTS = (
-    ((3, 0), "couchdb", "max_document_size", "4294967296", "documents over 8 MB are rejected"),
-    ((3, 0), "couchdb", "default_security", "admin_local", "new databases are accessible to administrators only"),
-    ((3, 0), "couchdb", "users_db_security_editable", "true", "_users/_security is read-only"),
-    ((3, 0), "chttpd", "admin_only_all_dbs", "false", "/_all_dbs requires an administrator"),
-    ((3, 0), "cluster", "q", "8", "new databases get 2 shards instead of 8"),
-    ((3, 2), "couchdb", "max_attachment_size", "infinity", "attachments over 1 GiB are rejected"),
+    ChangedDefault((3, 0), "couchdb", "max_document_size", "4294967296", "documents over 8 MB are rejected"),
+    ChangedDefault(
+        (3, 0), "couchdb", "default_security", "admin_local", "new databases are accessible to administrators only"
+    ),
+    ChangedDefault((3, 0), "couchdb", "users_db_security_editable", "true", "_users/_security is read-only"),
+    ChangedDefault((3, 0), "chttpd", "admin_only_all_dbs", "false", "/_all_dbs requires an administrator"),
+    ChangedDefault((3, 0), "cluster", "q", "8", "new databases get 2 shards instead of 8"),
+    ChangedDefault((3, 2), "couchdb", "max_attachment_size", "infinity", "attachments over 1 GiB are rejected"),
 )
-"""First version, section, key, the value that keeps the old behavior, and the effect of the new default."""
-
-MOZJS = re.compile(r"mozjs-?(\d+)|couch-js")
-"""Matches SpiderMonkey's packages and libraries. couch-js is the rpm of 1.8.5."""
-LEGACY_ENGINE = "spidermonkey 1.8.5"
 
 
 def start_findings(configured: Facts, target: str) -> list[Finding]:
-    """Return findings for settings that keep the target from starting, given a result of cloudant_config_info."""
-    found = []
-    if release(target) >= NEEDS_ADMINISTRATOR and not any(
-        section == "admins" for section, _key in effective_settings(configured["files"])
-    ):
-        found.append(
+    """Return errors for settings that keep the target from starting, given a result of cloudant_config_info."""
+    findings = []
+    if release(target) >= NEEDS_ADMINISTRATOR and not _has_administrator(configured["files"]):
+        findings.append(
             finding(
                 "administrator-none",
                 "error",
@@ -50,8 +73,8 @@ def start_findings(configured: Facts, target: str) -> list[Finding]:
                 "add one: PUT /_node/_local/_config/admins/NAME with the password as a JSON string, on each node",
             )
         )
-    if release(target) >= NEEDS_COOKIE and config.argument(configured["vm_args"], "-setcookie") == "monster":
-        found.append(
+    if release(target) >= NEEDS_COOKIE and _has_default_cookie(configured["vm_args"]):
+        findings.append(
             finding(
                 "cookie-monster",
                 "error",
@@ -59,77 +82,93 @@ def start_findings(configured: Facts, target: str) -> list[Finding]:
                 "set another one with -setcookie in vm.args, the same on all nodes of the cluster, and restart them together",
             )
         )
-    return found
+    return findings
+
+
+def _has_administrator(files: Sequence[Facts]) -> bool:
+    return any(section == "admins" for section, _key in effective_settings(files))
+
+
+def _has_default_cookie(vm_args: str) -> bool:
+    return config.argument(vm_args, "-setcookie") == FORMER_DEFAULT_COOKIE
 
 
 def behavior_findings(files: Sequence[Facts], source: str, target: str) -> list[Finding]:
-    """Return findings for removed APIs, repeated keys, and changed defaults that the node's own settings do not override."""
-    old, new = release(source), release(target)
-    own = effective_settings(_local_files(files))
-    changed = [
-        (effect, f"[{section}] {key} = {value}")
-        for since, section, key, value, effect in CHANGED_DEFAULTS
-        if old < since <= new and (section, key) not in own
-    ]
-    found = []
-    if changed:
-        effects, overrides = zip(*changed, strict=True)
-        message = f"CouchDB {target} changes defaults: {'; '.join(effects)}"
-        found.append(
-            finding(
-                "defaults-differ",
-                "warning",
-                message,
-                f"to keep the old behavior, set {', '.join(overrides)} in local.ini",
-            )
-        )
-    if old < (3, 0) <= new:
+    """Return findings for the changed defaults, removed APIs and repeated keys that an upgrade brings into effect."""
+    old = release(source)
+    new = release(target)
+    findings = _changed_default_findings(files, source, target)
+    if old < REMOVES_OLD_APIS <= new:
         message = (
             "CouchDB 3 removes port 5986, replication endpoints without a URL, and the fields disk_size and data_size"
         )
-        found.append(
-            finding("api-removed", "warning", message, "use /_node/_local, full URLs and the field sizes instead")
-        )
-    return found + (_repeated_keys(files, source, target) if old < config.LAST_KEY_WINS <= new else [])
+        remedy = "use /_node/_local, full URLs and the field sizes instead"
+        findings.append(finding("api-removed", "warning", message, remedy))
+    if old < config.LAST_KEY_WINS <= new:
+        findings += _repeated_key_findings(files, source, target)
+    return findings
 
 
-def _repeated_keys(files: Sequence[Facts], source: str, target: str) -> list[Finding]:
-    """Name the settings whose value would change. The values are left out, because they can be secrets."""
-    local = _local_files(files)
-    old, new = (config.chain((one["content"] for one in local), first_wins) for first_wins in (True, False))
-    keys = [f"[{name[0]}] {name[1]}" for name in old if old[name] != new[name]]
-    if not keys:
+def _changed_default_findings(files: Sequence[Facts], source: str, target: str) -> list[Finding]:
+    """Return a warning about the defaults that change, except those that the operator has overridden."""
+    overridden = effective_settings(operator_files(files))
+    effects = []
+    overrides = []
+    for default in CHANGED_DEFAULTS:
+        is_changed = release(source) < default.since <= release(target)
+        if is_changed and (default.section, default.key) not in overridden:
+            effects.append(default.effect)
+            overrides.append(f"{setting_label(default.section, default.key)} = {default.former_value}")
+    if not effects:
         return []
-    message = f"An ini file repeats {some(keys)}. CouchDB {source} uses the first value, and {target} the last"
+    message = f"CouchDB {target} changes defaults: {'; '.join(effects)}"
+    remedy = f"to keep the old behavior, set {', '.join(overrides)} in local.ini"
+    return [finding("defaults-differ", "warning", message, remedy)]
+
+
+def _repeated_key_findings(files: Sequence[Facts], source: str, target: str) -> list[Finding]:
+    """Return a blocker if a setting has another value once the last of a file's repeated keys counts."""
+    contents = [file["content"] for file in operator_files(files)]
+    old_values = config.chain(contents, first_wins=True)
+    new_values = config.chain(contents, first_wins=False)
+    # The values are left out of the message, because they can be secrets.
+    changed = [setting_label(*name) for name in old_values if old_values[name] != new_values[name]]
+    if not changed:
+        return []
+    message = f"An ini file repeats {some(changed)}. CouchDB {source} uses the first value, and {target} the last"
     return [finding("configuration-repeated", "blocker", message, "keep one line for each of these keys")]
 
 
 def engine_findings(server: Facts, files: Sequence[Facts], package: Facts, target: str) -> list[Finding]:
     """Return a finding if the JavaScript engine changes or is unknown. server is a result of cloudant_node_info."""
-    old, new = server.get("javascript_engine"), _target_engine(files, package, target)
-    if old and old == new:
+    old_engine = server.get("javascript_engine")
+    new_engine = _target_engine(files, package, target)
+    if old_engine and old_engine == new_engine:
         return []
-    certain = bool(old and new)
+    is_certain = bool(old_engine and new_engine)
+    severity: Severity = "warning" if is_certain or old_engine == LEGACY_ENGINE else "info"
+    verb = "changes" if is_certain else "may change"
     return [
         finding(
             "javascript-engine",
-            "warning" if certain or old == LEGACY_ENGINE else "info",
-            f"The JavaScript engine {'changes' if certain else 'may change'} from {old or 'an unknown one'} to {new or 'an unknown one'}",
+            severity,
+            f"The JavaScript engine {verb} from {old_engine or 'an unknown one'} to {new_engine or 'an unknown one'}",
             "test your design documents on the new version; the run checks views, but not validation, filter or update functions",
         )
     ]
 
 
 def _target_engine(files: Sequence[Facts], package: Facts, target: str) -> str | None:
-    if release(target) < (3, 0):
+    """Return the JavaScript engine that the target will use, or None if its package does not show that."""
+    if release(target) < OFFERS_NEWER_SPIDERMONKEY:
         return LEGACY_ENGINE
-    if release(target) >= (3, 4) and setting(_local_files(files), "couchdb", "js_engine") == "quickjs":
+    if release(target) >= OFFERS_QUICKJS and setting(operator_files(files), "couchdb", "js_engine") == "quickjs":
         return "quickjs"
-    match = MOZJS.search(" ".join([*(package.get("relations") or {}).values(), *(package.get("files") or ())]))
+    relations = package.get("relations") or {}
+    paths = package.get("files") or ()
+    match = MOZJS.search(" ".join([*relations.values(), *paths]))
     if not match:
         return None
-    return LEGACY_ENGINE if match[1] in (None, "185") else f"spidermonkey {match[1]}"
-
-
-def _local_files(files: Sequence[Facts]) -> list[Facts]:
-    return [one for one in files if not one["path"].endswith("/default.ini")]
+    if match["version"] in (None, "185"):  # couch-js, or mozjs185
+        return LEGACY_ENGINE
+    return f"spidermonkey {match['version']}"

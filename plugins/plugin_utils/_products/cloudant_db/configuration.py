@@ -2,13 +2,20 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read and check a node's ini files."""
+"""Reads and checks a node's ini files.
+
+"files" is always that list in a result of cloudant_config_info, in the order in which CouchDB reads them.
+
+The checks refuse a node whose server reports another uuid than these files, or whose last ini file is not writable,
+because the run could not make it restart in maintenance mode. They also report edits of default.ini, which an upgrade
+replaces. They cannot tell such an edit from a default that the vendor has changed. If the server or the files have no
+uuid, a wrong directory goes unnoticed here.
+"""
 
 from __future__ import annotations
 
 import posixpath
 from collections.abc import Callable, Sequence
-from typing import Any
 
 from ....module_utils._couchdb.config import config
 from ....module_utils._couchdb.config.own_settings import PACKAGED
@@ -16,28 +23,46 @@ from ....module_utils._errors import name_list, split_remedy
 from ....module_utils._http import connection
 from ..._node.checks import finding, some
 from ..._node.product import StartNeeds
-from ..._records import Facts, Finding
+from ..._records import Facts, Finding, Result
 from .detection import PORT, DbNode
 
 NODE_LOCAL_PORT = 5986
+SHOWN_SETTINGS = 20
+
+Settings = dict[tuple[str, str], str]
+"""Values by section and key."""
 
 
 def setting(files: Sequence[Facts], section: str, key: str) -> str | None:
-    """Return the effective value of a setting. Later files override earlier ones."""
+    """Return the effective value of a setting, or None if no file has it."""
     return effective_settings(files).get((section, key))
 
 
-def effective_settings(files: Sequence[Facts]) -> dict[tuple[str, str], str]:
-    return config.chain((one["content"] for one in files), any(one.get("first_wins") for one in files))
+def effective_settings(files: Sequence[Facts]) -> Settings:
+    """Return the effective value of every setting. Later files override earlier ones."""
+    contents = [file["content"] for file in files]
+    # Old versions use the first of a file's repeated keys. cloudant_config_info then marks the files.
+    first_wins = any(file.get("first_wins") for file in files)
+    return config.chain(contents, first_wins)
+
+
+def operator_files(files: Sequence[Facts]) -> list[Facts]:
+    """Return the ini files without default.ini, which is the vendor's."""
+    return [file for file in files if not file["path"].endswith("/default.ini")]
+
+
+def setting_label(section: str, key: str) -> str:
+    return f"[{section}] {key}"
 
 
 def configuration_findings(node: DbNode, files: Sequence[Facts], shards: Facts, etc: str) -> list[Finding]:
-    """Return findings for the ini files and for a result of cloudant_copies_info (shards)."""
-    found = []
-    uuid = setting(files, "couchdb", "uuid")  # default.ini has an empty one
-    reported = (node["server"] or {}).get("uuid")  # the clustered port reports none before 2.3
-    if uuid and reported and uuid != reported:
-        found.append(
+    """Return errors for the ini files and for a failed result of cloudant_copies_info (shards)."""
+    findings = []
+    configured_uuid = setting(files, "couchdb", "uuid")  # default.ini has an empty one
+    server = node["server"] or {}
+    reported_uuid = server.get("uuid")  # the clustered port reports none before 2.3
+    if configured_uuid and reported_uuid and configured_uuid != reported_uuid:
+        findings.append(
             finding(
                 "configuration-elsewhere",
                 "error",
@@ -45,85 +70,106 @@ def configuration_findings(node: DbNode, files: Sequence[Facts], shards: Facts, 
                 "set cloudant_db_etc_dir to the directory of its ini files, or restart it if they were changed since its start",
             )
         )
+    # CouchDB persists maintenance mode in the last ini file.
     if not files or not files[-1]["writable"]:
-        last = files[-1]["path"] if files else f"{etc}/local.ini"
-        found.append(
+        last_path = files[-1]["path"] if files else f"{etc}/local.ini"
+        findings.append(
             finding(
                 "configuration-locked",
                 "error",
-                f"{last} is not writable, so the node cannot be restarted in maintenance mode",
+                f"{last_path} is not writable, so the node cannot be restarted in maintenance mode",
                 "check for a read-only file system or an immutable file (lsattr)",
             )
         )
     if "copies" not in shards:
-        found.append(
-            finding(
-                "copies-unread",
-                "error",
-                split_remedy(shards.get("msg") or "Cannot read the shards")[0],
-                "check that the node responds locally on its configured address and port",
-            )
-        )
-    return found
+        message, _remedy = split_remedy(shards.get("msg") or "Cannot read the shards")
+        remedy = "check that the node responds locally on its configured address and port"
+        findings.append(finding("copies-unread", "error", message, remedy))
+    return findings
 
 
 def edited_default_findings(result: Facts, etc: str, files: Sequence[Facts] = (), packaged: str = "") -> list[Finding]:
-    """Return a finding for edited default files, given the output of dpkg --verify or rpm --verify and the new default.ini."""
-    own = tuple(f"{etc.rstrip('/')}/{name}" for name in PACKAGED)
-    changed = [line.split()[-1] for line in str(result.get("stdout") or "").splitlines() if line[2:3] == "5"]
-    lost = [path for path in changed if path.startswith(own)]
-    if not lost:
+    """Return a finding if the upgrade replaces a file of defaults that was edited.
+
+    result has the output of dpkg --verify or rpm --verify, and packaged is the new default.ini, or "" if it is unknown.
+    The finding is a blocker if default.ini was edited and the new one changes a setting, and otherwise a warning.
+    """
+    directory = etc.rstrip("/")
+    replaced_prefixes = tuple(f"{directory}/{name}" for name in PACKAGED)
+    edited = [path for path in _paths_with_changed_content(result) if path.startswith(replaced_prefixes)]
+    if not edited:
         return []
-    path = f"{etc.rstrip('/')}/default.ini"
-    then = effective_settings([{**one, "content": packaged} if one["path"] == path else one for one in files])
-    keys = [
-        f"[{name[0]}] {name[1]}"
-        for name, value in effective_settings(files).items()
-        if value and value != then.get(name)
-    ]
-    if keys and packaged and path in lost:
-        message = f"{path} was edited, and the upgrade replaces it. These settings would change: {name_list(keys, 20)}"
+    default_ini = f"{directory}/default.ini"
+    changed = _settings_changed_by_replacing(files, default_ini, packaged)
+    if changed and packaged and default_ini in edited:
+        shown = name_list(changed, SHOWN_SETTINGS)
+        message = f"{default_ini} was edited, and the upgrade replaces it. These settings would change: {shown}"
         remedy = "copy those that you set to local.ini or local.d; if the rest are the vendor's, add default-changed to fleet_accept"
         return [finding("default-changed", "blocker", message, remedy)]
-    return [
-        finding(
-            "default-changed",
-            "warning",
-            f"{some(lost)} is not as packaged, and the upgrade replaces it",
-            "move your settings to local.ini or local.d; the backup keeps the old file",
-        )
-    ]
+    message = f"{some(edited)} is not as packaged, and the upgrade replaces it"
+    remedy = "move your settings to local.ini or local.d; the backup keeps the old file"
+    return [finding("default-changed", "warning", message, remedy)]
+
+
+def _paths_with_changed_content(verification: Facts) -> list[str]:
+    """Return the files whose checksum differs, according to dpkg --verify or rpm --verify."""
+    lines = str(verification.get("stdout") or "").splitlines()
+    # In a line such as "??5?????? c /path", a 5 in the third column stands for the checksum.
+    return [line.split()[-1] for line in lines if line[2:3] == "5"]
+
+
+def _settings_changed_by_replacing(files: Sequence[Facts], path: str, new_content: str) -> list[str]:
+    """Name the settings that have a value now, and another or none once a file is replaced."""
+    new_files: list[Facts] = []
+    for file in files:
+        if file["path"] == path:
+            new_files.append({**file, "content": new_content})
+        else:
+            new_files.append(file)
+    new_settings = effective_settings(new_files)
+    changed = []
+    for (section, key), value in effective_settings(files).items():
+        if value and value != new_settings.get((section, key)):
+            changed.append(setting_label(section, key))
+    return changed
 
 
 def needs_of(files: Sequence[Facts], etc: str, on_host: Callable[[str], str] = str) -> StartNeeds:
-    """Return what CouchDB opens when it starts. Relative paths begin at its installation, which is known only if it contains etc."""
-    settings, (home, name) = effective_settings(files), posixpath.split(etc.rstrip("/"))
+    """Return what CouchDB opens when it starts. on_host translates a path of the server to the host's."""
+    settings = effective_settings(files)
+    # Relative paths begin at the installation, which is known only if the configuration is in its directory etc.
+    parent, directory_name = posixpath.split(etc.rstrip("/"))
+    is_home_known = directory_name == "etc"
+    home = parent if is_home_known else ""
 
-    def paths(section: str, *keys: str) -> list[str]:
-        found = [
-            posixpath.join(home if name == "etc" else "", value)
-            for key in keys
-            if (value := settings.get((section, key)))
-        ]
-        return [on_host(posixpath.normpath(path)) for path in found if path.startswith("/")]
+    def host_paths(section: str, *keys: str) -> list[str]:
+        """Return the paths in these settings, except those that are unset or cannot be resolved."""
+        paths = []
+        for key in keys:
+            value = settings.get((section, key))
+            if not value:
+                continue
+            path = posixpath.join(home, value)
+            if path.startswith("/"):
+                paths.append(on_host(posixpath.normpath(path)))
+        return paths
 
-    log = paths("log", "file") if settings.get(("log", "writer")) == "file" else []
-    needs = StartNeeds(
-        read=[
-            *(one["path"] for one in files if one["content"]),
-            *([on_host(f"{home}/etc/vm.args")] if name == "etc" else []),
-        ],
-        write=[*paths("couchdb", "database_dir", "view_index_dir"), *log],
-        suffixes=[".couch", ".view"],
-        hosts=[_local_address(files, "chttpd")],
-    )
-    if settings.get(("ssl", "enable")) == "true" and len(pair := paths("ssl", "cert_file", "key_file")) == 2:
-        needs["certificate"], needs["key"] = pair
+    read = [file["path"] for file in files if file["content"]]
+    if is_home_known:
+        read.append(on_host(f"{home}/etc/vm.args"))
+    written = host_paths("couchdb", "database_dir", "view_index_dir")
+    if settings.get(("log", "writer")) == "file":
+        written += host_paths("log", "file")
+    needs = StartNeeds(read=read, write=written, suffixes=[".couch", ".view"], hosts=[_local_address(files, "chttpd")])
+    if settings.get(("ssl", "enable")) == "true":
+        tls_files = host_paths("ssl", "cert_file", "key_file")
+        if len(tls_files) == 2:
+            needs["certificate"], needs["key"] = tls_files
     return needs
 
 
-def listens_at(files: Sequence[Facts]) -> dict[str, Any]:
-    """Return the address of the server as seen from its own host."""
+def listens_at(files: Sequence[Facts]) -> Result:
+    """Return the clustered and the node-local address of the server, as seen from its own host."""
     return {
         "host": _local_address(files, "chttpd"),
         "port": int(setting(files, "chttpd", "port") or PORT),
@@ -134,11 +180,20 @@ def listens_at(files: Sequence[Facts]) -> dict[str, Any]:
 
 
 def _local_address(files: Sequence[Facts], section: str) -> str:
-    bound = setting(files, section, "bind_address") or "any"
-    return "127.0.0.1" if bound in ("0.0.0.0", "::", "any") else bound
+    """Return a section's bind_address, or loopback if that is unset or a wildcard."""
+    bind_address = setting(files, section, "bind_address") or "any"
+    if bind_address in ("0.0.0.0", "::", "any"):
+        return "127.0.0.1"
+    return bind_address
 
 
-def ready_probe(address: Facts, version: str, timeout: int) -> dict[str, Any]:
-    """Return node_swap's readiness probe. With require_valid_user, only the Server header shows the version."""
-    url = f"{'https' if address.get('ssl') else 'http'}://{connection.address(address['host'])}:{address['port']}/"
-    return {"url": url, "field": "version", "header": "Server", "version": version, "timeout": timeout}
+def base_url(address: Facts) -> str:
+    """Return the URL for host, port and ssl."""
+    scheme = "https" if address.get("ssl") else "http"
+    return f"{scheme}://{connection.address(address['host'])}:{address['port']}/"
+
+
+def ready_probe(address: Facts, version: str, timeout: int) -> Result:
+    """Return node_swap's readiness probe."""
+    # With require_valid_user, only the Server header shows the version.
+    return {"url": base_url(address), "field": "version", "header": "Server", "version": version, "timeout": timeout}

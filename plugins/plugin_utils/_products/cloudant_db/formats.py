@@ -2,18 +2,25 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""On-disk formats that decide whether a rollback is possible."""
+"""Decides whether the old version can still read the data, and so whether a rollback is possible.
+
+There are two obstacles. Some versions convert the database files to a new disk format. And from 3.4 (READS_BOTH),
+CouchDB can write checksums and password hashes that earlier versions cannot read, unless its settings turn that off.
+
+The first shows in the versions, and in the disk formats that the node reports now, compared with those that were
+recorded before the upgrade. A missing record is an error. The second is inferred from the ini files as they are now,
+so a setting that was on only for a while is not seen. No database file is read.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
 
 from ....module_utils._couchdb.config.marked import FORMATS
 from ....module_utils._couchdb.config.own_settings import READS_BOTH
 from ....module_utils._evidence import not_checked, unknown
 from ..._node.checks import finding, some
-from ..._records import Facts, Finding, NodeState
+from ..._records import Facts, Finding, NodeState, Result
 from ..._versions import parse, release
 from ..cloudant.copies import formats
 from .configuration import setting
@@ -21,12 +28,18 @@ from .detection import SWAP_ID
 from .health import of_cluster
 
 NEW_DISK_FORMATS = ((2, 3), (3, 0))
-"""The versions that raise disk_format_version, to 7 and 8."""
+"""The versions that raise disk_format_version, to 7 and 8. Earlier versions cannot read the converted files."""
+REPLICATE_BACK = "replicate the data into a new cluster of the old version"
+
+
+def converts_data(former: str, target: str) -> bool:
+    """Return whether the target converts the database files to a disk format that the former version cannot read."""
+    return any(release(former) < since <= release(target) for since in NEW_DISK_FORMATS)
 
 
 def conversion_findings(former: str, target: str) -> list[Finding]:
-    """Return findings for the disk formats that the target converts."""
-    if not any(release(former) < since <= release(target) for since in NEW_DISK_FORMATS):
+    """Return a warning if the upgrade cannot be rolled back, because it converts the data."""
+    if not converts_data(former, target):
         return []
     message = f"CouchDB {target} converts the data to a format that {former} cannot read. Once it has started, rollback is refused"
     remedy = "back up the data directory first, or use cloudant_to_new_cluster"
@@ -34,106 +47,102 @@ def conversion_findings(former: str, target: str) -> list[Finding]:
 
 
 def is_unreadable(former: str, target: str) -> bool:
-    """Return whether the target can write files that the old version silently shows as empty, or as before the upgrade."""
-    old, new = parse(former), parse(target)
-    return old is not None and new is not None and old.release < READS_BOTH <= new.release
+    """Return whether the target can write files that the former version misreads, or False if a version is invalid.
+
+    The former version silently shows such a database as empty, or as it was before the upgrade.
+    """
+    old = parse(former)
+    new = parse(target)
+    if old is None or new is None:
+        return False
+    return old.release < READS_BOTH <= new.release
 
 
 def with_lost_passwords(state: NodeState, etc: str) -> NodeState:
-    """Before 3.4, CouchDB takes a later version's hash for a password, and replaces it with its hash. No installation undoes that."""
+    """Return a node's state, with advice on administrators' passwords if it was downgraded from 3.4 or later."""
     change = SWAP_ID.match(state["latest"])
-    if (
-        state["name"] not in ("downgraded", "stranded")
-        or not change
-        or not is_unreadable(state["installed"], change["target"])
-    ):
+    if state["name"] not in ("downgraded", "stranded") or not change:
         return state
-    lost = (
+    if not is_unreadable(state["installed"], change["target"]):
+        return state
+    # Before 3.4, CouchDB takes a later version's hash for a password, and replaces it with the hash of that text.
+    # No installation undoes that.
+    advice = (
         f"An administrator whose password was set under {change['target']} is locked out, until you write it in plain text to"
         f" [admins] in {etc}/local.ini or local.d, and restart the service"
     )
-    return {**state, "message": f"{state['message']}. {lost}"}
+    return {**state, "message": f"{state['message']}. {advice}"}
 
 
 def written_format_findings(files: Sequence[Facts], former: str, running: str) -> list[Finding]:
-    """Return a finding if the ini files let the running version write formats that the old one cannot read."""
-    on = [f"{key} = false" for section, key in FORMATS if setting(files, section, key) != "false"]
-    if not on or not is_unreadable(former, running):
+    """Return an error if the ini files let the running version write formats that the former one cannot read."""
+    missing = [f"{key} = false" for section, key in FORMATS if setting(files, section, key) != "false"]
+    if not missing or not is_unreadable(former, running):
         return []
-    return [
-        finding(
-            "data-format",
-            "error",
-            f"Without {' and '.join(on)}, CouchDB {running} may have written what {former} cannot read",
-            "replicate the data into a new cluster of the old version",
-        )
-    ]
+    message = f"Without {' and '.join(missing)}, CouchDB {running} may have written what {former} cannot read"
+    return [finding("data-format", "error", message, REPLICATE_BACK)]
 
 
 def rollback_findings(files: Sequence[Facts], former: str, running: str) -> list[Finding]:
-    """Return the finding that the versions and the ini files give, without asking the server."""
-    if not conversion_findings(former, running):
-        return written_format_findings(files, former, running)
-    message = f"CouchDB {running} has converted the data to a format that {former} cannot read"
-    return [finding("data-format", "error", message, f"stay on {running}, or restore your own backup")]
+    """Return an error if the versions or the ini files rule out a rollback. This needs no running server."""
+    if converts_data(former, running):
+        message = f"CouchDB {running} has converted the data to a format that {former} cannot read"
+        return [finding("data-format", "error", message, f"stay on {running}, or restore your own backup")]
+    return written_format_findings(files, former, running)
 
 
-def record(cluster: Facts) -> dict[str, Any]:
+def record(cluster: Facts) -> Result:
     """Return the content of cluster.json: the members, and each database's _security and disk format."""
+    databases = cluster.get("databases") or ()
     return {
         "names": list(cluster["names"]),
-        "security": {one["name"]: one["security"] for one in cluster.get("databases") or ()},
-        "formats": {one["name"]: one["disk_format"] for one in cluster.get("databases") or ()},
+        "security": {database["name"]: database["security"] for database in databases},
+        "formats": {database["name"]: database["disk_format"] for database in databases},
     }
 
 
 def format_findings(recorded: Facts, current: Facts) -> list[Finding]:
-    """Return a finding if a database has a newer disk format than before the upgrade.
+    """Return an error if a database has a newer disk format than before the upgrade, or if none was recorded.
 
     recorded is cluster.json; current is a result of cloudant_copies_info or cloudant_cluster_info.
     A database created since is compared with the newest format recorded.
     """
-    before = recorded.get("formats") or {}
-    known = [value for value in before.values() if value]
-    if "databases" not in current and "copies" not in current:
+    if "databases" not in current and "copies" not in current:  # the query failed
         return of_cluster(current)
-    if not known:
-        return [
-            finding(
-                "data-format",
-                "error",
-                "The disk formats were not recorded before the upgrade",
-                "replicate the data into a new cluster of the old version",
-            )
-        ]
-    now = formats(current) if "copies" in current else record(current)["formats"]
-    newer = sorted(name for name, value in now.items() if (value or 0) > (before.get(name) or max(known)))
-    if not newer:
+    recorded_formats = recorded.get("formats") or {}
+    old_formats = {database: number for database, number in recorded_formats.items() if number}
+    if not old_formats:
+        message = "The disk formats were not recorded before the upgrade"
+        return [finding("data-format", "error", message, REPLICATE_BACK)]
+    newest_recorded = max(old_formats.values())
+    new_formats = formats(current) if "copies" in current else record(current)["formats"]
+    converted = []
+    for database, number in sorted(new_formats.items()):
+        if number and number > old_formats.get(database, newest_recorded):
+            converted.append(database)
+    if not converted:
         return []
-    former = before.get(newer[0]) or max(known)
-    return [
-        finding(
-            "data-format",
-            "error",
-            f"{some(newer)} has files of format {now[newer[0]]}, which the old version did not write ({former})",
-            "replicate the data into a new cluster of the old version",
-        )
-    ]
+    new_format = new_formats[converted[0]]
+    old_format = old_formats.get(converted[0], newest_recorded)
+    message = f"{some(converted)} has files of format {new_format}, which the old version did not write ({old_format})"
+    return [finding("data-format", "error", message, REPLICATE_BACK)]
 
 
 def are_reported(shards: Facts) -> bool:
     """Return whether a result of cloudant_copies_info has shards, and the disk format of each."""
-    copies = shards.get("copies", {}).get("shards") or {}
-    return bool(copies) and all(copy.get("disk_format") for copy in copies.values())
+    replicas = shards.get("copies", {}).get("shards")
+    if not replicas:
+        return False
+    return all(replica.get("disk_format") for replica in replicas.values())
 
 
 def format_gaps(shards: Facts, former: str, running: str) -> list[Finding]:
-    """Return a finding if the node does not report its disk formats. It blocks a rollback across a known conversion."""
+    """Return a finding if the node does not report its disk formats. Across a known conversion, it is a blocker."""
     if are_reported(shards):
         return []
     question = f"whether CouchDB {former} can read the database files"
     cause = "the node does not report the disk format of each shard"
-    if not conversion_findings(former, running):
+    if not converts_data(former, running):
         return [not_checked(question, cause)]
     remedy = "restore your own backup; or add data-format-unchecked to fleet_accept if the node holds no data"
     return [unknown("data-format-unchecked", question, cause, remedy)]

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""From 3.4, CouchDB locks a user out for an address that sent repeated wrong passwords, whichever client sent them."""
+"""Recognizes and predicts CouchDB's lockout after repeated wrong passwords.
+
+From 3.4, CouchDB counts failed logins by user and client address. Past a threshold it refuses that user at that
+address, even with the right password. One misconfigured client can so lock out working ones, and this run.
+
+An upgrade is blocked if it introduces the lockout, the failures are frequent enough and still go on, and a working
+client shares their user and address. Frequent failures without the rest are a warning. Only the logins that the node's
+log shows are seen.
+"""
 
 from __future__ import annotations
 
@@ -16,61 +24,97 @@ from ..._records import Facts, Finding, Result
 from ..._versions import release
 from .configuration import setting
 
-SINCE, THRESHOLD, LIFETIME_MS = (3, 4), 5, 300_000
-QUIET = 10
-"""The least seconds without a failure after which a client counts as corrected."""
+LOCKS_OUT = (3, 4)
+"""The first version that has [chttpd_auth_lockout]. It enforces the lockout by default."""
+DEFAULT_THRESHOLD = 5
+DEFAULT_LIFETIME_MS = 300_000
+"""CouchDB counts failures for this long, from the first one."""
+QUIET_SECONDS = 10
+"""The least time without a failure after which a client counts as corrected."""
 
 
 def is_lockout(message: str) -> bool:
+    """Return whether an error message reports a lockout."""
     return LOCKOUT in message
 
 
 def with_lockout_named(findings: Sequence[Finding]) -> list[Finding]:
-    """Replace the findings that a lockout caused by one, because their own remedies would not help."""
-    locked = [one for one in findings if is_lockout(one["message"])]
-    named = [finding("api-locked", "error", one["message"], LOCKOUT_REMEDY) for one in locked[:1]]
-    return named + [one for one in findings if one not in locked]
+    """Return the findings with one api-locked in place of all that a lockout caused, whose remedies would not help."""
+    caused_by_lockout = [problem for problem in findings if is_lockout(problem["message"])]
+    others = [problem for problem in findings if not is_lockout(problem["message"])]
+    if not caused_by_lockout:
+        return others
+    return [finding("api-locked", "error", caused_by_lockout[0]["message"], LOCKOUT_REMEDY), *others]
 
 
 def locks(files: Sequence[Facts], version: str) -> bool:
     """Return whether a version enforces the lockout with these ini files."""
-    return release(version) >= SINCE and (setting(files, "chttpd_auth_lockout", "mode") or "enforce") == "enforce"
+    if release(version) < LOCKS_OUT:
+        return False
+    mode = setting(files, "chttpd_auth_lockout", "mode") or "enforce"
+    return mode == "enforce"
 
 
 def failed_login_findings(
     usage: Facts, files: Sequence[Facts], source: str, target: str, run: Result, is_proxied: bool
 ) -> list[Finding]:
-    """Return a blocker if wrong passwords keep coming and would lock out a working client, or else a warning.
+    """Return a finding if clients send enough wrong passwords for the target to lock their user out.
 
-    run is the collection's own use. CouchDB counts by the connection's address, so the clients of a load balancer share their failures.
+    usage lists the uses that the log shows (module_utils/_clients/usage.py), and run is the collection's own use.
+    is_proxied says whether clients connect through a load balancer.
     """
     failing = [use for use in usage["uses"] if use["refusal"] == WRONG_PASSWORD and _reaches_threshold(use, files)]
     if not failing or not locks(files, target):
         return []
-    current = [use for use in failing if usage["time"] - use["last"] <= max(QUIET, 2 * (use["pause"] or 0))]
-    locked = [
-        client_name(one)
-        for one in (run, *usage["uses"])
-        for use in current
-        if not one["refusal"] and one["user"] == use["user"]
-        if one["address"] == use["address"] or (is_proxied and one is not run)
-    ]
-    senders = listing(
-        f"{use['user']} from {use['address']} ({span(usage['time'] - use['last'])} ago)" for use in failing
-    )
+    ongoing = [use for use in failing if _is_ongoing(use, usage["time"])]
+    locked_out = []
+    for client in (run, *usage["uses"]):
+        # CouchDB counts by the connection's address, so the clients of a load balancer share their failures.
+        # The run connects directly.
+        shares_every_address = is_proxied and client is not run
+        if _is_locked_out(client, ongoing, shares_every_address):
+            locked_out.append(client_name(client))
+    senders = listing(_describe_sender(use, usage["time"]) for use in failing)
     message = f"The log shows repeated wrong passwords for {senders}. If they continue, CouchDB {target} locks out"
     remedy = "correct or stop the client that sends them, or set [chttpd_auth_lockout] mode = off"
-    if locked and not locks(files, source):
+    if locked_out and not locks(files, source):
         remedy += ", or add logins-locked to fleet_accept"
-        return [finding("logins-locked", "blocker", f"{message} {listing(locked)}", remedy)]
+        return [finding("logins-locked", "blocker", f"{message} {listing(locked_out)}", remedy)]
     return [finding("logins-failing", "warning", f"{message} every client of that user at that address", remedy)]
 
 
 def _reaches_threshold(use: Facts, files: Sequence[Facts]) -> bool:
-    def number(key: str, default: int) -> int:
-        value = setting(files, "chttpd_auth_lockout", key) or ""
-        return int(value) if value.isdecimal() else default
+    """Return whether failures are numerous and frequent enough to reach the threshold before CouchDB forgets them."""
+    threshold = _lockout_number(files, "threshold", DEFAULT_THRESHOLD)
+    lifetime_seconds = _lockout_number(files, "max_lifetime", DEFAULT_LIFETIME_MS) / 1000
+    interval = (use["last"] - use["first"]) / max(1, use["count"] - 1)
+    if use["pause"]:  # the longest recent pause, which is below the mean if the failures have become more frequent
+        interval = min(interval, use["pause"])
+    seconds_to_threshold = interval * (threshold - 1)
+    return bool(use["count"] >= threshold and seconds_to_threshold <= lifetime_seconds)
 
-    threshold, lifetime = number("threshold", THRESHOLD), number("max_lifetime", LIFETIME_MS) / 1000
-    mean = (use["last"] - use["first"]) / max(1, use["count"] - 1)
-    return bool(use["count"] >= threshold and min(mean, use["pause"] or mean) * (threshold - 1) <= lifetime)
+
+def _lockout_number(files: Sequence[Facts], key: str, default: int) -> int:
+    value = setting(files, "chttpd_auth_lockout", key) or ""
+    return int(value) if value.isdecimal() else default
+
+
+def _is_ongoing(failure: Facts, now: float) -> bool:
+    """Return whether a failing client has been quiet too briefly to count as corrected."""
+    longest_pause = failure["pause"] or 0
+    return now - failure["last"] <= max(QUIET_SECONDS, 2 * longest_pause)
+
+
+def _is_locked_out(client: Facts, failures: Sequence[Facts], shares_every_address: bool) -> bool:
+    """Return whether a client works now, and has the user and the address of a failing one."""
+    if client["refusal"]:
+        return False
+    for failure in failures:
+        shares_address = shares_every_address or client["address"] == failure["address"]
+        if client["user"] == failure["user"] and shares_address:
+            return True
+    return False
+
+
+def _describe_sender(failure: Facts, now: float) -> str:
+    return f"{failure['user']} from {failure['address']} ({span(now - failure['last'])} ago)"

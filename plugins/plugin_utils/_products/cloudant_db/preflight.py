@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Preflight findings that apply to both products, for upgrade and rollback."""
+"""Preflight findings for a database node of Apache CouchDB or Cloudant Local, for an upgrade or a rollback.
+
+A node passes if its service runs and could be restarted, its API responds as the configured product, its cluster is
+healthy, and every configured load balancer responds. A node with an interrupted change may be stopped, so its service
+and its API are not required; an upgrade must then have that change's target.
+
+These rules judge results that the steps have collected. They cannot see a load balancer that is not configured, and
+only warn if there is none. The checks of each product are in steps/couchdb.py and steps/cloudant_local.py.
+"""
 
 from __future__ import annotations
 
@@ -17,6 +25,9 @@ from .detection import DbNode
 from .health import of_cluster
 from .lockout import with_lockout_named
 
+API_FAILURES = {"credentials": "api-credentials", "tls": "api-tls"}
+"""Finding ids by the failure reason of cloudant_node_info."""
+
 
 def preflight(
     node: DbNode,
@@ -28,25 +39,30 @@ def preflight(
 ) -> list[Finding]:
     """Return the findings for a node.
 
-    cluster is a result of cloudant_cluster_info, balancers are results of haproxy_info, and excused are the Erlang names
-    of nodes whose interrupted change this run resumes.
+    cluster is a result of cloudant_cluster_info, balancers are results of haproxy_info, and excused are the Erlang
+    names of nodes whose interrupted change this run resumes.
     """
-    found = _service_findings(node) + _product_findings(node)
-    if direction == "upgrade" and node["resume"] and not same(node["resume"]["to"], target):
-        found.append(_other_target(node["resume"]))
-    if not node["resume"] and not node["server"]:
-        found.append(_api_unreachable(node))
-    found = with_lockout_named(found + of_cluster(cluster, excused))
+    resume = node["resume"]
+    findings = _service_findings(node) + _product_findings(node)
+    if direction == "upgrade" and resume and not same(resume["to"], target):
+        findings.append(_other_target(resume))
+    if not resume and not node["server"]:
+        findings.append(_api_unreachable(node))
+    findings = with_lockout_named(findings + of_cluster(cluster, excused))
     if len(node["nodes"]) == 1:
-        found.append(_single_node())
+        findings.append(_single_node())
     elif not balancers:
-        found.append(_no_balancer())
-    return found + [_balancer_unreachable(one) for one in balancers if "backends" not in one]
+        findings.append(_no_balancer())
+    findings += [_balancer_unreachable(page) for page in balancers if "backends" not in page]
+    return findings
 
 
 def _service_findings(node: DbNode) -> list[Finding]:
+    """Return an error unless the service runs and could be restarted. An interrupted change may have stopped it."""
+    if node["resume"]:
+        return []
     service = node["service"]
-    if not service["exists"] and not node["resume"]:
+    if not service["exists"]:
         return [
             finding(
                 "service-unknown",
@@ -55,7 +71,7 @@ def _service_findings(node: DbNode) -> list[Finding]:
                 "set cloudant_db_service to its name, or install CouchDB from its package",
             )
         ]
-    if not service["active"] and not node["resume"]:
+    if not service["active"]:
         return [
             finding(
                 "service-not-running",
@@ -64,12 +80,14 @@ def _service_findings(node: DbNode) -> list[Finding]:
                 "start it and check that it responds",
             )
         ]
-    return [] if node["resume"] else of_restart(service)
+    return of_restart(service)
 
 
 def _product_findings(node: DbNode) -> list[Finding]:
-    product = (node["server"] or {}).get("product") or node["product"]
-    if product == node["product"]:
+    """Return an error if the server reports another product than cloudant_db_flavour names."""
+    server = node["server"] or {}
+    product = server.get("product")
+    if not product or product == node["product"]:
         return []
     return [
         finding(
@@ -91,12 +109,11 @@ def _other_target(resume: Facts) -> Finding:
 
 
 def _api_unreachable(node: DbNode) -> Finding:
-    reason = node["api"]["reason"] or "unreachable"
-    ids = {"credentials": "api-credentials", "tls": "api-tls"}
+    message, _remedy = split_remedy(node["api"]["message"])
     return finding(
-        ids.get(reason, "api-unreachable"),
+        API_FAILURES.get(node["api"]["reason"], "api-unreachable"),
         "error",
-        split_remedy(node["api"]["message"])[0],
+        message,
         "check that cloudant_db_host and cloudant_db_port point to the node itself, and that cloudant_db_admin_user and"
         " cloudant_db_admin_password are those of a server administrator",
     )
@@ -120,10 +137,11 @@ def _no_balancer() -> Finding:
     )
 
 
-def _balancer_unreachable(result: Facts) -> Finding:
+def _balancer_unreachable(page: Facts) -> Finding:
+    message, _remedy = split_remedy(page.get("msg") or "A load balancer is unreachable")
     return finding(
         "balancer-unreachable",
         "error",
-        split_remedy(result.get("msg") or "A load balancer is unreachable")[0],
+        message,
         "check that stats_url, stats_user, stats_password and backend in cloudant_db_balancers are those of the balancer",
     )

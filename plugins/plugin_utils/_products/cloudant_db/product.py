@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ....module_utils._couchdb.config.own_settings import READS_BOTH
 from ..._node.product import Health, Installation, Product, api_health, crosses, degraded_by, package_footprint
 from ..._records import Facts
 from ..cloudant.local import installer_footprint
@@ -17,6 +18,7 @@ from .steps.preflight import preflight
 
 
 def footprint(facts: Facts) -> Iterator[str]:
+    """List what a change does to the node besides installing the package."""
     yield "Sets maintenance mode until the node has caught up, and creates temporary databases named dbfleet_view_check_*"
     if facts["fleet_node"].get("product") == "cloudant":
         yield from installer_footprint()
@@ -25,17 +27,23 @@ def footprint(facts: Facts) -> Iterator[str]:
     yield "Copies _security objects that the node missed from its peers"
     if facts["fleet_node"].get("package_manager") == "dpkg":
         yield "Sets the debconf answer couchdb/mode to none during the installation"
-    if crosses(facts, (3, 4)) == (False, True):
+    old_reads_new_formats, target_reads_new_formats = crosses(facts, READS_BOTH)
+    if target_reads_new_formats and not old_reads_new_formats:
         yield "Installs 00-dbfleet-rollback.ini, which keeps the formats that the old version reads"
 
 
 def health(node: Facts) -> Health:
-    if not (server := node["server"]):
+    """Judge a running node for the playbook status: it must be in service, and connected to every member."""
+    server = node["server"]
+    if not server:
         return api_health(node)
     if server["up"]["code"] != 200:
         return degraded_by(f"/_up returns {server['up']['code']} {server['up']['status']}")
-    missing = sorted(set(server["membership"]["cluster_nodes"]) - set(server["membership"]["all_nodes"]))
-    return degraded_by(f"Not connected to {', '.join(missing)}" if missing else "")
+    members = set(server["membership"]["cluster_nodes"])
+    connected = set(server["membership"]["all_nodes"])
+    if disconnected := sorted(members - connected):
+        return degraded_by(f"Not connected to {', '.join(disconnected)}")
+    return Health("ok")
 
 
 PRODUCT = Product(

@@ -16,7 +16,7 @@ from ..._records import Facts, Result
 from ..._steps.host import Host
 from ..._steps.scope import Fact, Setting, flag, text
 from .balancers import without_login
-from .configuration import listens_at, needs_of, ready_probe, setting
+from .configuration import base_url, listens_at, needs_of, setting
 from .detection import DbNode
 
 PROGRAM = "beam.smp"
@@ -52,7 +52,7 @@ class CloudantDb(ProductScope):
 
     # Set by detect and preflight:
     endpoint = Fact[Result]({})  # host and port of the API, as the delegate reaches it
-    local_address = Fact[Result]({})  # the same as the node itself reaches it
+    local_address = Fact[Result]({})  # host and port of the API, as the node itself reaches it
     log_file = Fact("")
     start_needs = Fact[StartNeeds]({})
     kept_paths = Fact[StartNeeds]({})
@@ -68,10 +68,10 @@ class CloudantDb(ProductScope):
     balancer_pages = Fact[list[Result]]([])  # results of haproxy_info in preflight
 
     # Set by a change:
-    upgrading = Fact(False)
+    upgrading = Fact(False)  # false in a rollback
     next_version = Fact("")  # the version that the node is to run afterwards
     record = Fact[Result]({})  # the content of cluster.json
-    swap_begun = Fact(False)
+    swap_begun = Fact(False)  # the backup shows that the upgrade's package swap has started
     maintenance = Fact[Result]({})  # the open entry that this run has recorded
     disputed = Fact[list[str]]([])  # databases whose replicas disagreed on _security before the node left
     baseline = Fact[Result]({})  # the latest result of cloudant_baseline
@@ -80,7 +80,7 @@ class CloudantDb(ProductScope):
     swap_admits = Fact(False)  # a node without peers: its swap begins and ends maintenance mode
     admitted = Fact(False)  # it serves before its first full comparison
     is_nolb = Fact(False)  # it answers clients, while /_up keeps it out of the load balancers
-    returned_at = Fact(0.0)
+    returned_at = Fact(0.0)  # when this run returned the node to service; 0.0 until then
     members = Fact[list[Facts]]([])  # the nodes of cloudant_cluster_info after the restart, this one first
     sync = Fact[Result]({})  # the result of cloudant_sync, or of the latest poll of the checkpoints
     polls = Fact(False)  # another poll is due
@@ -89,7 +89,7 @@ class CloudantDb(ProductScope):
     missed_security = Fact[Result]({})  # the result of cloudant_security_sync in maintenance mode
     restored = Fact(False)  # the rollback has the old version running
     rollback_error = Fact("")
-    rolled_forward = Fact(False)
+    rolled_forward = Fact(False)  # the rollback failed, and its swap went back to the new version
     stranded = Fact("")  # the Erlang name of a node without SSH access that may be in maintenance mode
 
     config: Facts
@@ -105,14 +105,26 @@ class CloudantDb(ProductScope):
         return self.flavour == "couchdb"
 
     @property
+    def has_peers(self) -> bool:
+        return len(self.node["nodes"]) > 1
+
+    @property
+    def is_open(self) -> bool:
+        """Whether the restarted node answers clients before its verification has ended."""
+        return self.admitted or self.is_nolb
+
+    @property
     def up_status(self) -> str:
         """The status of /_up in the latest query, or "" if the node did not respond."""
         return str(self.response.get("up", {}).get("status", ""))
 
     @property
     def replaced_version(self) -> str:
+        """The version that next_version replaces: the old one in an upgrade, and the new one in a rollback."""
         change = self.fleet.plan_node
-        return str(change["from"] if self.next_version == change["to"] else change["to"])
+        if self.next_version == change["to"]:
+            return str(change["from"])
+        return str(change["to"])
 
     @property
     def checked_version(self) -> str:
@@ -125,11 +137,13 @@ class CloudantDb(ProductScope):
     @property
     def server_names(self) -> list[str]:
         """The names that the node may have in a load balancer."""
-        names = (self.server, self.host.name, self.endpoint["host"], self.node["name"].partition("@")[2])
+        _erlang_prefix, _at, erlang_host = self.node["name"].partition("@")
+        names = (self.server, self.host.name, self.endpoint["host"], erlang_host)
         return [name for name in names if name]
 
     @property
     def api_client(self) -> Host:
+        """Runs the modules that query the cluster and the load balancers, on cloudant_db_delegate."""
         return self.host.via(self.delegate)
 
     @property
@@ -151,7 +165,7 @@ class CloudantDb(ProductScope):
         return {**self.local_address, "name": self.node["name"] or None, **self.login_options}
 
     def query_node(self) -> Result:
-        """Return the node's version and state, or the error."""
+        """Return the node's version and state, or the error. The result also becomes the fact response."""
         self.response = self.api_client.attempt(
             "cloudant_node_info",
             host=self.endpoint["host"],
@@ -162,17 +176,22 @@ class CloudantDb(ProductScope):
         return self.response
 
     def query_health(self) -> Result:
-        """Return only the version and /_up, which need no login unless the node has require_valid_user."""
+        """Like query_node, for only the version and /_up. They need no login unless the node has require_valid_user."""
         options = {"host": self.endpoint["host"], "gather": ["version", "up"], **self.api_options}
         self.response = self.api_client.attempt("cloudant_node_info", **options)
         return self.response
 
     def query_cluster(self, members: list[str] | None = None, databases: bool = True) -> Result:
-        """Return the cluster's state and problems, or the error. members are the expected Erlang names."""
+        """Return the cluster's state and problems, or the error, and set versions. members are the expected names."""
         options = {"nodes": self.node["nodes"], "members": members or None, "databases": databases}
         cluster = self.api_client.attempt("cloudant_cluster_info", **options, **self.api_options)
         self.versions = list(cluster.get("versions", ()))
         return cluster
+
+    def compare_security(self) -> Result:
+        """Compare the replicas' _security objects once, without changing any."""
+        options = {"nodes": self.node["nodes"], "wait": 0, **self.api_options}
+        return self.api_client.dry_run.call("cloudant_security_sync", **options)
 
     def query_balancer(self, balancer: Facts) -> Result:
         """Return a load balancer's statistics or the error, with the URL in item."""
@@ -182,25 +201,32 @@ class CloudantDb(ProductScope):
             url=url,
             username=balancer.get("stats_user"),
             password=balancer.get("stats_password"),
-            **{key: balancer.get(key) for key in ("backend", "validate_certs", "ca_path")},
+            backend=balancer.get("backend"),
+            validate_certs=balancer.get("validate_certs"),
+            ca_path=balancer.get("ca_path"),
         )
         return {**page, "item": {"stats_url": url}}
 
     def query_balancers(self) -> list[Result]:
-        return [self.query_balancer(one) for one in self.balancers]
+        return [self.query_balancer(balancer) for balancer in self.balancers]
 
     def read_config(self, **checks: Any) -> None:
-        """Read CouchDB's ini files and vm.args. The step's task needs no_log: at -vvv, SSH shows a module's output."""
+        """Read CouchDB's ini files and vm.args into config, and set the facts that follow from them.
+
+        checks are further options of cloudant_config_info. The step's task needs no_log: at -vvv, SSH shows a module's
+        output.
+        """
         self.config = self.host.call(
             "cloudant_config_info", etc_dir=self.etc_dir, version=self.node["running"], **checks
         )
-        self.local_address = listens_at(self.config["files"])
-        self.start_needs = needs_of(self.config["files"], self.server_etc_dir, self.fleet.layout.host_path)
-        self.log_file = self.fleet.layout.host_path(setting(self.config["files"], "log", "file") or "")
-        data = [path for path in self.start_needs["write"] if path != self.log_file]
-        self.kept_paths = {
-            "write": [*data, f"{self.etc_dir}/local.d"]
-        }  # the last ini file gets the uuid and the secret
+        files = self.config["files"]
+        host_path = self.fleet.layout.host_path
+        self.local_address = listens_at(files)
+        self.start_needs = needs_of(files, self.server_etc_dir, host_path)
+        self.log_file = host_path(setting(files, "log", "file") or "")
+        data_dirs = [path for path in self.start_needs["write"] if path != self.log_file]
+        # The last ini file, in local.d, gets the uuid and the secret.
+        self.kept_paths = {"write": [*data_dirs, f"{self.etc_dir}/local.d"]}
 
     def configure(self, state: str, version: str, **options: Any) -> Result:
         """Add or remove the settings that CouchDB needs during a change."""
@@ -213,13 +239,14 @@ class CloudantDb(ProductScope):
         return self.fleet.client_options if self.is_couchdb else None
 
     def service_options(self, backup_dir: str) -> Facts:
+        """Return the options of node_service that all its states share."""
         return {
             "backup_dir": backup_dir,
             "product": self.flavour,
             "service": self.service,
             "program": PROGRAM,
             "config": self.etc_dir,
-            "url": ready_probe(self.local_address, "", 0)["url"],
+            "url": base_url(self.local_address),
             **self.login_options,
         }
 
@@ -229,6 +256,7 @@ class CloudantDb(ProductScope):
 
     @property
     def baseline_options(self) -> Facts:
+        """The options of cloudant_baseline. Views are checked only on Apache CouchDB."""
         return {
             "state_dir": self.fleet.state_dir,
             "views": self.is_couchdb and self.check_views,
@@ -237,5 +265,5 @@ class CloudantDb(ProductScope):
         }
 
     def observe_data(self, state: str) -> None:
-        """Record or compare the views and the unreplicated shards."""
+        """Record or compare the views and the unreplicated shards. The result becomes the fact baseline."""
         self.baseline = self.host.call("cloudant_baseline", state=state, **self.baseline_options)

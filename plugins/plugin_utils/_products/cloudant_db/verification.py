@@ -2,12 +2,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Build a node's comparison record from the results of cloudant_baseline and cloudant_security_sync."""
+"""Decides which differences stop a node's change, and builds its comparison record.
+
+The modules cloudant_baseline and cloudant_security_sync find the differences: lost data in unreplicated shards, changed
+views, and _security objects that disagree. Each stops the run unless its id is in fleet_accept. Only changed views can
+be accepted in advance. The others count as accepted only once an earlier run has marked the node as unverified.
+
+Nothing is compared here. The record says what the modules compared, and lists what they left out.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
 
 from ....module_utils._text import plural
 from ....module_utils._verdict import accepted_ids
@@ -20,48 +26,66 @@ MESSAGES = {
     "security-changed": "_security differs: {}. What to do: set the right object with PUT /DATABASE/_security",
     "views-changed": "Views behave differently: {}. What to do: fix the design documents, or roll back",
 }
+"""By the id of a difference."""
 
 
-def unaccepted(result: Facts, node: DbNode, accept: Any) -> list[Facts]:
-    """Return the differences that stop the run. Except for views, they can be accepted only after a run has reported them."""
-    acceptable = set(MESSAGES) if node["resume"].get("unverified") else {"views-changed"}
+def unaccepted(result: Facts, node: DbNode, accept: str | Sequence[str]) -> list[Facts]:
+    """Return the differences in a module's result that stop the run. accept is fleet_accept."""
+    if node["resume"].get("unverified"):  # an earlier run has reported the differences
+        acceptable = set(MESSAGES)
+    else:
+        acceptable = {"views-changed"}
     accepted = acceptable.intersection(accepted_ids(accept))
-    return [one for one in result.get("differences", ()) if one["id"] not in accepted]
+    return [difference for difference in result.get("differences", ()) if difference["id"] not in accepted]
 
 
 def difference_message(differences: Sequence[Facts]) -> str:
-    """Return the error message for differences."""
-    return " ".join(
-        f"{template.format(some(texts))}. If this is expected, add {id_} to fleet_accept and run again."
-        for id_, template in MESSAGES.items()
-        if (texts := [one["message"] for one in differences if one["id"] == id_])
-    )
+    """Return the error message for differences, with one remedy for each id."""
+    sentences = []
+    for id_, template in MESSAGES.items():
+        messages = [difference["message"] for difference in differences if difference["id"] == id_]
+        if messages:
+            problem = template.format(some(messages))
+            sentences.append(f"{problem}. If this is expected, add {id_} to fleet_accept and run again.")
+    return " ".join(sentences)
 
 
 def fingerprint(baseline: Facts, security: Sequence[Facts], cluster: Facts, pairs: int) -> Verification:
-    """Return fleet_fingerprint for a node whose remaining differences were all accepted."""
-    common = {"databases": len(cluster["databases"]), "pairs": pairs}
-    differences = [one["message"] for result in (baseline, security[-1]) for one in result.get("differences", ())]
-    updated = sorted({name for result in security for name in result.get("updated", ())})
+    """Return fleet_fingerprint for a node whose remaining differences were all accepted.
+
+    baseline is the result of cloudant_baseline, and cluster that of cloudant_cluster_info. security holds the results
+    of cloudant_security_sync, in order; only the last one's differences remain. pairs counts the replica pairs.
+    """
+    cluster_counts = {"databases": len(cluster["databases"]), "pairs": pairs}
+    differences = [*baseline.get("differences", ()), *security[-1].get("differences", ())]
+    sentence = (
+        "replicas were compared by their sync checkpoints, unreplicated shards by document count and update sequence"
+    )
+    if baseline["after"]["views"]:
+        sentence += ", views on sample documents"
+    updated_databases = set()
+    for result in security:
+        updated_databases.update(result.get("updated", ()))
+    notes = list(baseline["notes"])
+    if updated_databases:
+        notes.append(f"_security of {some(sorted(updated_databases))} was updated from the other replicas")
     return {
         "level": "copies",
-        "before": {**common, **baseline["before"]},
-        "after": {**common, **baseline["after"]},
-        "differences": differences,
+        "before": {**cluster_counts, **baseline["before"]},
+        "after": {**cluster_counts, **baseline["after"]},
+        "differences": [difference["message"] for difference in differences],
         "differences_accepted": bool(differences),
         "method": "checkpoints",
-        "sentence": "replicas were compared by their sync checkpoints, unreplicated shards by document count and update sequence"
-        + (", views on sample documents" if baseline["after"]["views"] else ""),
+        "sentence": sentence,
         "skipped": baseline["not_compared"],
-        "notes": [
-            *baseline["notes"],
-            *([f"_security of {some(updated)} was updated from the other replicas"] if updated else []),
-        ],
+        "notes": notes,
     }
 
 
 def verified_summary(counts: Facts) -> str:
-    """Describe what was verified."""
+    """Describe what was verified, given the counts of a comparison record."""
     nouns = {"pairs": "replica pair", "sole_copies": "unreplicated shard", "views": "view"}
     parts = [plural(counts[key], noun) for key, noun in nouns.items() if counts.get(key)]
-    return f"verified {', '.join(parts)}" if parts else "no databases to compare"
+    if not parts:
+        return "no databases to compare"
+    return f"verified {', '.join(parts)}"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Turn the output of CouchDB's weatherreport into findings."""
+"""Turns the output of CouchDB's weatherreport into findings. Its exit code does not say whether it found a problem."""
 
 from __future__ import annotations
 
@@ -13,47 +13,47 @@ from ..._node.checks import finding, some
 from ..._records import Facts, Finding, Severity
 
 LINE = re.compile(r"^\['(?P<node>[^']+)'\] \[(?P<level>\w+)\] (?P<text>.+)$", re.MULTILINE)
-HARMLESS = ("debug", "info", "notice")
-WARNINGS = ("warn", "warning")
-NOT_RUN = ("Bad rpc call", "Could not run check")
+HARMLESS_LEVELS = ("debug", "info", "notice")
+WARNING_LEVELS = ("warn", "warning")
+CHECK_NOT_RUN = ("Bad rpc call", "Could not run check")
 NOTHING_FOUND = "No diagnostic messages to report"
-NOT_EXECUTABLE, NOT_FOUND = 126, 127
-SHOWN = 150
-"""Maximum characters quoted from a line."""
+EXIT_NOT_EXECUTABLE = 126
+EXIT_NOT_FOUND = 127
+SHOWN_CHARACTERS = 150
 
 
 def weatherreport_findings(result: Facts) -> list[Finding]:
     """Return a blocker for errors and a warning for warnings. A check that could not run is only a warning."""
     quotes: dict[Severity, list[str]] = {"blocker": [], "warning": []}
-    for match in LINE.finditer(result.get("stdout") or ""):
-        line = match.groupdict()
-        if line["level"] in HARMLESS:
+    for line in LINE.finditer(result.get("stdout") or ""):
+        if line["level"] in HARMLESS_LEVELS:
             continue
-        if line["level"] in WARNINGS or line["text"].startswith(NOT_RUN):
+        if line["level"] in WARNING_LEVELS or line["text"].startswith(CHECK_NOT_RUN):
             quotes["warning"].append(_quote(line))
         else:
             quotes["blocker"].append(_quote(line))
     remedy = "fix the problem, or add weatherreport to fleet_accept"
-    return [
-        finding("weatherreport", severity, f"weatherreport found: {some(lines)}", remedy)
-        for severity, lines in quotes.items()
-        if lines
-    ]
+    findings = []
+    for severity, lines in quotes.items():
+        if lines:
+            findings.append(finding("weatherreport", severity, f"weatherreport found: {some(lines)}", remedy))
+    return findings
 
 
 def weatherreport_gaps(result: Facts) -> list[Finding]:
-    """Return a note unless the output shows that weatherreport ran. Its exit code does not."""
+    """Return a note unless the output shows that weatherreport ran."""
     output = result.get("stdout") or ""
     if NOTHING_FOUND in output or LINE.search(output):
         return []
-    if result.get("rc") in (NOT_EXECUTABLE, NOT_FOUND):
+    if result.get("rc") in (EXIT_NOT_EXECUTABLE, EXIT_NOT_FOUND):
         cause = "weatherreport is not installed, or cannot be executed"
     else:
         cause = "weatherreport printed no report; it does not start with some Erlang runtimes"
     return [not_checked("the node with weatherreport", cause)]
 
 
-def _quote(line: Facts) -> str:
+def _quote(line: re.Match[str]) -> str:
     text = line["text"].rstrip(".")
-    short = text if len(text) <= SHOWN else text[:SHOWN] + "..."
-    return f"[{line['level']}] of {line['node']}: {short}"
+    if len(text) > SHOWN_CHARACTERS:
+        text = text[:SHOWN_CHARACTERS] + "..."
+    return f"[{line['level']}] of {line['node']}: {text}"

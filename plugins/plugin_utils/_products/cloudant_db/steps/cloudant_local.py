@@ -13,17 +13,21 @@ from ..scope import CloudantDb
 
 
 def check_maintenance(db: CloudantDb) -> None:
+    """Check that every load balancer shows the node as UP."""
     db.fleet.findings += local.server_findings(db.balancer_pages, db.server_names)
 
 
 def check_upgrade(db: CloudantDb) -> None:
+    """Check the installer, and that the cluster has no traffic."""
     if db.balancers:
+        # Their request counters were read at the start of preflight.
         time.sleep(max(1, db.traffic_watch))
     db.fleet.findings += local.traffic_findings(db.balancer_pages, db.query_balancers(), db.traffic_is_off)
     installer.check(db.fleet, db.candidate)
 
 
 def check_rollback(db: CloudantDb) -> None:
+    """Refuse the rollback."""
     db.fleet.findings += local.one_way(db.node)
 
 
@@ -36,12 +40,12 @@ def install(db: CloudantDb) -> None:
 
 
 def undo(db: CloudantDb) -> None:
-    """Once the old version is uninstalled, the upgrade can only be finished."""
+    """Finish the upgrade if the old version is already uninstalled. Before that, there is nothing to undo."""
     if db.fleet.plan_node["one_way"]:
         _run_installer(db, db.node["resume"]["installer"])
 
 
 def _run_installer(db: CloudantDb, path: str) -> None:
-    """The module resumes after an interruption."""
+    """Replace the installation, or resume an interrupted replacement."""
     result = db.host.call("cloudant_install", **installer.options(db.fleet, "db", path), timeout=db.fleet.swap_timeout)
     db.fleet.swap = {"outcome": "swapped", "downtime": result["downtime"], "notes": result["notes"]}

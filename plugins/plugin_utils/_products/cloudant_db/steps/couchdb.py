@@ -2,7 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks, installs and restores the package of Apache CouchDB."""
+"""Checks, installs and restores the package of Apache CouchDB.
+
+The checks add findings and change nothing on the node. A change is one node_swap, which stops the server before it
+installs the package. A cluster member then starts in maintenance mode, and rejoin.py verifies it. A single node has no
+peer to serve meanwhile, so its swap also compares it and returns it to service.
+
+Once a member runs the new version, a failure leaves it in maintenance mode instead of rolling it back, unless it is
+unusable. undo refuses to swap back if the node reports a newer disk format than was recorded. If the node does not
+report its formats, undo refuses only where this run has started a version that is known to convert the data.
+"""
 
 from __future__ import annotations
 
@@ -26,43 +35,62 @@ from .maintenance import DOWN, IN_MAINTENANCE, IN_SERVICE, predict_service, prep
 
 VERIFIED_FILE = re.compile(r"^\S+ +(\w +)?/", re.MULTILINE)
 """Matches a line of dpkg --verify or rpm --verify."""
+LOG_TAIL_BYTES = 100_000
+RUNS_NEW_VERSION = ("swapped", "unchanged")
+"""The outcomes of an upgrade's swap after which the new version runs."""
 
 
 def check_maintenance(db: CloudantDb) -> None:
-    fleet, node, files = db.fleet, db.node, db.config["files"]
+    """Check that the node can leave service and restart, and what another version would mean for its clients."""
+    files = db.config["files"]
     shards = _query_shards(db, only_unreplicated=True)
-    fleet.findings += lockout.with_lockout_named(configuration_findings(node, files, shards, db.etc_dir))
-    if all("backends" in page for page in db.balancer_pages):
-        drained = db.api_client.dry_run.attempt(
-            "cloudant_maintenance",
-            state="enabled",
-            host=db.endpoint["host"],
-            node=node["name"] or None,
-            observers=node["nodes"][1:],
-            balancers=db.balancers,
-            server=[name for name in (db.server, db.host.name) if name],
-            interval=0.2,
-            wait=db.maintenance_wait,
-            **db.api_options,
-        )
-        fleet.findings += drain_findings(drained) + drain_gaps(drained)
-    if len(node["nodes"]) > 1:
-        log = db.host.attempt("ansible.builtin.command", argv=["tail", "-c", "100000", db.log_file])
-        fleet.findings += health_check_findings(log)
-        if not db.balancers:
-            fleet.findings += health_check_gaps(log)
-    if "copies" in shards:
+    db.fleet.findings += lockout.with_lockout_named(configuration_findings(db.node, files, shards, db.etc_dir))
+    if all("backends" in page for page in db.balancer_pages):  # an unreachable balancer has its own finding
+        _check_drain(db)
+    if db.has_peers:
+        _check_logged_health_checks(db)
+    if "copies" in shards:  # the node responds locally
         _check_service(db)
 
 
+def _check_drain(db: CloudantDb) -> None:
+    """Check by a dry run that the peers and the load balancers would see the node's maintenance mode."""
+    result = db.api_client.dry_run.attempt(
+        "cloudant_maintenance",
+        state="enabled",
+        host=db.endpoint["host"],
+        node=db.node["name"] or None,
+        observers=db.node["nodes"][1:],
+        balancers=db.balancers,
+        server=[name for name in (db.server, db.host.name) if name],
+        interval=0.2,
+        wait=db.maintenance_wait,
+        **db.api_options,
+    )
+    db.fleet.findings += drain_findings(result) + drain_gaps(result)
+
+
+def _check_logged_health_checks(db: CloudantDb) -> None:
+    log = db.host.attempt("ansible.builtin.command", argv=["tail", "-c", str(LOG_TAIL_BYTES), db.log_file])
+    db.fleet.findings += health_check_findings(log)
+    if not db.balancers:  # the log is then the only evidence
+        db.fleet.findings += health_check_gaps(log)
+
+
 def _check_service(db: CloudantDb) -> None:
-    fleet, source, target, last = db.fleet, db.node["running"], db.checked_version, db.fleet.recovery["last"]
-    backup_dir, files = fleet.backup_dir_of(last["id"] if last else ""), db.config["files"]
+    """Survey the node's clients, and check what the other version would change for them."""
+    fleet = db.fleet
+    source = db.node["running"]
+    target = db.checked_version
+    last_upgrade = fleet.recovery["last"]
+    backup_dir = fleet.backup_dir_of(last_upgrade["id"] if last_upgrade else "")
+    files = db.config["files"]
     if source == target:
         result = db.observe_service("surveyed", backup_dir, clients=fleet.client_options)
     else:
         result = predict_service(db, target, backup_dir, clients=fleet.client_options)
-    fleet.usage = usage = result["usage"]
+    usage = result["usage"]
+    fleet.usage = usage
     run = new_use(program="this run", user=db.admin_user, address=db.local_address["host"])
     fleet.findings += [
         *lockout.failed_login_findings(usage, files, source, target, run, is_proxied=bool(db.balancers)),
@@ -72,28 +100,36 @@ def _check_service(db: CloudantDb) -> None:
 
 
 def check_upgrade(db: CloudantDb) -> None:
-    fleet, node, files, target = db.fleet, db.node, db.config["files"], db.fleet.target_version
+    """Check that the target starts with the node's configuration, what it changes, and that it can be rolled back."""
+    fleet = db.fleet
+    node = db.node
+    files = db.config["files"]
+    target = fleet.target_version
     rollback_package = packages.find_rollback_package(fleet, db.package, node["version"])
     manager = fleet.node["package_manager"]
-    edited: Result = {}
+    package_check: Result = {}
     if manager in ("dpkg", "rpm"):
-        edited = db.host.attempt("ansible.builtin.command", argv=[manager, "--verify", db.package])
-        fleet.findings += _package_check_gaps(edited, manager)
+        package_check = db.host.attempt("ansible.builtin.command", argv=[manager, "--verify", db.package])
+        fleet.findings += _package_check_gaps(package_check, manager)
     if node["server"]:
         fleet.findings += compatibility.start_findings(db.config, target)
         fleet.findings += compatibility.behavior_findings(files, node["version"], target)
         fleet.findings += compatibility.engine_findings(node["server"], files, db.candidate, target)
-    packaged = "" if node["version"] == target else db.candidate.get("defaults") or ""
-    fleet.findings += edited_default_findings(edited, db.etc_dir, files, packaged)
+    new_default_ini = ""
+    if node["version"] != target:
+        new_default_ini = db.candidate.get("defaults") or ""
+    fleet.findings += edited_default_findings(package_check, db.etc_dir, files, new_default_ini)
     fleet.findings += rollback_package_findings(rollback_package)
     fleet.findings += formats.conversion_findings(node["version"], target)
     packages.check_installation(fleet, db.candidate, service=node["service"]["name"])
 
 
 def _package_check_gaps(result: Result, manager: str) -> list[Finding]:
-    """Both dpkg and rpm print nothing and succeed for an intact package, and otherwise list its files."""
+    """Return a note unless dpkg --verify or rpm --verify gave a result."""
     output = str(result.get("stdout") or "")
-    if (result.get("rc") == 0 and not output) or VERIFIED_FILE.search(output):
+    # Both print nothing and succeed for an intact package, and otherwise list its changed files.
+    is_intact = result.get("rc") == 0 and not output
+    if is_intact or VERIFIED_FILE.search(output):
         return []
     return [not_checked("whether default.ini was edited", f"{manager} --verify gave no result")]
 
@@ -101,17 +137,20 @@ def _package_check_gaps(result: Result, manager: str) -> list[Finding]:
 def check_rollback(db: CloudantDb) -> None:
     """Check that the old version can read the data."""
     fleet = db.fleet
-    if last := fleet.recovery["last"]:
-        recorded = read_note(db.host.slurp(f"{fleet.backup_dir_of(last['id'])}/cluster.json"))
-        shards = _query_shards(db)
-        fleet.findings += formats.format_findings(recorded, shards)
-        fleet.findings += formats.format_gaps(shards, last["source"], last["target"])
-        fleet.findings += formats.written_format_findings(db.config["files"], last["source"], last["target"])
+    upgrade = fleet.recovery["last"]
+    if not upgrade:
+        return
+    recorded = read_note(db.host.slurp(f"{fleet.backup_dir_of(upgrade['id'])}/cluster.json"))
+    shards = _query_shards(db)
+    fleet.findings += formats.format_findings(recorded, shards)
+    fleet.findings += formats.format_gaps(shards, upgrade["source"], upgrade["target"])
+    fleet.findings += formats.written_format_findings(db.config["files"], upgrade["source"], upgrade["target"])
 
 
 def check_stopped_rollback(db: CloudantDb, change: Change) -> None:
-    """A single node whose new version no longer starts is a reason to roll back. Only its configuration can be checked."""
-    old, new = change["source"], change["target"]
+    """Set the findings for the rollback of a single node that is down. Only its configuration can be checked."""
+    old = change["source"]
+    new = change["target"]
     message = f"The service {db.service} is not running, so the data and logins that {old} serves cannot be compared with those of {new}"
     remedy = f"start it if you can. Otherwise copy its data directory, and add {ACCEPT_PARTIAL} to fleet_accept"
     db.fleet.findings = [
@@ -122,18 +161,20 @@ def check_stopped_rollback(db: CloudantDb, change: Change) -> None:
 
 
 def stage(db: CloudantDb) -> None:
+    """Stage the new and the old package, and require that a dry run of a new swap passes."""
     packages.stage_packages(db.fleet, db.package, db.node["version"], db.candidate.get("sha256", ""))
     if not db.node["resume"]:
         packages.call_swap(db.fleet, dry_run=True, **_swap_options(db), **packages.upgrade_options(db.fleet))
 
 
 def install(db: CloudantDb) -> None:
-    """Once the new version runs, a failure leaves a cluster member in maintenance mode to catch up. A single node is rolled back."""
+    """Swap to the new version, and set fleet_safe_state where a failure is not to be rolled back."""
     fleet = db.fleet
     _swap(db, packages.swap_to_new)
     if db.swap_admits and fleet.rollback != "auto":
         fleet.safe_state = IN_SERVICE if db.admitted else IN_MAINTENANCE
-    if fleet.swap["outcome"] in ("swapped", "unchanged") and len(db.node["nodes"]) > 1:
+    if fleet.swap["outcome"] in RUNS_NEW_VERSION and db.has_peers:
+        # From now on, a failure leaves a cluster member in maintenance mode to catch up. A single node is rolled back.
         fleet.safe_state = IN_MAINTENANCE
     elif fleet.swap["outcome"] == "failed" and fleet.safe_state:
         fleet.safe_state = DOWN
@@ -144,31 +185,48 @@ def is_unusable(db: CloudantDb) -> bool:
 
     Such a member could never be verified. One that is back in service and only locks the run out is left alone.
     """
-    if db.fleet.swap["outcome"] not in ("swapped", "unchanged") or _converts_data(db):
+    if db.fleet.swap["outcome"] not in RUNS_NEW_VERSION or _converts_data(db):
         return False
-    result = db.response if db.query_node().get("failed") else _query_shards(db, only_unreplicated=True)
-    return bool(result.get("failed")) and not (db.returned_at and lockout.is_lockout(result["msg"]))
+    result = db.query_node()
+    if not result.get("failed"):
+        result = _query_shards(db, only_unreplicated=True)
+    if not result.get("failed"):
+        return False
+    if db.returned_at and lockout.is_lockout(result["msg"]):
+        return False
+    return True
 
 
 def _converts_data(db: CloudantDb) -> bool:
-    return bool(formats.conversion_findings(db.fleet.plan_node["from"], db.fleet.plan_node["to"]))
+    return formats.converts_data(db.fleet.plan_node["from"], db.fleet.plan_node["to"])
 
 
 def undo(db: CloudantDb) -> None:
+    """Swap back to the old version, if the upgrade's swap has begun. Fails if that version cannot read the data."""
     if not db.swap_begun:
         return
-    shards = _query_shards(db)
-    if shards.get("copies", {}).get("shards") and (unreadable := formats.format_findings(db.record, shards)):
-        raise FleetError(f"{'; '.join(blocker_messages(unreadable, []))}; or finish the upgrade")
-    if not formats.are_reported(shards) and db.fleet.swap.get("outcome") == "swapped" and _converts_data(db):
-        problem = f"data-format: The new version has started, and writes a format that {db.next_version} cannot read"
-        raise FleetError(problem, remedy="finish the upgrade")
+    _require_readable_data(db)
     packages.locate_rollback_package(db.fleet, db.package)
     prepare_config(db)  # again, for the administrators' passwords that were set while the node was drained
     _swap(db, packages.swap_to_old)
 
 
+def _require_readable_data(db: CloudantDb) -> None:
+    """Fail if the reported disk formats rule out the old version, or else the versions themselves do."""
+    shards = _query_shards(db)
+    if shards.get("copies", {}).get("shards"):
+        if unreadable := formats.format_findings(db.record, shards):
+            messages = blocker_messages(unreadable, accept=[])
+            raise FleetError(f"{'; '.join(messages)}; or finish the upgrade")
+    if formats.are_reported(shards):
+        return
+    if db.fleet.swap.get("outcome") == "swapped" and _converts_data(db):
+        problem = f"data-format: The new version has started, and writes a format that {db.next_version} cannot read"
+        raise FleetError(problem, remedy="finish the upgrade")
+
+
 def _swap(db: CloudantDb, swap: Callable[..., Result]) -> None:
+    """Run packages.swap_to_new or swap_to_old, and note whether it has returned a single node to service."""
     fleet = db.fleet
     swap(fleet, **_swap_options(db), couchdb=_admission(db) if db.swap_admits else None)
     if db.swap_admits:
@@ -179,6 +237,7 @@ def _swap(db: CloudantDb, swap: Callable[..., Result]) -> None:
 
 
 def _admission(db: CloudantDb) -> Result:
+    """Return the option couchdb of node_swap, with which it compares a single node and returns it to service."""
     service = {**db.service_options(db.fleet.backup_dir), "accept": list(db.fleet.accept)}
     return {
         "baseline": {**db.baseline_options, "password": None},
@@ -188,7 +247,8 @@ def _admission(db: CloudantDb) -> Result:
 
 
 def _query_shards(db: CloudantDb, only_unreplicated: bool = False) -> Result:
-    """Read the shards on the node, because the clustered API would report the disk formats of other nodes."""
+    """Return the node's own shards, or the error."""
+    # The module runs on the node, because the clustered API would report the disk formats of other nodes.
     return db.host.attempt("cloudant_copies_info", sole=only_unreplicated, **db.local_options)
 
 

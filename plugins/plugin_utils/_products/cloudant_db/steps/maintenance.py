@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps around a node's maintenance mode: its record, its baseline, and the settings for its restart."""
+"""The steps around a node's maintenance mode: its record, its baselines, and the settings for its restart.
+
+The maintenance record is written on the node before anything changes, so an interrupted run never leaves a maintenance
+flag without an explanation. The record and the baseline of the data are removed only when the node serves again and is
+not marked as unverified. A node that an earlier run has changed and left out of service keeps its baselines.
+
+The rollback of a failed or unfinished CouchDB upgrade continues if the server's API fails here. It is then compared
+with the earlier baselines, which do not show what changed since. The role's leave_service.yml has the order of steps.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +31,11 @@ from ..health import not_serving
 from ..lockout import is_lockout
 from ..scope import CloudantDb
 
-# The node's state after a failure without rollback.
+DEBCONF_QUESTION = "couchdb/mode"
+BASELINE_FILES = ("maintenance_views.jsonl", "maintenance_copies.json")
+"""What cloudant_baseline writes into the state directory."""
+
+# Values of fleet_safe_state: the node's state after a failure without rollback.
 IN_MAINTENANCE = (
     "The node stays in maintenance mode: it serves no clients, and internal replication continues. Fix the cause and run again, or run"
     " dbfleet.upgrade.recover."
@@ -45,11 +57,13 @@ NO_ROLLBACK = (
 
 @contextmanager
 def _optional_in_rollback(db: CloudantDb) -> Iterator[None]:
-    """The rollback of a failed or unfinished change must not depend on the server's API. It falls back on the earlier baselines."""
+    """Turn a module's failure into a warning, during the rollback of a failed or unfinished CouchDB upgrade."""
     try:
         yield
     except ModuleError as error:
-        if db.upgrading or not db.is_couchdb or not (db.fleet.failure or db.node["resume"]):
+        if db.upgrading or not db.is_couchdb:
+            raise
+        if not db.fleet.failure and not db.node["resume"]:  # the rollback of a finished upgrade
             raise
         _warn(db, str(error))
 
@@ -59,23 +73,27 @@ def _warn(db: CloudantDb, error: str) -> None:
 
 
 def write_record(db: CloudantDb) -> None:
-    """The record precedes every change, so that an interrupted run never leaves an unexplained maintenance flag."""
-    node, change = db.node, db.fleet.plan_node
+    """Note the node's state before the change, and write the maintenance record unless it has one."""
+    node = db.node
+    change = db.fleet.plan_node
     db.query_node()
     db.swap_admits = db.is_couchdb and len(node["nodes"]) == 1
-    db.admitted = db.is_nolb = False
-    if db.up_status != "ok" and not is_lockout(db.response.get("msg", "")):
-        if since := node["resume"].get("out_since"):
-            outage.resume(db.fleet, since)
+    db.admitted = False
+    db.is_nolb = False
+    is_in_service = db.up_status == "ok"
+    # A lockout refuses the run, which does not show that the node is out of service.
+    if not is_in_service and not is_lockout(db.response.get("msg", "")):
+        if out_since := node["resume"].get("out_since"):
+            outage.resume(db.fleet, out_since)
         outage.begin(db.fleet, is_exact=False, ends_with_swap=db.swap_admits)
-    if db.is_couchdb and len(node["nodes"]) > 1 and not node["resume"] and db.up_status == "ok":
+    if node["resume"]:
+        return
+    if db.is_couchdb and db.has_peers and is_in_service:
         # If the replicas agree now, a difference after the restart is a change that this node missed.
         with _optional_in_rollback(db):
-            security = db.api_client.dry_run.call(
-                "cloudant_security_sync", nodes=node["nodes"], wait=0, **db.api_options
-            )
-            db.disputed = [one["database"] for one in security.get("differences", ())]
-    if not node["resume"] and not db.unverified:
+            differences = db.compare_security().get("differences", ())
+            db.disputed = [difference["database"] for difference in differences]
+    if not db.unverified:
         db.maintenance = {
             "id": change["backup_id"],
             "from": change["from"],
@@ -89,6 +107,7 @@ def write_record(db: CloudantDb) -> None:
 
 
 def prepare_restart(db: CloudantDb) -> None:
+    """Record the baselines, and configure CouchDB's next start."""
     with _optional_in_rollback(db):
         _record_baselines(db)
     if db.is_couchdb:
@@ -96,22 +115,31 @@ def prepare_restart(db: CloudantDb) -> None:
 
 
 def _record_baselines(db: CloudantDb) -> None:
-    """A node that is already out of service, or already changed, keeps the baseline from before."""
-    fleet = db.fleet
-    if not not_serving(db.response, db.replaced_version):
-        # Predicted again: an automatic rollback has no preflight, and a package from a repository is known only once it is staged.
-        predicted: Result = {}
-        if db.is_couchdb:
-            predicted = predict_service(db, db.next_version, fleet.backup_dir)
-        require_no_blockers(fleet, [one for one in predicted.get("findings", ()) if one["id"] == "logins-lost"])
-        db.observe_service(
-            "recorded", fleet.backup_dir, announced=predicted.get("announced", []), clients=db.survey_options
-        )
-    if _needs_baseline(db):
+    """Record the service and the data."""
+    # A node that is already out of service, or already changed, keeps the service's baseline from before.
+    serving_error = not_serving(db.response, db.replaced_version)
+    if not serving_error:
+        _record_service(db)
+    if _needs_data_baseline(db):
         db.observe_data("recorded")
 
 
-def _needs_baseline(db: CloudantDb) -> bool:
+def _record_service(db: CloudantDb) -> None:
+    """Record the service with the changes to expect. Fails if the next version would refuse logins that work now."""
+    fleet = db.fleet
+    prediction: Result = {}
+    if db.is_couchdb:
+        # Predicted again: an automatic rollback has no preflight, and a package from a repository is known only once
+        # it is staged.
+        prediction = predict_service(db, db.next_version, fleet.backup_dir)
+    lost_logins = [finding for finding in prediction.get("findings", ()) if finding["id"] == "logins-lost"]
+    require_no_blockers(fleet, lost_logins)
+    announced = prediction.get("announced", [])
+    db.observe_service("recorded", fleet.backup_dir, announced=announced, clients=db.survey_options)
+
+
+def _needs_data_baseline(db: CloudantDb) -> bool:
+    """Return whether to record the data now. A node that does not respond, or is unverified, keeps what it has."""
     if "up" not in db.response or db.unverified:
         return False
     # A node that an earlier run has changed and not returned to service would be compared with itself.
@@ -120,6 +148,7 @@ def _needs_baseline(db: CloudantDb) -> bool:
 
 
 def predict_service(db: CloudantDb, version: str, backup_dir: str, clients: Result | None = None) -> Result:
+    """Return node_service's prediction of what a start of this version changes."""
     target = {"version": version, "defaults": db.candidate.get("defaults"), "package": db.fleet.new_package.get("path")}
     known = {key: value for key, value in target.items() if value is not None}
     return db.observe_service("predicted", backup_dir, target=known, clients=clients)
@@ -141,9 +170,12 @@ def settle_config(db: CloudantDb, version: str) -> None:
 
 
 def disable_debconf(db: CloudantDb) -> None:
-    """Otherwise the package's scripts reconfigure the node, or prompt forever for a cookie."""
+    """Turn off the setup of the Debian package, and begin to count the outage."""
     if db.is_couchdb and db.fleet.node["package_manager"] == "dpkg":
-        db.debconf_mode = (_set_debconf(db, "none").get("previous") or {}).get("couchdb/mode", "")
+        # Otherwise the package's scripts reconfigure the node, or prompt forever for a cookie.
+        result = _set_debconf(db, "none")
+        previous_answers = result.get("previous") or {}
+        db.debconf_mode = previous_answers.get(DEBCONF_QUESTION, "")
     if not db.swap_admits:
         outage.begin(db.fleet)  # the next task takes the node out of service
 
@@ -154,44 +186,59 @@ def restore_debconf(db: CloudantDb) -> None:
 
 
 def _set_debconf(db: CloudantDb, mode: str) -> Result:
-    """The step's task needs diff: false, because the module's diff shows the Erlang cookie."""
-    return db.host.call("ansible.builtin.debconf", name=db.package, question="couchdb/mode", value=mode, vtype="select")
+    # The step's task needs diff: false, because the module's diff shows the Erlang cookie.
+    return db.host.call(
+        "ansible.builtin.debconf", name=db.package, question=DEBCONF_QUESTION, value=mode, vtype="select"
+    )
 
 
 def continue_undrained(db: CloudantDb) -> None:
-    """The swap stops the server, and the old version starts in maintenance mode."""
+    """Fail because the node could not be drained, except in the automatic rollback of a swap that has begun."""
     error = reason(db.variables["ansible_failed_result"])
-    if not (db.fleet.failure and db.swap_begun):
+    if not db.fleet.failure or not db.swap_begun:
         raise FleetError(error)
+    # The swap stops the server, and the old version starts in maintenance mode.
     _warn(db, error)
 
 
 def _await_balancers(db: CloudantDb, state: str) -> str:
-    """Return the error of the first load balancer that does not show a state of maintenance mode in time, or ""."""
+    """Wait for every load balancer to show maintenance mode as enabled or disabled. Return the first error, or ""."""
     error_of = partial(balancer_error, names=db.server_names, state=state)
-    pages = [poll(db.host, partial(db.query_balancer, one), error_of, db.maintenance_wait) for one in db.balancers]
-    return next(filter(None, map(error_of, pages)), "")
+    errors = []
+    for balancer in db.balancers:
+        page = poll(db.host, partial(db.query_balancer, balancer), error_of, db.maintenance_wait)
+        if error := error_of(page):
+            errors.append(error)
+    return errors[0] if errors else ""
 
 
 def await_drain(db: CloudantDb) -> None:
-    """CAST has no nolb mode that would drain the node first, so the node returns to service if it still gets requests."""
+    """Require that the load balancers stop sending requests to a node of Cloudant Local."""
     if error := _await_balancers(db, "enabled"):
+        # CAST has no nolb mode that would drain the node first, so it returns to service if it still gets requests.
         set_mode(db, "disabled")
         raise FleetError(error)
 
 
 def await_rotation(db: CloudantDb) -> None:
+    """Require that the load balancers show a node of Cloudant Local as UP again."""
     fail_on(_await_balancers(db, "disabled"))
 
 
 def complete_baseline(db: CloudantDb) -> None:
-    if db.swap_admits:
+    """Add the unreplicated shards to the baseline, now that the node is in maintenance mode."""
+    if db.swap_admits:  # a single node is still in service
         return
-    if _needs_baseline(db) and not db.baseline.get("complete"):
+    if _needs_data_baseline(db) and not db.baseline.get("complete"):
         with _optional_in_rollback(db):
             db.observe_data("recorded")
-    if db.upgrading and not (db.is_couchdb and db.fleet.rollback == "auto"):
-        db.fleet.safe_state = IN_MAINTENANCE if db.is_couchdb else NO_ROLLBACK
+    if not db.upgrading:
+        return
+    # Without an automatic rollback, a failure from here on leaves the node in maintenance mode.
+    if not db.is_couchdb:
+        db.fleet.safe_state = NO_ROLLBACK
+    elif db.fleet.rollback != "auto":
+        db.fleet.safe_state = IN_MAINTENANCE
 
 
 def set_mode(db: CloudantDb, state: str) -> None:
@@ -206,23 +253,32 @@ def set_mode(db: CloudantDb, state: str) -> None:
 def enter_nolb(db: CloudantDb) -> None:
     """Let the node answer clients, while /_up keeps it out of the load balancers."""
     set_mode(db, "nolb")
-    db.admitted, db.is_nolb = False, True
+    db.admitted = False
+    db.is_nolb = True
     if db.fleet.safe_state:
         db.fleet.safe_state = OUT_OF_ROTATION
 
 
+def _return_to_maintenance(db: CloudantDb) -> None:
+    set_mode(db, "enabled")
+    db.admitted = False
+    db.is_nolb = False
+    if db.fleet.safe_state:
+        db.fleet.safe_state = IN_MAINTENANCE if db.is_couchdb else NO_ROLLBACK
+
+
 def withdraw(db: CloudantDb, may_answer: bool = False) -> None:
-    """Take a node that failed verification out of the load balancers, and unless it may answer, into maintenance mode."""
+    """Take a node that failed verification into maintenance mode, or with may_answer into the mode nolb.
+
+    Without may_answer, a node that is not open is left as it is: still in maintenance mode, or back in service.
+    """
+    if not may_answer and not db.is_open:
+        return
     try:
         if may_answer:
             enter_nolb(db)
-        elif db.admitted or db.is_nolb:
-            set_mode(db, "enabled")
-            db.admitted = db.is_nolb = False
-            if db.fleet.safe_state:
-                db.fleet.safe_state = IN_MAINTENANCE if db.is_couchdb else NO_ROLLBACK
         else:
-            return
+            _return_to_maintenance(db)
     except ModuleError as error:  # it must not hide the reason for the withdrawal
         console.show(f"{db.host.name}  the node could not be taken out of service: {problem_of(str(error))}")
         return
@@ -230,6 +286,7 @@ def withdraw(db: CloudantDb, may_answer: bool = False) -> None:
 
 
 def cancel_maintenance(db: CloudantDb) -> None:
+    """Clean up after a failure to take the node out of service, and fail with its reason."""
     clear_state(db)
     raise FleetError(reason(db.variables["ansible_failed_result"]))
 
@@ -244,21 +301,24 @@ def clear_state(db: CloudantDb) -> None:
 
 
 def clear_records(db: CloudantDb) -> None:
-    if not db.unverified:
-        for name in ("maintenance_views.jsonl", "maintenance_copies.json"):
-            db.host.remove(f"{db.fleet.state_dir}/{name}")
-        db.fleet.record_open("cloudant_db", {})
+    """Remove the baseline of the data and the maintenance record, unless the node is unverified."""
+    if db.unverified:
+        return
+    for name in BASELINE_FILES:
+        db.host.remove(f"{db.fleet.state_dir}/{name}")
+    db.fleet.record_open("cloudant_db", {})
 
 
 def mark_unverified(db: CloudantDb) -> None:
-    """While the maintenance record has this mark, later runs compare with the same baseline, even if the node is back in service."""
+    """Mark the maintenance record, so that later runs compare with the same baseline even if the node serves again."""
     db.fleet.record_open("cloudant_db", {**_current_record(db), "unverified": True})
     db.unverified = True
 
 
 def record_outage(db: CloudantDb) -> None:
     """Record since when a node that this run leaves out of service has been out, for the downtime of the next run."""
-    record, since = _current_record(db), db.fleet.outage.get("since")
+    record = _current_record(db)
+    since = db.fleet.outage.get("since")
     if record and since:
         with suppress(ModuleError):  # it must not hide the failure
             db.fleet.record_open("cloudant_db", {**record, "unverified": db.unverified, "out_since": since})

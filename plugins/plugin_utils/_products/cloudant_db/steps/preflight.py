@@ -17,11 +17,18 @@ WEATHERREPORT = (
     'for bin in "${0%/*}"/../erts-*/bin; do PATH=$bin:$PATH; done; '
     'export ERL_CRASH_DUMP_SECONDS=0; exec timeout 120 "$0" -c "$1"'
 )
-"""It needs escript, and briefly creates a file in the data directory. A runtime that cannot start it must leave no crash dump."""
+"""A shell script that runs weatherreport ($0) on a configuration directory ($1).
+
+weatherreport needs escript from the Erlang runtime beside it, and briefly creates a file in the data directory.
+A runtime that cannot start it must leave no crash dump.
+"""
 
 
 def preflight(db: CloudantDb) -> None:
-    fleet, node, flavour = db.fleet, db.node, FLAVOURS[db.flavour]
+    """Set fleet_findings for the run's direction."""
+    fleet = db.fleet
+    node = db.node
+    flavour = FLAVOURS[db.flavour]
     cluster = db.query_cluster()
     db.balancer_pages = db.query_balancers()
     if fleet.direction == "recover":  # the state of other nodes must not block it
@@ -34,22 +41,38 @@ def preflight(db: CloudantDb) -> None:
             package=db.package,
             scripts=db.candidate.get("scripts", []),
         )
-        is_alone = len(node["nodes"]) == 1 and not node["resume"]
-        if is_alone and fleet.direction == "rollback" and is_down(node) and (last := fleet.recovery["last"]):
-            check_stopped_rollback(db, last)
-            return
+        # A single node whose new version no longer starts is a reason to roll back, not to refuse the rollback.
+        if fleet.direction == "rollback" and _is_stopped_single_node(db):
+            if last_upgrade := fleet.recovery["last"]:
+                check_stopped_rollback(db, last_upgrade)
+                return
+
     resumed = excused(node, db.host.hostvars)
     fleet.findings = checks.preflight(node, fleet.target_version, cluster, resumed, db.balancer_pages, fleet.direction)
     if db.is_couchdb:
         fleet.findings += db.config.get("findings", [])
-    if node["resume"] or (fleet.direction == "upgrade" and fleet.is_at_target(node["running"])):
+
+    # The remaining checks are for a change that has not begun.
+    if node["resume"]:
+        return
+    if fleet.direction == "upgrade" and fleet.is_at_target(node["running"]):
         return
     if node["server"]:
         flavour.check_maintenance(db)
     if fleet.direction == "rollback":
         flavour.check_rollback(db)
-        return
+    else:
+        _run_weatherreport(db)
+        flavour.check_upgrade(db)
+
+
+def _is_stopped_single_node(db: CloudantDb) -> bool:
+    """Return whether the node has no peers, and is down without an interrupted change that explains it."""
+    node = db.node
+    return len(node["nodes"]) == 1 and not node["resume"] and is_down(node)
+
+
+def _run_weatherreport(db: CloudantDb) -> None:
     # weatherreport exits with 1 whenever it prints anything, so only its output counts.
     report = db.host.attempt("ansible.builtin.command", argv=["sh", "-c", WEATHERREPORT, db.weatherreport, db.etc_dir])
-    fleet.findings += weatherreport_findings(report) + weatherreport_gaps(report)
-    flavour.check_upgrade(db)
+    db.fleet.findings += weatherreport_findings(report) + weatherreport_gaps(report)

@@ -4,11 +4,15 @@
 
 """Verifies a restarted node, and returns it to service. Every upgrade, rollback and recovery over SSH ends here.
 
-The node passes through three modes. In maintenance mode, its own data is compared and it catches up. It answers no client's read from its
-own shards there, so the service is compared in the mode nolb, in which it answers while /_up keeps it out of the load balancers. Only
-without an objection does it return to them. What needs traffic, or may take long, is checked in service.
+The node passes through three modes, in the order of the role's rejoin.yml:
 
-CAST has no nolb. Cloudant Local, whose traffic is off, goes back into maintenance mode if the comparison in service objects.
+1. In maintenance mode, its own data is compared and it catches up. It answers no client's read from its own shards.
+2. In the mode nolb it answers, while /_up keeps it out of the load balancers. Its service is compared there.
+3. Only without an objection does it return to them. What needs traffic, or may take long, is checked in service.
+
+A node whose data or service differs is marked as unverified, so that later runs compare with the same baseline. One
+that fails in service stays there, except for Cloudant Local: CAST has no nolb, and its traffic is off, so it goes back
+into maintenance mode if its service differs. A single CouchDB node may already serve, because its swap compares it.
 """
 
 from __future__ import annotations
@@ -35,37 +39,50 @@ from ..verification import difference_message, fingerprint, unaccepted
 from .maintenance import IN_SERVICE, enter_nolb, mark_unverified, settle_config, withdraw
 
 REJOIN_RETRIES = 30
+MIN_POLL_SECONDS = 2
+POLL_BACKOFF_DIVISOR = 5
+"""The pause before the next poll of the checkpoints is the time waited so far, divided by this."""
 
 
 def await_cluster(db: CloudantDb) -> None:
-    """Erlang nodes take a few seconds to connect. One that stays isolated has a different cookie or name than before."""
+    """Wait until the node runs the next version and is connected to the recorded members, and note its mode."""
     options = {"nodes": db.node["nodes"], "members": db.record["names"], "databases": False, **db.api_options}
 
+    def query() -> Result:
+        return db.api_client.attempt("cloudant_cluster_info", **options)
+
     def error_of(cluster: Facts) -> str:
+        """Return why the node has not rejoined yet. Raises FleetError where waiting does not help."""
         error = "; ".join(rejoin_errors(cluster, db.next_version, may_serve=db.swap_admits))
         if is_lockout(error):  # it outlasts the wait
             raise FleetError(error)
-        if not db.swap_admits and answers_clients((cluster.get("nodes") or [{}])[0], db.next_version):
+        members = cluster.get("nodes")
+        if not db.swap_admits and members and answers_clients(members[0], db.next_version):
             db.admitted = True  # it has started without maintenance mode
             _reject(db, error)
         return error
 
-    cluster = poll(db.host, lambda: db.api_client.attempt("cloudant_cluster_info", **options), error_of, REJOIN_RETRIES)
+    # Erlang nodes take a few seconds to connect. One that stays isolated has a different cookie or name than before.
+    cluster = poll(db.host, query, error_of, REJOIN_RETRIES)
     fail_on(error_of(cluster))
     db.members = cluster["nodes"]
     status = db.members[0]["up"]["status"]
-    db.admitted, db.is_nolb = status == "ok", status == "nolb"
+    db.admitted = status == "ok"
+    db.is_nolb = status == "nolb"
 
 
 def compare_node(db: CloudantDb) -> None:
-    """Compare what can be seen in maintenance mode. After a rollback, changed views are reported only once the node serves again."""
+    """Compare what can be seen in maintenance mode, and fail on a difference that is not accepted."""
     db.observe_data("compared")
     differences = unaccepted(db.baseline, db.node, db.fleet.accept)
-    if db.upgrading or any(difference["id"] != "views-changed" for difference in differences):
+    # After a rollback, changed views are reported only once the node serves again, by verify_cluster.
+    only_views_differ = all(difference["id"] == "views-changed" for difference in differences)
+    if db.upgrading or not only_views_differ:
         _fail_on_differences(db, differences)
-    # A member coordinates requests even in maintenance mode. A single node must not admit strangers before that is checked.
-    is_closed = db.swap_admits and not (db.admitted or db.is_nolb)
-    if is_closed or not db.is_couchdb:
+    # A member coordinates requests even in maintenance mode. A single node must not admit strangers before its service
+    # is checked.
+    is_single_and_closed = db.swap_admits and not db.is_open
+    if is_single_and_closed or not db.is_couchdb:
         _observe_service(db)
         _reject_changed_service(db, may_open=not db.upgrading)
 
@@ -74,7 +91,7 @@ def compare_service(db: CloudantDb) -> None:
     """Require that the node gives clients the same service, before the load balancers send it any."""
     if not db.is_couchdb:
         return
-    if not (db.admitted or db.is_nolb):
+    if not db.is_open:
         enter_nolb(db)
     try:
         _observe_service(db)
@@ -88,17 +105,20 @@ def compare_service(db: CloudantDb) -> None:
 
 def _fail_on_differences(db: CloudantDb, differences: Sequence[Facts]) -> None:
     if differences:
-        db.fleet.fingerprint = {"level": "copies", "differences": [one["message"] for one in differences]}
+        messages = [difference["message"] for difference in differences]
+        db.fleet.fingerprint = {"level": "copies", "differences": messages}
         _reject(db, difference_message(differences))
 
 
 def _reject(db: CloudantDb, problem: str, keeps_answering: bool = False) -> NoReturn:
+    """Mark the node as unverified, withdraw it, and fail."""
     mark_unverified(db)
     withdraw(db, keeps_answering)
     raise FleetError(problem)
 
 
 def _observe_service(db: CloudantDb, clients: Result | None = None) -> None:
+    """Compare the service with its baseline. The result becomes fleet_service."""
     fleet = db.fleet
     fleet.service = {}  # an earlier comparison must not stand for one that fails to run
     fleet.service = db.observe_service(
@@ -113,56 +133,80 @@ def _observe_service(db: CloudantDb, clients: Result | None = None) -> None:
 def _reject_changed_service(db: CloudantDb, may_open: bool) -> None:
     """Fail on an objection. With may_open, a node without peers still answers direct clients, if that is safe."""
     service = db.fleet.service
-    if service["objection"]:
-        is_safe = may_answer(finding["id"] for finding in service["findings"])
-        _reject(db, service["objection"], keeps_answering=may_open and db.swap_admits and is_safe)
+    if not service["objection"]:
+        return
+    is_safe = may_answer(finding["id"] for finding in service["findings"])
+    keeps_answering = may_open and db.swap_admits and is_safe
+    _reject(db, service["objection"], keeps_answering)
 
 
 def catch_up(db: CloudantDb) -> None:
-    """Before 3.0, shards are exposed only on each node's loopback interface, so poll_shards.yml reads them there."""
-    db.sync, db.checkpoints, db.polling_since = {}, [], time.time()
-    db.polls = db.baseline["replicated"] and not exposes_shards({"nodes": db.members})
-    if db.baseline["replicated"] and not db.polls:
+    """Wait until the node's replicas have caught up, or set the fact polls, which leaves that to poll_shards.yml."""
+    db.sync = {}
+    db.checkpoints = []
+    db.polling_since = time.time()
+    db.polls = False
+    if not db.baseline["replicated"]:
+        return
+    if exposes_shards({"nodes": db.members}):
         sync_over_http(db, db.members[0]["name"])
+    else:
+        # Before 3.0, shards are exposed only on each node's loopback interface, so the tasks read them there.
+        db.polls = True
 
 
 def sync_over_http(db: CloudantDb, name: str) -> None:
+    """Wait until the replicas of the node with this Erlang name have caught up."""
     options = {"nodes": db.node["nodes"], "node": name, "interval": 0.5, "stall_timeout": db.sync_limit}
     db.sync = db.api_client.call("cloudant_sync", **options, **db.api_options)
 
 
 def compare_checkpoints(db: CloudantDb) -> None:
-    """Check that the writes before the previous poll have arrived, and otherwise wait for the next poll. The interval grows."""
-    current, waited = db.variables["__cloudant_db_checkpoints"]["results"], time.time() - db.polling_since
-    db.sync = sync = compared(current, db.checkpoints or current, db.members[0]["name"], db.sync, waited)
-    if "msg" in sync or (not sync["in_sync"] and sync["stalled"] >= db.sync_limit):
+    """Check that the writes before the previous poll have arrived, and otherwise wait for the next poll.
+
+    Fails if the replicas cannot be compared, or have made no progress for cloudant_db_sync_limit seconds.
+    """
+    current = db.variables["__cloudant_db_checkpoints"]["results"]
+    waited = time.time() - db.polling_since
+    earlier = db.checkpoints or current  # the first poll is compared with itself
+    sync = compared(current, earlier, subject=db.members[0]["name"], previous=db.sync, waited=waited)
+    db.sync = sync
+    if "msg" in sync:
         raise FleetError(sync_error(sync, db.sync_limit))
-    db.checkpoints, db.polls = current, not sync["in_sync"]
+    if not sync["in_sync"] and sync["stalled"] >= db.sync_limit:
+        raise FleetError(sync_error(sync, db.sync_limit))
+    db.checkpoints = current
+    db.polls = not sync["in_sync"]
     if db.polls:
-        seconds, pairs = max(2, int(waited / 5)), sync["pairs"]
+        seconds = max(MIN_POLL_SECONDS, int(waited / POLL_BACKOFF_DIVISOR))
+        pairs = sync["pairs"]
         console.show(f"{db.host.name}  sync: {pairs['done']}/{pairs['total']} replica pairs, next poll in {seconds} s")
         time.sleep(seconds)
 
 
 def apply_missed_security(db: CloudantDb) -> None:
+    """Give the node the _security changes that it missed, if it has replicated shards and its API exposes them."""
     db.missed_security = {}
     if db.baseline["replicated"] and exposes_shards({"nodes": db.members[:1]}):
         db.missed_security = sync_missed_security(db)
 
 
 def require_same_security(db: CloudantDb) -> None:
-    """Require that the node's _security objects agree with its peers', without knowing which were disputed before it left."""
-    options = {"nodes": db.node["nodes"], "wait": 0, **db.api_options}
-    compared_once = db.api_client.dry_run.call("cloudant_security_sync", **options)
-    if differing := [difference["database"] for difference in compared_once["differences"]]:
-        # The node's object may be the newer one, so only CouchDB's own repair by majority may replace it.
-        remaining = _sync_security(db, db.maintenance_wait, differing)["differences"]
-        if remaining and "security-changed" not in db.fleet.accept:
-            raise FleetError(difference_message(remaining))
+    """Require that the node's _security objects agree with its peers', where its maintenance record cannot be read."""
+    differing = [difference["database"] for difference in db.compare_security()["differences"]]
+    if not differing:
+        return
+    # It is unknown which were disputed before the node left. Its object may be the newer one, so only CouchDB's own
+    # repair by majority may replace it.
+    remaining = _sync_security(db, wait=db.maintenance_wait, disputed=differing)["differences"]
+    if remaining and "security-changed" not in db.fleet.accept:
+        raise FleetError(difference_message(remaining))
 
 
 def sync_missed_security(db: CloudantDb) -> Result:
-    return _sync_security(db, 0, [*db.disputed, *db.node["resume"].get("disputed", ())])
+    """Copy _security from the peers, except for databases whose replicas disagreed before the node left."""
+    disputed_in_earlier_run = db.node["resume"].get("disputed", ())
+    return _sync_security(db, wait=0, disputed=[*db.disputed, *disputed_in_earlier_run])
 
 
 def _sync_security(db: CloudantDb, wait: int, disputed: list[str] | None = None) -> Result:
@@ -171,25 +215,22 @@ def _sync_security(db: CloudantDb, wait: int, disputed: list[str] | None = None)
 
 
 def verify_cluster(db: CloudantDb) -> None:
-    fleet, is_replicated = db.fleet, db.baseline["replicated"]
-    db.returned_at = time.time()
-    db.admitted = db.is_nolb = False
-    outage.end(fleet)
-    if fleet.safe_state:
-        fleet.safe_state = IN_SERVICE
+    """Check the cluster, _security and the service with the node back in service, and set fleet_fingerprint."""
+    fleet = db.fleet
+    is_replicated = db.baseline["replicated"]
+    _record_return(db)
     settle_config(db, db.next_version)
     cluster = db.query_cluster(db.record["names"])
     require_no_blockers(fleet, of_cluster(cluster))
-    # Repeated in service, where waiting for clients that are changing _security costs no downtime.
+
     security: Result = {}
     if is_replicated:
-        security = _sync_security(db, db.maintenance_wait)
+        # Repeated in service, where waiting for clients that are changing _security costs no downtime.
+        security = _sync_security(db, wait=db.maintenance_wait)
     differences = unaccepted(db.baseline, db.node, fleet.accept) + unaccepted(security, db.node, fleet.accept)
     _fail_on_differences(db, differences)
-    _observe_service(db, clients=db.survey_options)  # again, now with its clients
-    db.admitted = not db.is_couchdb  # this is the first comparison of Cloudant Local that includes reads
-    _reject_changed_service(db, may_open=False)
-    db.admitted = False
+    _compare_service_with_clients(db)
+
     pairs = db.sync["pairs"]["total"] if is_replicated else 0
     fleet.fingerprint = fingerprint(db.baseline, [db.missed_security, security], cluster, pairs)
     if db.baseline["notes"]:
@@ -197,3 +238,23 @@ def verify_cluster(db: CloudantDb) -> None:
     db.unverified = False
     if objection(fleet.fingerprint, fleet.accept):  # a partial comparison stays open for the next run
         mark_unverified(db)
+
+
+def _record_return(db: CloudantDb) -> None:
+    """Note that the node is back in the load balancers."""
+    db.returned_at = time.time()
+    # Without these two, a failed check no longer withdraws the node.
+    db.admitted = False
+    db.is_nolb = False
+    outage.end(db.fleet)
+    if db.fleet.safe_state:
+        db.fleet.safe_state = IN_SERVICE
+
+
+def _compare_service_with_clients(db: CloudantDb) -> None:
+    """Compare the service again, now that it has clients, and fail on an objection."""
+    _observe_service(db, clients=db.survey_options)
+    # For Cloudant Local, this is the first comparison that includes reads, so an objection withdraws the node.
+    db.admitted = not db.is_couchdb
+    _reject_changed_service(db, may_open=False)
+    db.admitted = False

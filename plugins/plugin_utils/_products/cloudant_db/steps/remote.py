@@ -21,6 +21,7 @@ from .rejoin import require_same_security, sync_over_http
 
 
 def find_stranded(db: CloudantDb) -> None:
+    """Set the fact stranded if the node may be in maintenance mode. For Cloudant Local, only give advice."""
     if not db.is_couchdb:
         _report(db, "Check its maintenance mode on the node (cast node maintenance)")
         return
@@ -31,6 +32,7 @@ def find_stranded(db: CloudantDb) -> None:
 
 
 def await_sync(db: CloudantDb) -> None:
+    """Require the operator's consent, and that a member has caught up and has its peers' _security objects."""
     if ACCEPT_PARTIAL not in db.fleet.accept:
         problem = "Without SSH, its data and its service cannot be compared with those before the change"
         raise FleetError(problem, remedy=f"restore SSH and run again, or add {ACCEPT_PARTIAL} to fleet_accept")
@@ -52,5 +54,6 @@ def report_failed_recovery(db: CloudantDb) -> None:
     _report(db, f"It is in maintenance mode and could not be returned to service: {cause.removesuffix('.')}")
 
 
-def _report(db: CloudantDb, result: str) -> None:
-    db.fleet.unreachable = f"{db.fleet.unreachable.removesuffix('.')}. {result}"
+def _report(db: CloudantDb, sentence: str) -> None:
+    """Add a sentence to the message that says why the node is unreachable."""
+    db.fleet.unreachable = f"{db.fleet.unreachable.removesuffix('.')}. {sentence}"

@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Returns a node to its old version. For Cloudant Local, recover finishes the change instead."""
+"""Returns a node to its old version. For Cloudant Local, recover finishes the change instead.
+
+A rollback takes the same way as an upgrade: out of service, swap, and the verification in rejoin.py. Only a node that
+is unchanged, not marked as unverified, and in service with the expected version skips that.
+
+If the restored version locks the run out, nothing can be compared. The run then fails, but still tries to return the
+node to service, marked as unverified. With peers or load balancers that needs verification-partial in fleet_accept,
+and a member must first catch up. Every failure that leaves the node out of service says in which state.
+"""
 
 from __future__ import annotations
 
@@ -29,12 +37,18 @@ from .upgrade import load_state
 
 
 def prepare_rollback(db: CloudantDb) -> None:
+    """Load the state from before the upgrade, and decide whether there is anything to undo or to compare."""
     fleet = db.fleet
-    db.upgrading, db.next_version = False, fleet.serving
+    db.upgrading = False
+    db.next_version = fleet.serving
     load_state(db)
     response = db.query_health()
     is_changed = db.swap_begun if db.is_couchdb else fleet.plan_node["one_way"]
-    fleet.untouched = not (is_changed or db.unverified or not_serving(response, fleet.serving))
+    if is_changed or db.unverified:
+        fleet.untouched = False
+    else:
+        serving_error = not_serving(response, fleet.serving)
+        fleet.untouched = not serving_error
 
 
 def undo(db: CloudantDb) -> None:
@@ -43,41 +57,51 @@ def undo(db: CloudantDb) -> None:
 
 
 def record_failure(db: CloudantDb) -> None:
+    """Note why the rollback failed, and whether its swap went back to the new version."""
     result = db.variables["ansible_failed_result"]
-    db.rollback_error, db.rolled_forward = reason(result), result.get("outcome") == "swapped"
+    db.rollback_error = reason(result)
+    db.rolled_forward = result.get("outcome") == "swapped"
     if db.rolled_forward:
         db.next_version = db.fleet.plan_node["to"]
 
 
 def add_failure(db: CloudantDb) -> None:
+    """Append the reason of a further failure to the rollback's error."""
     db.rollback_error += f" {reason(db.variables['ansible_failed_result'])}"
 
 
 def _serve_unverified(db: CloudantDb) -> None:
-    """The old version locks the run out too, which says nothing against the node. Its baselines stay for recover."""
-    mark_unverified(db)
+    """Return a node to service whose old version locks the run out too, which says nothing against the node."""
+    mark_unverified(db)  # its baselines stay for recover
     db.fleet.fingerprint = {"level": "copies", "differences": [], "skipped": ["everything, because of the lockout"]}
     db.query_health()
     if db.up_status == "ok":
         return
     # Without peers and load balancers, waiting for the operator would be an outage of the whole database.
-    if (len(db.node["nodes"]) > 1 or db.balancers) and ACCEPT_PARTIAL not in db.fleet.accept:
+    can_wait_for_operator = db.has_peers or db.balancers
+    if can_wait_for_operator and ACCEPT_PARTIAL not in db.fleet.accept:
         raise FleetError(f"its service cannot be compared, and {ACCEPT_PARTIAL} is not in fleet_accept")
-    if len(db.node["nodes"]) > 1:  # a member that has not caught up would serve stale data
+    if db.has_peers:  # a member that has not caught up would serve stale data
         sync_over_http(db, db.node["name"])
         sync_missed_security(db)
     options = {"host": db.endpoint["host"], "wait": db.maintenance_wait, **db.api_options}
     try:
         db.api_client.call("cloudant_maintenance", state="disabled", **options)
     except FleetError:
-        if len(db.node["nodes"]) > 1:
+        if db.has_peers:
             raise
-        settle_config(db, db.next_version)
-        db.host.call("ansible.builtin.service", name=db.service, state="restarted")
-        poll(db.host, db.query_health, lambda response: not_serving(response, db.next_version), db.ready_timeout)
+        _restart_in_service(db)
+
+
+def _restart_in_service(db: CloudantDb) -> None:
+    """End maintenance mode without the API, through the ini files and a restart, and wait for the node to serve."""
+    settle_config(db, db.next_version)
+    db.host.call("ansible.builtin.service", name=db.service, state="restarted")
+    poll(db.host, db.query_health, lambda response: not_serving(response, db.next_version), db.ready_timeout)
 
 
 def report_failure(db: CloudantDb) -> None:
+    """Fail with the rollback's error, and with the node's state if it is out of service."""
     if db.restored and is_lockout(db.rollback_error):
         try:
             _serve_unverified(db)
@@ -96,4 +120,6 @@ def _state_out_of_service(db: CloudantDb) -> str:
         return NO_ROLLBACK
     if db.up_status == "nolb":
         return OUT_OF_ROTATION
-    return IN_MAINTENANCE if db.up_status else DOWN
+    if db.up_status:
+        return IN_MAINTENANCE
+    return DOWN

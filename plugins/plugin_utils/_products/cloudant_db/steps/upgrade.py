@@ -26,19 +26,28 @@ def stage(db: CloudantDb) -> None:
 
 
 def back_up_files(db: CloudantDb) -> None:
-    """The checks are repeated, because in a large fleet preflight may have run hours ago."""
-    fleet, resumes = db.fleet, bool(db.node["resume"])
+    """Require a healthy cluster, and back up the node's configuration and unit files. The data is not copied."""
+    fleet = db.fleet
+    is_resumed = bool(db.node["resume"])
+    # These checks are repeated, because in a large fleet preflight may have run hours ago.
     cluster = db.query_cluster()
-    require_no_blockers(fleet, of_cluster(cluster, own_name(db.node)))
-    if not db.is_couchdb and not resumes:
-        require_no_blockers(fleet, traffic_findings(db.balancer_pages, db.query_balancers(), True))
-    mounted = [one["source"] for one in fleet.layout.mounts if is_below(one["target"], db.server_etc_dir)]
-    fleet.back_up_files([db.etc_dir, *mounted, *db.node["service"]["unit_files"]], None if resumes else fleet.run.id)
+    require_no_blockers(fleet, of_cluster(cluster, excused=own_name(db.node)))
+    if not db.is_couchdb and not is_resumed:
+        require_no_blockers(fleet, traffic_findings(db.balancer_pages, db.query_balancers(), is_off=True))
+
+    mounted = [mount["source"] for mount in fleet.layout.mounts if is_below(mount["target"], db.server_etc_dir)]
+    paths = [db.etc_dir, *mounted, *db.node["service"]["unit_files"]]
+    # A resumed change keeps the copies and the record from before its interruption.
+    fleet.back_up_files(paths, attempt=None if is_resumed else fleet.run.id)
     fleet.record_backup("configuration")
-    db.record = {} if resumes else record(cluster)
+    if is_resumed:
+        db.record = {}
+    else:
+        db.record = record(cluster)
 
 
 def record_cluster(db: CloudantDb) -> None:
+    """Write cluster.json into the backup, unless the change is resumed."""
     fleet = db.fleet
     if not db.node["resume"]:
         db.host.write_json(f"{fleet.backup_dir}/cluster.json", db.record)
@@ -46,7 +55,7 @@ def record_cluster(db: CloudantDb) -> None:
 
 
 def load_state(db: CloudantDb) -> None:
-    """Read the cluster's state from before the upgrade, the node's local address, and whether its package swap has begun."""
+    """Read the cluster's state from before the upgrade, CouchDB's configuration, and whether its swap has begun."""
     db.record = db.host.read_json(f"{db.fleet.backup_dir}/cluster.json")
     if db.is_couchdb:
         db.read_config()
@@ -54,7 +63,8 @@ def load_state(db: CloudantDb) -> None:
 
 
 def prepare_upgrade(db: CloudantDb) -> None:
-    db.upgrading, db.next_version = True, db.fleet.plan_node["to"]
+    db.upgrading = True
+    db.next_version = db.fleet.plan_node["to"]
     load_state(db)
     if db.is_couchdb:
         db.fleet.swap = {"outcome": "begun"}  # enables the automatic rollback
@@ -65,15 +75,17 @@ def install(db: CloudantDb) -> None:
 
 
 def fail_upgrade(db: CloudantDb) -> None:
+    """Decide whether a rollback follows, and fail with the failed task's reason."""
     fleet = db.fleet
     if fleet.safe_state and db.is_couchdb and fleet.rollback == "auto" and is_unusable(db):
-        fleet.safe_state = ""
+        fleet.safe_state = ""  # lets the engine roll back
     if fleet.safe_state:  # no rollback follows
         record_outage(db)
     raise FleetError(reason(db.variables["ansible_failed_result"]))
 
 
 def summarize(db: CloudantDb) -> None:
+    """End a successful upgrade phase, and describe it for the report."""
     fleet = db.fleet
     verified = verified_summary(fleet.fingerprint["after"])
     fleet.safe_state = ""
@@ -81,6 +93,7 @@ def summarize(db: CloudantDb) -> None:
 
 
 def verify(db: CloudantDb) -> None:
+    """Require that the node is in service with the target version."""
     version = db.fleet.plan_node["to"]
     fail_on(not_serving(db.query_node(), version))
     db.fleet.phase_detail = f"{version} serves, and the cluster is healthy"
