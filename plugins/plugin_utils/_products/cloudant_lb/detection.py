@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Build the facts of a load balancer from module results."""
+"""Builds the facts of a load balancer from module results."""
 
 from __future__ import annotations
 
@@ -10,15 +10,20 @@ import base64
 import re
 from collections.abc import Sequence
 from itertools import pairwise
-from typing import Any
+from typing import cast
 
 from ....module_utils._release import canonical
 from ..._node.changes import open_entry, package_facts, recovery, revision_facts, swap_id, unverified
-from ..._records import Facts, Node, NodeInfo, NodeSummary, Recovery
+from ..._records import Change, Facts, Node, NodeInfo, NodeSummary, Recovery
 from ..cloudant.local import cut_off
 
 SWAP_ID = swap_id("haproxy")
 """How a swap of a balancer is named: PATH-FROM-TO."""
+FIRST_RANK = -1
+"""Lower ranks are changed first within a cluster."""
+SHOWN_ALERTS = 3
+HAPROXY_VERSION = re.compile(r"(?m)^HA-?Proxy version (\S+?)(?:-[0-9a-f]{6,})?(?:\s|$)")
+"""Matches the output of haproxy -v. Red Hat appends a commit, as in 2.4.22-f8e3218."""
 
 
 class LbNode(Node):
@@ -26,27 +31,51 @@ class LbNode(Node):
 
     keepalived: Facts  # its service
     mark: Facts  # the out-of-service record, or {}
-    running: str
-    config_error: str
+    running: str  # the running version, or "" if it is unknown
+    config_error: str  # why HAProxy does not accept its configuration, or ""
 
 
 def detected(info: NodeInfo, keepalived: Facts, mark: Facts, running: str, valid: Facts) -> LbNode:
     """Combine the results of node_info and haproxy_config_info (valid) with the out-of-service record (mark).
 
-    version is that before an unfinished change, or else the running one, or else the package's.
+    mark is a slurp result; if it has no content, the record comes from info. The node's version is that before an
+    unfinished change, or else the running one, or else the package's.
     """
-    out = open_entry(info, "cloudant_lb", mark)
-    resume: Any = unverified(info, SWAP_ID) or cut_off(out.get("change") or {}, info["state"]["installation"]) or None
-    packaged = info["package"].get("upstream") or ""
+    out_of_service = open_entry(info, "cloudant_lb", mark)
+    resume = _interrupted_change(info, out_of_service)
+    if resume:
+        version = resume["source"]
+    elif running:
+        version = running
+    else:
+        version = info["package"].get("upstream") or ""
     return {
         **info,
         "keepalived": keepalived["service"],
-        "mark": out,
+        "mark": out_of_service,
         "running": running,
-        "config_error": valid["error"] if "error" in valid else "" if valid.get("rc") == 0 else last_line(valid),
+        "config_error": _config_error(valid),
         "resume": resume,
-        "version": resume["source"] if resume else running or packaged,
+        "version": version,
     }
+
+
+def _interrupted_change(info: NodeInfo, out_of_service: Facts) -> Change | None:
+    """Return HAProxy's unfinished or unverified swap, or else Cloudant Local's recorded change, or None."""
+    if swap := unverified(info, SWAP_ID):
+        return swap
+    installation = cut_off(out_of_service.get("change") or {}, info["state"]["installation"])
+    return cast(Change, installation) if installation else None
+
+
+def _config_error(result: Facts) -> str:
+    """Return why HAProxy does not accept its configuration, or ""."""
+    if "error" in result:  # a result of haproxy_config_info
+        return result["error"]
+    # A caller of the released filter may pass the result of a command instead.
+    if result.get("rc") == 0:
+        return ""
+    return last_line(result)
 
 
 def cloudant_version(result: Facts) -> str:
@@ -55,30 +84,48 @@ def cloudant_version(result: Facts) -> str:
 
 
 def haproxy_version(result: Facts) -> str:
-    """Return the version in the output of haproxy -v, or "". Red Hat appends a commit, as in 2.4.22-f8e3218."""
-    match = re.search(r"(?m)^HA-?Proxy version (\S+?)(?:-[0-9a-f]{6,})?(?:\s|$)", str(result.get("stdout") or ""))
+    """Return the version in the output of haproxy -v, or ""."""
+    match = HAPROXY_VERSION.search(str(result.get("stdout") or ""))
     return canonical(match[1]) if match else ""
 
 
 def configuration(info: NodeInfo, file: str) -> list[str]:
-    """List the running process's configuration files and directories, such as Red Hat's conf.d."""
+    """List the running process's configuration files and directories, such as Red Hat's conf.d.
+
+    If its command line does not name the file, return only that file.
+    """
+    paths = [path for option, path in pairwise(_command_line(info)) if option == "-f"]
+    return paths if file in paths else [file]
+
+
+def _command_line(info: NodeInfo) -> Sequence[str]:
+    """Return the arguments of the service's main process, or none if it does not run."""
     pid = info["service"]["pid"]
-    words: Sequence[str] = next((process["args"] for process in info["processes"] if process["pid"] == pid), ())
-    named = [path for option, path in pairwise(words) if option == "-f"]
-    return named if file in named else [file]
+    for process in info["processes"]:
+        if process["pid"] == pid:
+            return process["args"]
+    return ()
 
 
 def last_line(result: Facts) -> str:
     """Return a command's first alert, or else its last error line."""
-    lines = [line.strip() for line in str(result.get("stderr") or result.get("msg") or "").splitlines() if line.strip()]
-    alerts = [line for line in lines if "ALERT" in line]
-    return (alerts or lines or ["it gave no reason"])[0 if alerts else -1]
+    output = result.get("stderr") or result.get("msg")
+    lines = [line.strip() for line in str(output or "").splitlines() if line.strip()]
+    if not lines:
+        return "it gave no reason"
+    for line in lines:
+        if "ALERT" in line:
+            return line
+    return lines[-1]
 
 
 def start_error(log: Facts, failure: Facts) -> str:
     """Return HAProxy's latest alerts from the output of journalctl, or else the service manager's message."""
     alerts = re.findall(r"\[ALERT\].*? : ([^\r\n]+)", str(log.get("stdout") or ""))
-    return "; ".join(list(dict.fromkeys(alerts))[-3:]) or str(failure.get("msg") or "no reason was given")
+    if not alerts:
+        return str(failure.get("msg") or "no reason was given")
+    distinct_alerts = list(dict.fromkeys(alerts))
+    return "; ".join(distinct_alerts[-SHOWN_ALERTS:])
 
 
 def rollback_state(node: Node) -> Recovery:
@@ -87,21 +134,22 @@ def rollback_state(node: Node) -> Recovery:
 
 
 def summary(node: LbNode, package: Facts, cluster: str, rank: int, product: str) -> NodeSummary:
-    """Return the node as the engine's planner reads it. package is the result of fleet_package, product cloudant or haproxy.
+    """Return the planner's input. package is the result of fleet_package, and product is cloudant or haproxy.
 
-    One whose change was interrupted comes before all others of its cluster.
+    A balancer whose change was interrupted, or that is out of service, goes first in its cluster.
     """
-    size = int(package.get("size") or 0) + int(package.get("installed_size") or 0)
+    package_bytes = int(package.get("size") or 0) + int(package.get("installed_size") or 0)
+    arch = node["package"].get("arch") or node["machine"].get("arch")
     return {
         "product": product,
         "version": node["version"],
-        "arch": node["package"].get("arch") or node["machine"].get("arch") or "",
+        "arch": arch or "",
         "package_manager": node["package"].get("manager") or "",
         "package": package_facts(package),
         **revision_facts(node, package),
         "cluster": cluster,
-        "rank": -1 if node["resume"] or node["mark"] else rank,
+        "rank": FIRST_RANK if node["resume"] or node["mark"] else rank,
         "state_dir_free": node["disk"]["state_dir"]["free"],
-        "disk_needed": 0 if node["resume"] else 2 * size,
+        "disk_needed": 0 if node["resume"] else 2 * package_bytes,
         "stages_rollback": product == "haproxy",
     }

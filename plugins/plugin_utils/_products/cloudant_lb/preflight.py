@@ -2,53 +2,74 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Preflight findings for a load balancer."""
+"""Preflight findings for a load balancer.
+
+Before an upgrade, the balancer must run its installed version with a valid configuration, respond, and have all its
+servers up. With a virtual URL, that must respond too, and exactly one balancer must hold its address. A peer must be
+able to take over; otherwise the operator must accept the downtime (last-balancer).
+
+A balancer that an interrupted run left behind may be stopped, so its own state is not checked. These rules judge what
+the steps have collected: they do not try a failover, and do not know whether the new version accepts the configuration.
+
+"states" always lists this balancer first, then its peers.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from ....module_utils._evidence import not_checked, unknown
 from ....module_utils._packages.order import is_newer
 from ..._node.changes import is_current
 from ..._node.checks import finding, some
 from ..._node.installation import of_repositories
-from ..._records import Facts, Finding
+from ..._records import Facts, Finding, HostVars
 from ..._versions import same
 from .detection import LbNode
-from .peers import holder_names, holders, serving, takeover_blocker
+from .peers import BalancerState, holder_names, holders, serving, takeover_blocker
 
-SETTINGS = ("cloudant_lb_url", "cloudant_lb_stats_url", "cloudant_lb_virtual_url")
+CANDIDATE = "offer"
+"""The released key of the new package in the settings of upgrade_findings."""
 
 
-def resuming_balancers(names: Sequence[str], hostvars: Mapping[str, Facts]) -> list[str]:
+def resuming_balancers(names: Sequence[str], hostvars: HostVars) -> list[str]:
     """List the balancers whose interrupted change this run resumes first."""
-    known = {name: hostvars[name].get("cloudant_lb_node") or {} for name in names}
-    return [name for name, node in known.items() if node.get("resume") or node.get("mark")]
+    nodes = {name: hostvars[name].get("cloudant_lb_node") or {} for name in names}
+    return [name for name, node in nodes.items() if node.get("resume") or node.get("mark")]
 
 
 def upgrade_findings(
-    node: LbNode, target: str, settings: Facts, states: Sequence[Facts], responses: Facts, resuming: Sequence[str] = ()
+    node: LbNode,
+    target: str,
+    settings: Facts,
+    states: Sequence[BalancerState],
+    responses: Facts,
+    resuming: Sequence[str] = (),
 ) -> list[Finding]:
-    """Return the findings for an upgrade. states lists this balancer, then its peers.
+    """Return the findings for an upgrade.
 
-    responses holds the responses of this balancer (own) and of the virtual address (virtual).
-    For a balancer that an interrupted run left out of service, only the peers are checked.
+    settings holds the role's URLs and cloudant_lb_config by their variable names, and the new package. responses holds
+    the responses of this balancer (own) and of the virtual address (virtual). resuming is from resuming_balancers.
     """
     if node["resume"] and not same(node["resume"]["target"], target):
         return [_unfinished(node["resume"])]
-    missing = _missing(settings, states)
-    if missing:
+    if missing := _missing_setting_findings(settings, states):
         return missing
-    alone = last_balancer(states, resuming)
-    if node["resume"] or node["mark"]:
-        if node["resume"] or is_current(node, target, settings["offer"]):
+    if node["resume"]:
+        return []
+    candidate = settings[CANDIDATE]
+    needs_upgrade = not is_current(node, target, candidate)
+    if node["mark"]:  # an interrupted run left it out of service, so only the peers are checked
+        if not needs_upgrade:
             return []
-        return alone
-    own = [*_service(node), *_endpoint_findings(states, responses, settings)]
-    if is_current(node, target, settings["offer"]):
-        return [*own, *_revision(node, settings["offer"])]
-    return [*own, *alone, *_config(node, settings)]
+        return last_balancer(states, resuming)
+    findings = _installation_findings(node) + _endpoint_findings(states, responses, settings)
+    if needs_upgrade:
+        findings += last_balancer(states, resuming)
+        findings += _config_findings(node, settings)
+    else:
+        findings += _revision_findings(node, candidate)
+    return findings
 
 
 def _unfinished(resume: Facts) -> Finding:
@@ -60,26 +81,32 @@ def _unfinished(resume: Facts) -> Finding:
     )
 
 
-def _missing(settings: Facts, states: Sequence[Facts]) -> list[Finding]:
-    needed = SETTINGS if len(states) > 1 else SETTINGS[:2]
-    names = [name for name in needed if not settings[name]]
-    if not names:
+def _missing_setting_findings(settings: Facts, states: Sequence[BalancerState]) -> list[Finding]:
+    required = ["cloudant_lb_url", "cloudant_lb_stats_url"]
+    has_peers = len(states) > 1
+    if has_peers:
+        required.append("cloudant_lb_virtual_url")
+    missing = [name for name in required if not settings[name]]
+    if not missing:
         return []
-    return [finding("settings", "error", f"{', '.join(names)} is not set", "set it in the inventory")]
+    return [finding("settings", "error", f"{', '.join(missing)} is not set", "set it in the inventory")]
 
 
-def rollback_findings(states: Sequence[Facts]) -> list[Finding]:
+def rollback_findings(states: Sequence[BalancerState]) -> list[Finding]:
     """Return the findings for a requested rollback of HAProxy. states is empty without a statistics URL."""
     if not states:
         return [finding("settings", "error", "cloudant_lb_stats_url is not set", "set it in the inventory")]
     return last_balancer(states)
 
 
-def last_balancer(states: Sequence[Facts], resuming: Sequence[str] = ()) -> list[Finding]:
+def last_balancer(states: Sequence[BalancerState], resuming: Sequence[str] = ()) -> list[Finding]:
     """Return a blocker if no peer serves or is resuming, and otherwise a warning for each peer that is down."""
     peers = states[1:]
-    if not serving(peers) and not {one["name"] for one in peers} & set(resuming):
-        cause = "; ".join(f"{one['name']}: {takeover_blocker(one)}" for one in peers)
+    serving_peers = serving(peers)
+    # A resuming peer goes first, so it serves again before this balancer's turn.
+    has_resuming_peer = any(peer["name"] in set(resuming) for peer in peers)
+    if not serving_peers and not has_resuming_peer:
+        cause = "; ".join(f"{peer['name']}: {takeover_blocker(peer)}" for peer in peers)
         return [
             finding(
                 "last-balancer",
@@ -88,69 +115,75 @@ def last_balancer(states: Sequence[Facts], resuming: Sequence[str] = ()) -> list
                 "bring another one up; or add last-balancer to fleet_accept, and expect downtime",
             )
         ]
-    return [
-        finding(
-            "balancer-down",
-            "warning",
-            f"{one['name']} does not serve: {takeover_blocker(one)}",
-            "fix that balancer",
-        )
-        for one in peers
-        if one["name"] not in serving(peers)
-    ]
+    findings = []
+    for peer in peers:
+        if peer["name"] not in serving_peers:
+            message = f"{peer['name']} does not serve: {takeover_blocker(peer)}"
+            findings.append(finding("balancer-down", "warning", message, "fix that balancer"))
+    return findings
 
 
-def _service(node: LbNode) -> list[Finding]:
-    service, keepalived = node["service"], node["keepalived"]
-    found = []
+def _installation_findings(node: LbNode) -> list[Finding]:
+    """Return findings unless the installed version runs, and keepalived too where it exists."""
+    service = node["service"]
+    package = node["package"]
+    keepalived = node["keepalived"]
+    findings = []
     if not service["exists"]:
-        found.append(("service-unknown", "The service manager knows no such service", "set cloudant_lb_service"))
+        message = "The service manager knows no such service"
+        findings.append(finding("service-unknown", "error", message, "set cloudant_lb_service"))
     elif not service["active"]:
-        found.append(("service-not-running", "The balancer is stopped", "start it and check that it serves"))
-    if not node["package"]["installed"]:
-        found.append(("package-none", "No package is installed", "install the package of the running version"))
-    elif node["running"] and not same(node["package"]["upstream"] or "", node["running"]):
-        message = f"The package is {node['package']['version']}, and {node['running']} runs"
-        found.append(("package-mismatch", message, "restart the service, or install the right package"))
+        message = "The balancer is stopped"
+        findings.append(finding("service-not-running", "error", message, "start it and check that it serves"))
+    if not package["installed"]:
+        remedy = "install the package of the running version"
+        findings.append(finding("package-none", "error", "No package is installed", remedy))
+    elif node["running"] and not same(package["upstream"] or "", node["running"]):
+        message = f"The package is {package['version']}, and {node['running']} runs"
+        remedy = "restart the service, or install the right package"
+        findings.append(finding("package-mismatch", "error", message, remedy))
     if keepalived["exists"] and not keepalived["active"]:
         message = "keepalived is stopped, so the balancer cannot take the virtual address"
-        found.append(("keepalived-not-running", message, "start it and check which balancer holds the address"))
-    findings = [finding(id_, "error", message, remedy) for id_, message, remedy in found]
+        remedy = "start it and check which balancer holds the address"
+        findings.append(finding("keepalived-not-running", "error", message, remedy))
     if service["active"] and not node["running"]:
         findings.append(not_checked("whether the installed version runs", "the running version could not be read"))
     return findings
 
 
-def _endpoint_findings(states: Sequence[Facts], responses: Facts, settings: Facts) -> list[Finding]:
-    found = []
-    own = states[0]
+def _endpoint_findings(states: Sequence[BalancerState], responses: Facts, settings: Facts) -> list[Finding]:
+    """Return the findings about the balancer's statistics, its URL, and the virtual address if there is one."""
+    findings = _statistics_findings(states[0])
+    if not is_success(responses["own"]):
+        findings.append(_no_response("url", settings["cloudant_lb_url"], responses["own"]))
+    if settings["cloudant_lb_virtual_url"]:
+        if not is_success(responses["virtual"]):
+            findings.append(_no_response("virtual-url", settings["cloudant_lb_virtual_url"], responses["virtual"]))
+        findings += _holder_findings(states)
+    return findings
+
+
+def _statistics_findings(own: BalancerState) -> list[Finding]:
+    """Return findings unless the statistics list servers, and all of them are up."""
+    findings = []
     if own["error"]:
-        found.append(finding("statistics", "error", own["error"], "correct cloudant_lb_stats_*, or fix the balancer"))
+        remedy = "correct cloudant_lb_stats_*, or fix the balancer"
+        findings.append(finding("statistics", "error", own["error"], remedy))
     elif not own["servers"]:
         question = "whether the servers behind the balancer stay reachable"
         remedy = "widen 'stats scope' or correct cloudant_lb_stats_backend; or add servers-unchecked to fleet_accept"
-        found.append(unknown("servers-unchecked", question, "its statistics list no server", remedy))
+        findings.append(unknown("servers-unchecked", question, "its statistics list no server", remedy))
     down = [name for name in own["servers"] if name not in own["up"]]
     if down:
         message = f"Not all servers behind the balancer are up: {some(down)}"
-        found.append(finding("servers-down", "blocker", message, "bring them up, or accept that they are left out"))
-    if not is_success(responses["own"]):
-        found.append(_no_response("url", settings["cloudant_lb_url"], responses["own"]))
-    if settings["cloudant_lb_virtual_url"]:
-        if not is_success(responses["virtual"]):
-            found.append(_no_response("virtual-url", settings["cloudant_lb_virtual_url"], responses["virtual"]))
-        found += _held(states)
-    return found
+        findings.append(finding("servers-down", "blocker", message, "bring them up, or accept that they are left out"))
+    return findings
 
 
 def _no_response(id_: str, url: str, response: Facts) -> Finding:
     cause = response.get("msg") or "no reason was given"
-    return finding(
-        id_,
-        "error",
-        f"{url} does not return 2xx: {cause}",
-        f"correct cloudant_lb_{id_.replace('-', '_')}",
-    )
+    variable = f"cloudant_lb_{id_.replace('-', '_')}"
+    return finding(id_, "error", f"{url} does not return 2xx: {cause}", f"correct {variable}")
 
 
 def is_success(response: Facts) -> bool:
@@ -158,40 +191,42 @@ def is_success(response: Facts) -> bool:
     return 200 <= int(response.get("status") or 0) < 300
 
 
-def _held(states: Sequence[Facts]) -> list[Finding]:
+def _holder_findings(states: Sequence[BalancerState]) -> list[Finding]:
     if len(holders(states)) == 1:
         return []
     message = f"The virtual address is held by {holder_names(states)}"
     return [finding("virtual-address", "error", message, "fix keepalived until exactly one of them holds it")]
 
 
-def _config(node: LbNode, settings: Facts) -> list[Finding]:
+def _config_findings(node: LbNode, settings: Facts) -> list[Finding]:
     if not node["config_error"]:
         return []
     message = f"HAProxy does not accept {settings['cloudant_lb_config']}: {node['config_error']}"
     return [finding("config", "error", message, "correct it; the balancer would not restart")]
 
 
-def _revision(node: LbNode, candidate: Facts) -> list[Finding]:
-    """Warn that an older revision is not installed."""
-    installed, given = node["package"].get("version"), candidate.get("package_version")
-    if not given or not is_newer(installed or "", given, node["package"].get("manager", "")):
+def _revision_findings(node: LbNode, candidate: Facts) -> list[Finding]:
+    """Return a warning if the new package is an older revision than the installed one."""
+    installed = node["package"].get("version")
+    requested = candidate.get("package_version")
+    if not requested or not is_newer(installed or "", requested, node["package"].get("manager", "")):
         return []
-    message = f"{installed} is installed and {given} is older, so nothing is changed"
+    message = f"{installed} is installed and {requested} is older, so nothing is changed"
     return [finding("package-revision", "warning", message, "to go back, run dbfleet.upgrade.rollback")]
 
 
 def of_packages(node: LbNode, candidate: Facts, old: Facts) -> list[Finding]:
-    """Return the findings about the packages of HAProxy: candidate and old are the results for the new and the old one."""
-    found = of_repositories(candidate)
+    """Return the findings about HAProxy's new package (candidate) and its rollback package (old)."""
+    return [*of_repositories(candidate), *_rollback_package_findings(node, old)]
+
+
+def _rollback_package_findings(node: LbNode, old: Facts) -> list[Finding]:
+    """Return a blocker unless there is a package of the node's version."""
     if "source" not in old:
         cause = str(old.get("msg") or "no reason was given")
     elif not same(str(old.get("version") or ""), node["version"]):
         cause = f"fleet_rollback_package holds {old.get('version')}, the node runs {node['version']}"
     else:
-        return found
+        return []
     remedy = "give it with fleet_rollback_package; if you accept this, a failed upgrade cannot be undone"
-    return [
-        *found,
-        finding("rollback-none", "blocker", f"The package of the running version is unavailable: {cause}", remedy),
-    ]
+    return [finding("rollback-none", "blocker", f"The package of the running version is unavailable: {cause}", remedy)]

@@ -16,12 +16,19 @@ from .steps import change, failover, inspection
 
 
 def footprint(facts: Facts) -> Iterator[str]:
+    """List what a change does to the balancer besides installing the package."""
     yield "Stops keepalived during the change, so that another balancer takes the virtual address"
-    yield from installer_footprint() if facts["fleet_node"].get("product") == "cloudant" else package_footprint(facts)
+    if facts["fleet_node"].get("product") == "cloudant":
+        yield from installer_footprint()
+    else:
+        yield from package_footprint(facts)
 
 
 def health(node: Facts) -> Health:
-    return degraded_by("The load balancer is out of service" if node["mark"] else node["config_error"])
+    """Judge a running balancer for the playbook status: it must be in service, with a valid configuration."""
+    if node["mark"]:
+        return degraded_by("The load balancer is out of service")
+    return degraded_by(node["config_error"])
 
 
 PRODUCT = Product(

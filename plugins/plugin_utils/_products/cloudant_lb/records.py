@@ -6,72 +6,79 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from ....module_utils._text import plural
-from ..._records import Facts, Verification
+from ..._records import Facts, Result, Verification
 from .peers import server_differences
 
 
-def mark(own: Facts, alone: bool, change: Facts) -> dict[str, Any]:
-    """Return the out-of-service record. With an installer, it includes what a resume needs."""
-    known = {"held": own["holds"], "servers": own["servers"], "up": own["up"], "keepalived": not alone}
-    return {**known, "change": change} if change["installer"] else known
+def mark(own: Facts, alone: bool, change: Facts) -> Result:
+    """Return the out-of-service record, given the balancer's own state before the change.
+
+    held          it had the virtual address
+    servers, up   the servers behind it
+    keepalived    keepalived is stopped for the change, which needs a peer that serves
+    change        only with an installer: what a resume needs
+    """
+    record = {"held": own["holds"], "servers": own["servers"], "up": own["up"], "keepalived": not alone}
+    if change["installer"]:
+        record["change"] = change
+    return record
 
 
-def watched(swap: Facts, watch: Facts) -> dict[str, Any]:
-    """Add the downtime of the virtual address to a swap's notes."""
+def watched(swap: Facts, watch: Facts) -> Result:
+    """Return the swap with a note on the downtime of the virtual address, given a result of http_watch."""
     if watch.get("skipped"):
         return dict(swap)
-    return noted(
-        swap,
-        watch_summary(watch) if "requests" in watch else f"The virtual address was not measured: {watch.get('msg')}",
-    )
+    if "requests" not in watch:
+        return noted(swap, f"The virtual address was not measured: {watch.get('msg')}")
+    return noted(swap, watch_summary(watch))
 
 
-def noted(swap: Facts, note: str) -> dict[str, Any]:
+def noted(swap: Facts, note: str) -> Result:
     """Return the swap with one more note."""
     return {**swap, "notes": [*swap["notes"], note]}
 
 
 def watch_summary(watch: Facts) -> str:
     """Describe a result of http_watch."""
-    times = len(watch["outages"])
+    outages = watch["outages"]
     text = f"The virtual address was polled {watch['requests']} times during the change; "
-    if any(outage["seconds"] is None for outage in watch["outages"]):
+    if any(outage["seconds"] is None for outage in outages):  # an outage that has not ended
         text += "at its end it was down"
-    elif times:
-        text += f"it was down for {watch['away']:.2f} s ({plural(times, 'time')})"
+    elif outages:
+        text += f"it was down for {watch['away']:.2f} s ({plural(len(outages), 'time')})"
     else:
         text += f"it always responded, within {watch['slowest']:.2f} s"
-    return text + ("" if watch["finished"] else "; the watch ended early")
+    if not watch["finished"]:
+        text += "; the watch ended early"
+    return text
 
 
-def swaps(first: Facts, second: Facts) -> dict[str, Any]:
-    """Merge the results of an upgrade and of its rollback."""
+def swaps(first: Facts, second: Facts) -> Result:
+    """Merge the results of an upgrade and of its rollback. If either downtime is unknown (None), so is their sum."""
     if not first:
         return dict(second)
     notes = [*first["notes"], *second["notes"]]
     if second.get("outcome") == "unchanged":
         return {**first, "notes": notes}
-    times = [first["downtime"], second["downtime"]]
+    downtimes = [first["downtime"], second["downtime"]]
     return {
         **second,
         "steps": [*first["steps"], *second["steps"]],
         "notes": notes,
-        "downtime": None if None in times else sum(times),
+        "downtime": None if None in downtimes else sum(downtimes),
         "error": first["error"] or second["error"],
     }
 
 
 def compared(before: Facts, now: Facts) -> Verification:
-    """Return what the report says about the servers behind the balancer."""
+    """Return the comparison record for the servers behind the balancer."""
     differences = server_differences(before, now)
-    count = len(now["up"])
+    up_count = len(now["up"])
     return {
         "level": "servers",
         "before": {"servers": len(before["servers"]), "up": len(before["up"])},
-        "after": {"servers": len(now["servers"]), "up": count},
+        "after": {"servers": len(now["servers"]), "up": up_count},
         "differences": differences,
-        "sentence": "; ".join(differences) or f"{plural(count, 'server')} up through this balancer",
+        "sentence": "; ".join(differences) or f"{plural(up_count, 'server')} up through this balancer",
     }

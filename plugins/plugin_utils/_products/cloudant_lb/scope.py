@@ -12,6 +12,7 @@ from ..._node.fleet import ProductScope
 from ..._records import Facts, Result
 from ..._steps.scope import Fact, Setting, text
 from .detection import LbNode, configuration
+from .peers import BalancerState
 
 
 class Balancer(ProductScope):
@@ -39,11 +40,19 @@ class Balancer(ProductScope):
     node = Fact(cast(LbNode, {}))
     candidate = Fact[Result]({})  # the new package, from the controller or the node's repositories
     probes = Fact[list[Facts]]([])  # host and argv of the commands that the tasks delegate to each balancer
-    states = Fact[list[Result]]([])  # of this balancer, then of its peers; see peers.balancers
+    states = Fact[list[BalancerState]]([])  # of this balancer, then of its peers
     alone = Fact(False)  # no peer serves
     mark = Fact[Facts]({})  # the out-of-service record: the balancer's state from before the change
     is_out = Fact(False)  # keepalived is stopped, or about to be
     error = Fact("")  # why the upgrade failed
+
+    @property
+    def own_state(self) -> BalancerState:
+        return self.states[0]
+
+    @property
+    def peer_states(self) -> list[BalancerState]:
+        return self.states[1:]
 
     @property
     def config_files(self) -> list[str]:

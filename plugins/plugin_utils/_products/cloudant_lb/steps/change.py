@@ -26,14 +26,19 @@ def stage(lb: Balancer) -> None:
 
 
 def stage_rollback(lb: Balancer) -> None:
+    """Find the old package, and require that its HAProxy accepts the current configuration."""
     locate_rollback_package(lb.fleet, lb.package, lb.service)
     HAProxy(lb).validate_config(lb.fleet.old_package)
 
 
 def back_up(lb: Balancer) -> None:
-    fleet, unit = lb.fleet, lb.node["service"]
-    paths = dict.fromkeys([*lb.config_files, *unit["environment_files"], *unit["unit_files"], *unit["scripts"]])
-    fleet.back_up_files(paths, None if lb.node["resume"] or lb.mark else fleet.run.id)
+    """Back up the configuration and the service's files. An interrupted change keeps the copies that it has."""
+    fleet = lb.fleet
+    service = lb.node["service"]
+    paths = [*lb.config_files, *service["environment_files"], *service["unit_files"], *service["scripts"]]
+    distinct_paths = list(dict.fromkeys(paths))
+    was_interrupted = lb.node["resume"] or lb.mark
+    fleet.back_up_files(distinct_paths, attempt=None if was_interrupted else fleet.run.id)
     fleet.record_backup("files")
     fleet.phase_detail = f"files copied: {fleet.backup['files']}"
 
@@ -43,39 +48,50 @@ def install(lb: Balancer) -> None:
 
 
 def note_moved_address(lb: Balancer) -> None:
-    if lb.states[0]["holds"] != lb.mark["held"]:
+    """Add a note to the swap if the balancer has gained or lost the virtual address."""
+    if lb.own_state["holds"] != lb.mark["held"]:
         cause = "keepalived did not fail back (nopreempt, or its priority)"
         lb.fleet.swap = noted(lb.fleet.swap, f"The virtual address is now at {holder_names(lb.states)}: {cause}.")
 
 
 def record_error(lb: Balancer) -> None:
+    """Append the failed task's reason to the upgrade's error."""
     lb.error = f"{lb.error} {reason(lb.variables['ansible_failed_result'])}".strip()
 
 
 def fail_upgrade(lb: Balancer) -> None:
+    """Fail with the recorded error. Say that the balancer stays out of service, unless fleet_safe_state does."""
     fleet = lb.fleet
     rolls_back = fleet.swap and fleet.rollback == "auto"
-    raise FleetError(lb.error + (OUT_OF_SERVICE if lb.is_out and not fleet.safe_state and not rolls_back else ""))
+    error = lb.error
+    if lb.is_out and not fleet.safe_state and not rolls_back:
+        error += OUT_OF_SERVICE
+    raise FleetError(error)
 
 
 def verify_version(lb: Balancer) -> None:
+    """Require that the balancer has the target version."""
     if lb.fleet.plan_node["state"] == "nothing" and lb.mark:  # an interrupted run may have stopped HAProxy
         start_service(lb)
     flavour(lb).require_version(lb.fleet.plan_node["to"])
 
 
 def verify(lb: Balancer) -> None:
-    """An unchanged balancer is compared with its state in preflight."""
+    """Require that the balancer responds, with the same servers as before."""
     fleet = lb.fleet
-    verify_backends(lb, lb.states[0] if fleet.plan_node["state"] == "nothing" else lb.mark)
+    if fleet.plan_node["state"] == "nothing":
+        verify_backends(lb, before=lb.own_state)  # an unchanged balancer is compared with its state in preflight
+    else:
+        verify_backends(lb, before=lb.mark)
     fleet.phase_detail = f"{fleet.plan_node['to']} serves, {fleet.fingerprint['sentence']}"
 
 
 def continue_if_automatic(lb: Balancer) -> None:
-    """A failed version must not stay because no peer takes over, or because it cannot start again."""
+    """Fail a requested rollback with the failed task's reason. In an automatic one, only note that reason."""
     error = reason(lb.variables["ansible_failed_result"])
     if not lb.fleet.failure:
         raise FleetError(error)
+    # A failed version must not stay because no peer takes over, or because it cannot start again.
     lb.fleet.swap = noted(lb.fleet.swap, f"The rollback continued after an error: {problem_of(error)}.")
 
 
@@ -88,5 +104,9 @@ def verify_restored_version(lb: Balancer) -> None:
 
 
 def fail_rollback(lb: Balancer) -> None:
+    """Fail with the failed task's reason, and say if the balancer stays out of service."""
     lb.fleet.out_of_service = lb.is_out
-    raise FleetError(reason(lb.variables["ansible_failed_result"]) + (OUT_OF_SERVICE if lb.is_out else ""))
+    error = reason(lb.variables["ansible_failed_result"])
+    if lb.is_out:
+        error += OUT_OF_SERVICE
+    raise FleetError(error)

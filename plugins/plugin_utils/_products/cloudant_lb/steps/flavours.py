@@ -25,30 +25,40 @@ VERSION_FILE = "/root/cloudant/version.txt"
 
 
 def flavour(lb: Balancer) -> HAProxy | CloudantLocal:
-    """Both have the methods that the steps call, which mypy checks."""
+    """Return the balancer's product. Both have the methods that the steps call, which mypy checks."""
     return CloudantLocal(lb) if lb.flavour == "cloudant" else HAProxy(lb)
 
 
 def node_info(lb: Balancer, **options: object) -> Result:
+    """Inspect the balancer's package, service and state directory."""
     names = {"package": lb.package, "program": posixpath.basename(lb.program), "service": lb.service}
     return lb.host.call("node_info", **names, state_dir=lb.fleet.state_dir, **options)
 
 
 class Flavour:
     def __init__(self, lb: Balancer) -> None:
-        self.lb, self.fleet, self.host = lb, lb.fleet, lb.host
+        self.lb = lb
+        self.fleet = lb.fleet
+        self.host = lb.host
 
 
 class HAProxy(Flavour):
+    """HAProxy from a package, which node_swap installs and rolls back."""
+
     product = "haproxy"
 
     def version(self, info: Facts) -> str:
-        """Return the version of the running binary, which can differ from the installed one. info is from node_info."""
+        """Return the version of the running binary, or "" if that is unknown. info is from node_info."""
         pid = info["node"]["service"]["pid"]
-        return haproxy_version(self.host.shell(f"/proc/{int(pid)}/exe -v")) if pid else ""
+        if not pid:
+            return ""
+        # The running binary can differ from the installed one.
+        return haproxy_version(self.host.shell(f"/proc/{int(pid)}/exe -v"))
 
     def check_package(self) -> None:
-        lb, fleet = self.lb, self.fleet
+        """Add the findings about the new package and the rollback package."""
+        lb = self.lb
+        fleet = self.fleet
         old = packages.find_rollback_package(fleet, lb.package, lb.node["version"])
         fleet.findings += of_packages(lb.node, lb.candidate, old)
         packages.check_installation(fleet, lb.candidate, service=lb.service)
@@ -57,6 +67,7 @@ class HAProxy(Flavour):
         return rollback_findings(self.lb.states)
 
     def stage(self) -> None:
+        """Stage both packages. Unless the change is resumed, the new one must accept the configuration."""
         lb = self.lb
         packages.stage_packages(self.fleet, lb.package, lb.node["version"], lb.candidate.get("sha256", ""))
         if not lb.node["resume"]:
@@ -64,7 +75,8 @@ class HAProxy(Flavour):
 
     def validate_config(self, staged: Facts) -> None:
         """Require that the binary of a staged package accepts the current configuration."""
-        lb, unpacked = self.lb, f"{self.fleet.stage_dir}/unpacked"
+        lb = self.lb
+        unpacked = f"{self.fleet.stage_dir}/unpacked"
         package = {"name": staged["name"], "version": staged["version"], "dest": posixpath.dirname(staged["path"])}
         options = {"service": lb.service, "config": lb.config, "pid": lb.node["service"]["pid"] or None}
         try:
@@ -85,29 +97,38 @@ class HAProxy(Flavour):
         require_swapped(result)
 
     def roll_back(self) -> None:
-        """Unlike packages.swap_to_old, this never rolls forward: the peer serves until the balancer is fixed."""
+        """Restore the old package."""
         fleet = self.fleet
         packages.locate_rollback_package(fleet, self.lb.package)
         # The upgrade's comparison may have passed. It must not stand for this one if the run is interrupted.
         names = {"service": self.lb.service, "program": self.lb.program}
         self.host.attempt("node_service", state="reopened", backup_dir=fleet.backup_dir, **names)
         options = {**self._swap_options(), "rollback_package": packages.swap_package(fleet.old_package)}
-        fleet.swap = swaps(fleet.swap, packages.run_swap(fleet, state="restored", **options))
+        upgrade = fleet.swap
+        # Unlike packages.swap_to_old, this never rolls forward: the peer serves until the balancer is fixed.
+        rollback = packages.run_swap(fleet, state="restored", **options)
+        fleet.swap = swaps(upgrade, rollback)
 
     def _swap_options(self) -> Facts:
         lb = self.lb
-        ready = {"url": lb.url, "timeout": lb.ready_timeout, **({"ca_path": lb.ca_path} if lb.ca_path else {})}
+        ready = {"url": lb.url, "timeout": lb.ready_timeout}
+        if lb.ca_path:
+            ready["ca_path"] = lb.ca_path
         return {"service": lb.service, "stop_first": True, "preserve": lb.config_files, "ready": ready}
 
     def require_version(self, expected: str) -> None:
-        if (found := self.version(node_info(self.lb))) != expected:
-            raise FleetError(f"HAProxy {found or 'of an unknown version'} runs", expected)
+        running = self.version(node_info(self.lb))
+        if running != expected:
+            raise FleetError(f"HAProxy {running or 'of an unknown version'} runs", expected)
 
 
 class CloudantLocal(Flavour):
+    """A load balancer node of Cloudant Local, which IBM's installer replaces without a rollback."""
+
     product = "cloudant"
 
     def version(self, info: Facts) -> str:
+        """Return the installed version, or "" if that is unknown. info is from node_info."""
         return cloudant_version(info["files"][VERSION_FILE])
 
     def check_package(self) -> None:
@@ -120,30 +141,33 @@ class CloudantLocal(Flavour):
         installer.stage(self.fleet, "lb")
 
     def install(self) -> None:
-        """The module resumes after an interruption."""
+        """Replace the installation, or resume an interrupted replacement."""
         fleet = self.fleet
-        result = self.host.attempt(
-            "cloudant_install", **installer.options(fleet, "lb", fleet.installer), timeout=fleet.swap_timeout
-        )
+        options = installer.options(fleet, "lb", fleet.installer)
+        result = self.host.attempt("cloudant_install", **options, timeout=fleet.swap_timeout)
+        has_failed = "version" not in result
+        # Unless the module says otherwise, the balancer counts as having been stopped.
         if result.get("stopped", True):
-            outage.add_swap(fleet, {"downtime": result.get("downtime"), "is_down": "version" not in result})
+            outage.add_swap(fleet, {"downtime": result.get("downtime"), "is_down": has_failed})
             fleet.safe_state = (
                 "The balancer stays out of service. Cloudant Local has no rollback."
                 " Fix the cause, then run again or run dbfleet.upgrade.recover."
             )
-        if "version" not in result:
+        if has_failed:
             raise FleetError(result["msg"])
         fleet.swap = {"outcome": "swapped", "downtime": result["downtime"], "notes": result["notes"]}
         fleet.phase_detail = f"{fleet.plan_node['to']} is installed"
 
     def roll_back(self) -> None:
-        """Once the old version is uninstalled, the upgrade can only be finished."""
-        if self.fleet.plan_node["one_way"]:
-            if not self.lb.node["resume"]:
-                raise FleetError("Cloudant Local has no rollback")
-            self.fleet.installer = self.lb.node["mark"]["change"]["installer"]
-            self.install()
+        """Finish an interrupted upgrade if the old version is uninstalled. Before that, there is nothing to undo."""
+        if not self.fleet.plan_node["one_way"]:
+            return
+        if not self.lb.node["resume"]:
+            raise FleetError("Cloudant Local has no rollback")
+        self.fleet.installer = self.lb.node["mark"]["change"]["installer"]
+        self.install()
 
     def require_version(self, expected: str) -> None:
-        if (found := cloudant_version(self.host.read(VERSION_FILE))) != expected:
-            raise FleetError(f"Cloudant Local {found or 'of an unknown version'} is installed", expected)
+        installed = cloudant_version(self.host.read(VERSION_FILE))
+        if installed != expected:
+            raise FleetError(f"Cloudant Local {installed or 'of an unknown version'} is installed", expected)
