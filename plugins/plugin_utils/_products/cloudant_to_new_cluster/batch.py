@@ -2,80 +2,127 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Selects the databases of a run, and decides which earlier verifications still hold."""
+"""Selects the databases of a run, and decides which earlier verifications still hold.
+
+A batch is the databases that the run's patterns select. A database is pending, to be copied and compared, unless it was
+verified and neither side has changed since. Another server version or query server, or a difference that is no longer
+accepted, also ends a verification. Once a database is finished, its target belongs to the applications: there, only a
+deletion, a recreation, a purge or fewer documents make it pending again.
+
+The decision rests on the marks in the state file (state.py) and on couchdb_info. No document is read, and a state file
+that was written for another new cluster is ignored.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from typing import NamedTuple
 
 from ....module_utils._couchdb.api.names import USERS, is_cluster_local, matching
 from ....module_utils._couchdb.compare.view_digest import hashed
 from ....module_utils._verdict import accepted_ids
-from ..._records import Facts, NodeInfo, NodeSummary
+from ..._records import Facts, NodeInfo, NodeSummary, Result
 from .state import changes, load
 
 CLOUDANT_INTERNAL = ("metrics", "metrics_app", "stats", "dbs", "nodes")
 OCCUPIED = "documents-there"
+"""The finding id for documents that only the new cluster has. Accepting it merges the databases."""
 
 
-def select(old: Facts, patterns: Sequence[str]) -> tuple[list[str], list[str]]:
-    """Return the databases to migrate, smallest first, and Cloudant's internal ones, which only an exact name selects."""
+class Selection(NamedTuple):
+    databases: list[str]  # to migrate, smallest first
+    internal: list[str]  # Cloudant Local's own, which match a pattern and are left out
+
+
+def select(old: Facts, patterns: Sequence[str]) -> Selection:
+    """Return the databases of the old cluster that the patterns select.
+
+    Of the system databases, only _users is migrated. An internal one of Cloudant Local needs its exact name.
+    """
     sizes = old.get("databases") or {}
-    names = {name for name in matching(sizes, patterns) if name == USERS or not name.startswith("_")}
-    names = {name for name in names if not is_cluster_local(name)}
-    internal = names.intersection(CLOUDANT_INTERNAL).difference(patterns) if old.get("product") == "cloudant" else set()
-    return sorted(names - internal, key=lambda name: (sizes[name], name)), sorted(internal)
+    names = {name for name in matching(sizes, patterns) if _can_migrate(name)}
+    internal: set[str] = set()
+    if old.get("product") == "cloudant":
+        internal = names.intersection(CLOUDANT_INTERNAL).difference(patterns)
+    smallest_first = sorted(names - internal, key=lambda name: (sizes[name], name))
+    return Selection(smallest_first, sorted(internal))
 
 
-def plan_batch(stored: Facts, old: Facts, new: Facts, request: Facts) -> dict[str, Any]:
+def _can_migrate(name: str) -> bool:
+    if name.startswith("_") and name != USERS:
+        return False
+    return not is_cluster_local(name)
+
+
+def plan_batch(stored: Facts, old: Facts, new: Facts, request: Facts) -> Result:
     """Return what a run has to do.
 
-    old and new are results of couchdb_info, failed or not. request has patterns, the urls of both clusters, finish and accept.
+    stored is the state file. old and new are results of couchdb_info, failed or not. request has patterns, finish,
+    accept, and the urls of the old and the new cluster. Besides urls and patterns, the result has:
+
+    state       the state file, with an entry for each selected database
+    databases   the selected databases, smallest first
+    pending     those of them to copy and compare
+    in_use      those that were verified once, and that applications may now use in the new cluster
+    occupied    those that no run has copied, and that already have documents in the new cluster
+    modified    those whose source changed since the verification, each with the changed keys of its mark
+    lost        finished ones that have lost data in the new cluster
+    unselected  the number of databases that the patterns leave out
+    remaining   those of them that are not finished
+    internal    see Selection
+    deleted     unfinished databases in the state that the old cluster no longer has
+    jobs        the databases that have or will get a replication document
+    exempted    databases that are not pending, where an interrupted run left an exemption from validation
+    engines     a hash of both servers' versions and query server settings
+    finish      the run ends the batch
+    moved       the batch is finished, and nothing is left to do
     """
-    cluster = new.get("uuid") or request["urls"][1]
+    old_url, new_url = request["urls"]
+    cluster = new.get("uuid") or new_url
     state = stored if stored["cluster"] == cluster else load({"cluster": cluster})
-    sources = sorted({*state["sources"], request["urls"][0]})
+    sources = sorted({*state["sources"], old_url})
     patterns = [str(pattern) for pattern in request["patterns"]]
     databases, internal = select(old, patterns)
-    unselected = sorted(set(select(old, ["*"])[0]) - set(databases))
-    jobs = _jobs(new, sources)
+    unselected = sorted(set(select(old, ["*"]).databases) - set(databases))
+    jobs = _databases_with_jobs(new, sources)
     targets = new.get("details") or {}
-    entries, lost = _current_entries(state["databases"], databases, targets)
-    entries = {**{name: {} for name in jobs}, **entries}
-    occupied = [name for name in databases if name not in entries and name in targets and not targets[name]["empty"]]
-    entries = {**{name: {} for name in databases}, **{name: {"merged": True} for name in occupied}, **entries}
+
+    lost = _lost_in_target(state["databases"], databases, targets)
+    begun = _begun_entries(state["databases"], databases, targets, jobs)
+    occupied = [name for name in databases if name not in begun and _has_documents(targets, name)]
+    entries = _all_entries(databases, occupied, begun)
+    modified = _source_changes(entries, databases, old)
+    for name, changed_keys in modified.items():
+        if "seq" in changed_keys:
+            entries[name] = {**entries[name], "written": True}
+
     engines = hashed([_engine(old), _engine(new)])
     accept = accepted_ids(request["accept"])
-    modified = {
-        name: sorted(found) for name in databases if (found := changes(entries[name], "source", old["details"][name]))
-    }
-    entries |= {name: {**entries[name], "written": True} for name, found in modified.items() if "seq" in found}
-    pending = [
-        name
-        for name in databases
-        if name in modified or name in lost or not _is_still_verified(entries[name], targets.get(name), engines, accept)
-    ]
-    deleted = sorted(
-        name
-        for name, entry in entries.items()
-        if name not in old.get("databases", entries) and not entry.get("finished")
-    )
-    all_finished = _is_finished(state, entries, databases, patterns)
+    pending = []
+    for name in databases:
+        has_changed = name in modified or name in lost
+        if has_changed or not _is_still_verified(entries[name], targets.get(name), engines, accept):
+            pending.append(name)
+
+    finished = {name for name, entry in entries.items() if entry.get("finished")}
+    is_batch_finished = _is_batch_finished(state, finished, databases, patterns)
+    finish = bool(request["finish"] or is_batch_finished)
+    verified_once = [name for name in databases if "counts" in entries[name]]
+    in_use = [name for name in verified_once if finish or name in finished]
+    remaining = [name for name in unselected if name not in finished]
+    deleted = _deleted_in_source(entries, finished, old)
     exempted = set(new.get("exempted", ()))
-    leftover = bool(exempted) or any(entries[name].get("finished") for name in jobs)
-    finish = bool(request["finish"] or all_finished)
+    has_leftovers = bool(exempted) or any(name in finished for name in jobs)
+    has_work = bool(pending or deleted or has_leftovers)
     return {
         "state": {**state, "sources": sources, "databases": entries},
         "urls": request["urls"],
         "patterns": patterns,
         "databases": databases,
         "pending": pending,
-        "in_use": [
-            name for name in databases if "counts" in entries[name] and (finish or entries[name].get("finished"))
-        ],
+        "in_use": in_use,
         "unselected": len(unselected),
-        "remaining": [name for name in unselected if not entries.get(name, {}).get("finished")],
+        "remaining": remaining,
         "internal": internal,
         "occupied": occupied,
         "modified": modified,
@@ -85,75 +132,139 @@ def plan_batch(stored: Facts, old: Facts, new: Facts, request: Facts) -> dict[st
         "exempted": sorted(exempted - set(pending)),  # a replication removes its own
         "engines": engines,
         "finish": finish,
-        "moved": all_finished and "version" in new and not (pending or leftover or deleted),
+        "moved": is_batch_finished and "version" in new and not has_work,
     }
 
 
-def _jobs(new: Facts, sources: Sequence[str]) -> list[str]:
+def _databases_with_jobs(new: Facts, sources: Sequence[str]) -> list[str]:
     """Return the databases for which the new cluster holds a replication document of this migration."""
-    parts = (name.split(" ") for name in new.get("replications") or ())
-    return [words[-1] for words in parts if any(words == ["dbfleet", url, words[-1], words[-1]] for url in sources)]
+    databases = []
+    for document_id in new.get("replications") or ():
+        words = document_id.split(" ")
+        database = words[-1]
+        # The id is "dbfleet SOURCE_URL SOURCE_DATABASE TARGET_DATABASE".
+        if any(words == ["dbfleet", url, database, database] for url in sources):
+            databases.append(database)
+    return databases
 
 
-def _current_entries(stored: Facts, databases: Sequence[str], targets: Facts) -> tuple[dict[str, Any], set[str]]:
-    """Return the entries without those whose target was deleted or recreated, and the finished databases that lost data there."""
-    entries, lost = dict(stored), set()
-    for name in set(databases) & set(stored):
-        entry = stored[name]
-        found = changes(entry, "target", targets[name]) if name in targets else {"created"}
-        shrunk = "documents" in found and targets[name]["mark"]["documents"] < entry["marks"]["target"]["documents"]
-        if entry.get("finished") and (shrunk or found & {"created", "purges"}):
+def _is_target_replaced(entry: Facts, target: Facts | None) -> bool:
+    """Return whether a database is missing in the new cluster, or was recreated there since its verification."""
+    return target is None or "created" in changes(entry, "target", target)
+
+
+def _lost_in_target(stored: Facts, databases: Sequence[str], targets: Facts) -> set[str]:
+    """Return the selected, finished databases that have lost data in the new cluster."""
+    lost = set()
+    for name in databases:
+        entry = stored.get(name, {})
+        if entry.get("finished") and _has_lost_data(entry, targets.get(name)):
             lost.add(name)
-        if "created" in found:
-            del entries[name]
-    return entries, lost
+    return lost
+
+
+def _has_lost_data(entry: Facts, target: Facts | None) -> bool:
+    if target is None:
+        return True
+    changed_keys = changes(entry, "target", target)
+    if "created" in changed_keys or "purges" in changed_keys:
+        return True
+    # The count includes deleted documents, so a client's deletes do not lower it.
+    return "documents" in changed_keys and target["mark"]["documents"] < entry["marks"]["target"]["documents"]
+
+
+def _begun_entries(stored: Facts, databases: Sequence[str], targets: Facts, jobs: Sequence[str]) -> Result:
+    """Return an entry for each database that a run has begun to copy, by the state file or a replication document.
+
+    A selected database loses its stored entry if its target was deleted or recreated.
+    """
+    selected = set(databases)
+    entries: Result = {name: {} for name in jobs}
+    for name, entry in stored.items():
+        if name in selected and _is_target_replaced(entry, targets.get(name)):
+            continue
+        entries[name] = entry
+    return entries
+
+
+def _has_documents(targets: Facts, name: str) -> bool:
+    return name in targets and not targets[name]["empty"]
+
+
+def _all_entries(databases: Sequence[str], occupied: Sequence[str], begun: Facts) -> Result:
+    """Return the entries that exist, and a new one for each other selected database."""
+    entries: Result = {name: {} for name in databases}
+    for name in occupied:
+        entries[name] = {"merged": True}  # it is stored only if preflight passes, so the operator has accepted it
+    entries.update(begun)
+    return entries
+
+
+def _source_changes(entries: Facts, databases: Sequence[str], old: Facts) -> dict[str, list[str]]:
+    """Return the changed keys of the mark, for each database whose source has changed since its verification."""
+    modified = {}
+    for name in databases:
+        if changed_keys := changes(entries[name], "source", old["details"][name]):
+            modified[name] = sorted(changed_keys)
+    return modified
+
+
+def _deleted_in_source(entries: Facts, finished: set[str], old: Facts) -> list[str]:
+    """Return the unfinished databases that the old cluster no longer has."""
+    if "databases" not in old:  # it is unreachable
+        return []
+    return sorted(set(entries) - finished - set(old["databases"]))
 
 
 def _is_still_verified(entry: Facts, target: Facts | None, engines: int, accept: Sequence[str]) -> bool:
-    """Return whether the verification of an unchanged source still holds. A finished target belongs to the applications."""
+    """Return whether the verification of a database with an unchanged source still holds."""
     if "marks" not in entry:
         return False
-    if entry.get("finished"):
+    if entry.get("finished"):  # its target belongs to the applications
         return True
-    return (
-        not changes(entry, "target", target) and entry["engines"] == engines and set(entry["accepted"]) <= set(accept)
-    )
+    if changes(entry, "target", target):
+        return False
+    if entry["engines"] != engines:
+        return False
+    return set(entry["accepted"]) <= set(accept)
 
 
-def _is_finished(state: Facts, entries: Facts, databases: Sequence[str], patterns: Sequence[str]) -> bool:
-    """Without databases, as after the old cluster was decommissioned, only the recorded patterns can decide."""
+def _is_batch_finished(state: Facts, finished: set[str], databases: Sequence[str], patterns: Sequence[str]) -> bool:
     if databases:
-        return all(entries[name].get("finished") for name in databases)
+        return set(databases) <= finished
+    # Without databases, as after the old cluster was decommissioned, only the recorded patterns can decide.
     return bool(patterns) and set(patterns) <= set(state["patterns"])
 
 
-def _engine(info: Facts) -> list[Any]:
-    return [
-        info.get("version"),
-        {name: value for name, value in (info.get("settings") or {}).items() if "query_server" in name},
-    ]
+def _engine(info: Facts) -> list[object]:
+    """Return what the results of a server's views and functions depend on. Its hash is stored in the state file."""
+    settings = info.get("settings") or {}
+    query_server_settings = {name: value for name, value in settings.items() if "query_server" in name}
+    return [info.get("version"), query_server_settings]
 
 
-def baselines(batch: Facts) -> dict[str, Any]:
-    """Return the option baselines of couchdb_metadata."""
-    entries = batch["state"]["databases"]
-    return {
-        name: entries[name].get("marks", {}).get("source", {}) for name in batch["pending"] if "counts" in entries[name]
-    }
+def baselines(batch: Facts) -> Result:
+    """Return the option baselines of couchdb_metadata: the source's mark of each pending database that was verified."""
+    marks = {}
+    for name in batch["pending"]:
+        entry = batch["state"]["databases"][name]
+        if "counts" in entry:
+            marks[name] = entry.get("marks", {}).get("source", {})  # an entry from format 1 has no marks
+    return marks
 
 
-def target_since(batch: Facts) -> dict[str, Any]:
-    """Return the option target_since of couchdb_compare."""
+def target_since(batch: Facts) -> Result:
+    """Return the option target_since of couchdb_compare: after which sequence clients may have written to a target."""
     return {name: batch["state"]["databases"][name].get("since", 0) for name in batch["in_use"]}
 
 
 def summary(node: NodeInfo, batch: Facts, old: Facts, new: Facts, cluster: str) -> NodeSummary:
     """Return the fact fleet_node. If a cluster is unreachable, the versions stay empty and a finding explains it."""
-    both = "version" in old and "version" in new
+    both_respond = "version" in old and "version" in new
     return {
         "product": old.get("product") or "couchdb",
-        "version": old["version"] if both else "",
-        "target_version": new["version"] if both else "",
+        "version": old["version"] if both_respond else "",
+        "target_version": new["version"] if both_respond else "",
         "moved": batch["moved"],
         "arch": node["package"].get("arch") or "",
         "package_manager": node["package"].get("manager") or "",

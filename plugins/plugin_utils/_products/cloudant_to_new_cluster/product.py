@@ -15,6 +15,7 @@ from .steps import inspection, replication, verification
 
 
 def footprint(_facts: Facts) -> Iterator[str]:
+    """List what a migration creates or changes in the two clusters."""
     yield "Creates databases and users in the new cluster, and _replicator documents that hold both passwords until the finish"
     yield "Exempts the administrator from validate_doc_update there, with a temporary revision of each design document"
     yield "Builds the views, and creates temporary databases named dbfleet_function_check_*, on both clusters"

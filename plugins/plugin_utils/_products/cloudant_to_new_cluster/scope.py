@@ -45,6 +45,7 @@ class Migration(ProductScope):
 
     @property
     def new(self) -> Facts:
+        """The connection options of the new cluster, as old has those of the old one."""
         return new_server(self.nodes, self.host.hostvars)
 
     @property
@@ -54,10 +55,12 @@ class Migration(ProductScope):
 
     @property
     def pair(self) -> Facts:
+        """The options source and target of the modules that work on both clusters."""
         return {"source": self.old, "target": self.new}
 
     @property
     def writes_stopped(self) -> bool:
+        """Whether the operator has declared that no client writes to the old cluster. A finish implies that."""
         return self.writes_are_off or bool(self.batch["finish"])
 
     @property
@@ -72,7 +75,10 @@ class Migration(ProductScope):
         migrated: Sequence[str] = (),
         digest_key: str | None = None,
     ) -> Result:
-        """Return couchdb_info of the source or the target, also if it failed, or {} if the cluster has no hosts."""
+        """Return couchdb_info of the "source" or the "target", also if it failed, or {} if the cluster has no hosts.
+
+        Writes are detected since the verifications in state. The other arguments are options of that module.
+        """
         server = client_options(self.pair[side])
         if not server["host"]:
             return {}

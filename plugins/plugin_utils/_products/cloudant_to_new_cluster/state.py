@@ -9,67 +9,72 @@ sources    the URLs of the old cluster that replication documents were written f
 patterns   the database patterns of finished batches
 databases  an entry for each database that a run began to copy, with these optional members:
 
-merged     the new cluster had documents of its own, and the user accepted that
+merged     the new cluster had documents of its own, and the operator accepted that
 counts     documents in the old cluster, and how many of them the new one has; present once verified
 marks      both sides at the last verification (Metadata.mark)
 engines    a hash of both servers' versions and query server settings at that time
 since      the target's sequence when it was last verified before the switch
 written    source documents may have been written since the last verification
-accepted   the differences and gaps that the user accepted, by finding id
+accepted   the differences and gaps that the operator accepted, by finding id
 notes      facts that are not losses
 finished   the applications use the new cluster
 """
 
 from __future__ import annotations
 
-from typing import Any
-
 from ....module_utils._errors import FleetError
-from ..._records import Facts
+from ..._records import Facts, Result
 
 FORMAT = 2
 
 
-def load(stored: Facts) -> dict[str, Any]:
-    """Return the content of a state file in the current format. Format 1 has no marks, so its databases are compared again."""
+def load(stored: Facts) -> Result:
+    """Return the content of a state file in the current format. For {}, return the state of a new migration."""
     if stored.get("format") == FORMAT:
         return dict(stored)
     if "format" in stored:
         raise FleetError(
             "cloudant_to_new_cluster.json was written by a newer version of the collection", remedy="use that version"
         )
-    finished = stored.get("state") in ("finishing", "moved")
-    databases = {
-        name: {"counts": counts, "finished": finished, "written": True}
-        for name, counts in stored.get("compared", {}).items()
-    }
+    # Format 1 has no key "format". It has no marks either, so its databases are compared again.
+    is_finished = stored.get("state") in ("finishing", "moved")
+    databases = {}
+    for name, counts in stored.get("compared", {}).items():
+        databases[name] = {"counts": counts, "finished": is_finished, "written": True}
     return {"format": FORMAT, "cluster": stored.get("cluster"), "sources": [], "patterns": [], "databases": databases}
 
 
-def sequences(state: Facts, side: str) -> dict[str, Any]:
+def sequences(state: Facts, side: str) -> Result:
     """Return the sequence of the source or target at each database's last verification."""
     return {name: entry["marks"][side]["seq"] for name, entry in state["databases"].items() if "marks" in entry}
 
 
 def changes(entry: Facts, side: str, details: Facts | None) -> set[str]:
-    """Return which members of a side's mark changed since the verification. details come from couchdb_info."""
+    """Return the keys of the source's or target's mark that changed since the verification, if there was one.
+
+    details are the database's in a result of couchdb_info, or None if it no longer exists. The key "seq" stands for
+    written documents, and "created" for a deleted or recreated database.
+    """
     if "marks" not in entry:
         return set()
     if details is None:
         return {"created"}
-    found = {key for key, value in entry["marks"][side].items() if key != "seq" and value != details["mark"][key]}
-    if not entry["marks"][side]["created"]:
+    verified_mark = entry["marks"][side]
+    # The text of a sequence depends on which replicas responded, so couchdb_info looks for writes in the changes feed.
+    comparable_keys = [key for key in verified_mark if key != "seq"]
+    changed_keys = {key for key in comparable_keys if verified_mark[key] != details["mark"][key]}
+    if details["written"]:
+        changed_keys.add("seq")
+    if not verified_mark["created"]:
         # An upgrade to 3.3 makes the creation time visible.
-        found.discard("created")
-    return found | {"seq"} if details["written"] else found
+        changed_keys.discard("created")
+    return changed_keys
 
 
-def finished(batch: Facts) -> dict[str, Any]:
-    """Return the state after the selected batch is finished."""
+def finished(batch: Facts) -> Result:
+    """Return the state with the batch's databases finished, including those that were deleted in the old cluster."""
     state = batch["state"]
-    done = {name: {**state["databases"][name], "finished": True} for name in (*batch["databases"], *batch["deleted"])}
-    return {
-        **state,
-        "databases": {**state["databases"], **done},
-        "patterns": sorted({*state["patterns"], *batch["patterns"]}),
-    }
+    entries = dict(state["databases"])
+    for name in (*batch["databases"], *batch["deleted"]):
+        entries[name] = {**entries[name], "finished": True}
+    return {**state, "databases": entries, "patterns": sorted({*state["patterns"], *batch["patterns"]})}

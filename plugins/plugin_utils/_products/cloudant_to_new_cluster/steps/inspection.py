@@ -7,10 +7,12 @@
 from __future__ import annotations
 
 import secrets
+from collections.abc import Sequence
 
 from .....module_utils._errors import FleetError
 from ...._node.changes import read_note
 from ...._node.inventory import name_for
+from ...._records import Facts, Result
 from .. import disk, findings, hosts, state
 from ..batch import plan_batch, summary, target_since
 from ..scope import Migration
@@ -18,24 +20,32 @@ from .replication import remove_exemptions
 
 
 def detect(db: Migration) -> None:
-    fleet, path = db.fleet, db.state_file
+    """Read the state file, query both clusters, and plan the batch."""
+    fleet = db.fleet
+    path = db.state_file
     db.reset()
     db.groups = {side: name_for(group, db.variables) for side, group in hosts.GROUPS.items()}
-    found = db.host.call(
+    info = db.host.call(
         "node_info", package="couchdb", program="beam.smp", service="couchdb", files=[path], state_dir=fleet.state_dir
     )
     try:
-        stored = state.load(read_note(found["files"][path]))
+        stored = state.load(read_note(info["files"][path]))
     except ValueError as error:
         raise FleetError(f"{path} is not valid JSON: {error}") from error
+
     digest_key = secrets.token_hex(32)  # it ends with this step, so the digests in the facts reveal nothing
-    db.old_info = old = db.query("source", stored, db.databases, digest_key=digest_key)
-    db.new_info = new = db.query("target", stored, db.databases, list(stored["databases"]), digest_key)
+    old = db.query("source", stored, details=db.databases, digest_key=digest_key)
+    db.old_info = old
+    new = db.query("target", stored, details=db.databases, migrated=list(stored["databases"]), digest_key=digest_key)
+    db.new_info = new
+
     urls = [hosts.url(db.old), hosts.url(db.new)]
     request = {"patterns": db.databases, "finish": db.finish, "accept": fleet.accept, "urls": urls}
-    db.batch = batch = plan_batch(stored, old, new, request)
+    batch = plan_batch(stored, old, new, request)
+    db.batch = batch
     db.target_since = target_since(batch)
-    node = found["node"]
+
+    node = info["node"]
     fleet.phases = ["copy", "compare", "finish"]
     fleet.unprotected_conffiles = node["unprotected_conffiles"]
     fleet.recovery = {"unfinished": None, "last": None, "locked": node["state"]["lock"] is not None}
@@ -43,33 +53,45 @@ def detect(db: Migration) -> None:
 
 
 def preflight(db: Migration) -> None:
+    """Set fleet_findings, and the data directories whose free space the next task measures."""
     if db.fleet.direction != "upgrade":  # a migration has no rollback to check
         return
-    hostvars, members = db.host.hostvars, []
-    if db.fleet.node["version"] and not db.batch["moved"]:
-        old_nodes = hosts.cluster_hosts(db.host.name, hostvars, db.variables["groups"].get(db.groups["old"], []))
-        for server, names, prefix in ((db.old, old_nodes, "cloudant_db"), (db.new, db.nodes, hosts.NEW)):
-            login = {**hosts.client_options(server), "host": None, "port": None}
-            nodes = hosts.nodes(names, hostvars, prefix)
-            members.append(db.api_client.attempt("cloudant_cluster_info", **login, nodes=nodes, databases=False))
+    members = []
+    both_respond = bool(db.fleet.node["version"])  # see batch.summary
+    if both_respond and not db.batch["moved"]:
+        old_group = db.variables["groups"].get(db.groups["old"], [])
+        old_hosts = hosts.cluster_hosts(db.host.name, db.host.hostvars, old_group)
+        members.append(_query_members(db, db.old, old_hosts, prefix="cloudant_db"))
+        members.append(_query_members(db, db.new, db.nodes, prefix=hosts.NEW))
         if db.batch["pending"]:
-            db.data_dirs = {
-                name: disk.data_directory(hostvars[name].get("cloudant_new_data_dir", ""), db.new_info)
-                for name in db.nodes
-            }
+            db.data_dirs = {name: _data_directory(db, name) for name in db.nodes}
     db.fleet.findings = findings.preflight(db.batch, db.old_info, db.new_info, members, db.groups)
 
 
+def _query_members(db: Migration, server: Facts, names: Sequence[str], prefix: str) -> Result:
+    """Return cloudant_cluster_info of a cluster's hosts, also if it failed. server has the login."""
+    login = {**hosts.client_options(server), "host": None, "port": None}
+    nodes = hosts.nodes(names, db.host.hostvars, prefix)
+    return db.api_client.attempt("cloudant_cluster_info", **login, nodes=nodes, databases=False)
+
+
+def _data_directory(db: Migration, name: str) -> str:
+    override = db.host.hostvars[name].get("cloudant_new_data_dir", "")
+    return disk.data_directory(override, db.new_info)
+
+
 def check_disk_space(db: Migration) -> None:
+    """Add the findings for the free space that the preceding task has measured."""
     measured = db.variables["__cloudant_to_new_cluster_disks"]["results"]
     db.fleet.findings += disk.disk_findings(measured, db.batch, db.old_info, db.new_info)
 
 
 def verify(db: Migration) -> None:
-    """Require that the cluster which applications use responds."""
+    """Require that the cluster which applications use responds. A recovery first ends interrupted replications."""
     if db.fleet.direction == "recover":
         remove_exemptions(db, db.new_info.get("exempted", []))
-    old, new = (db.query(side, db.batch["state"]) for side in db.pair)
+    old = db.query("source", db.batch["state"])
+    new = db.query("target", db.batch["state"])
     serving = new if db.batch["moved"] else old
     if "version" not in serving:
         raise FleetError(f"The cluster does not respond: {serving.get('msg', 'it has no hosts')}")

@@ -21,7 +21,7 @@ def assess_comparison(db: Migration) -> None:
     """Copy and compare incomplete databases again, and record the verified ones."""
     comparison = db.comparison
     if names := results.incomplete(comparison):
-        # A replication never returns to a document before its checkpoint, such as one that was purged in the new cluster.
+        # A replication never returns to a document before its checkpoint, such as one purged in the new cluster.
         db.api_client.call("couchdb_replication", **replication_options(db), databases=names, since_seq="0")
         repeated = compare(db, names, with_views=True)
         comparison = {"databases": {**comparison["databases"], **repeated["databases"]}, "recopied": names}
@@ -30,11 +30,14 @@ def assess_comparison(db: Migration) -> None:
 
 
 def require_verified(db: Migration) -> None:
-    """Query the old cluster for changes during the run, and apply the verdict."""
-    fleet, batch = db.fleet, db.batch
-    old, new = db.query("source", batch["state"], db.databases), db.query("target", batch["state"])
+    """Query both clusters again, and fail on an objection. Without a finish, the run then waits for the operator."""
+    fleet = db.fleet
+    batch = db.batch
+    old = db.query("source", batch["state"], details=db.databases)
+    new = db.query("target", batch["state"])
     verdict = results.verdict(batch, old, new, fleet.accept)
-    fleet.fingerprint, fleet.phase_detail = verdict["record"], verdict["detail"]
+    fleet.fingerprint = verdict["record"]
+    fleet.phase_detail = verdict["detail"]
     fail_on(verdict["objection"])
     if not batch["finish"]:
         fleet.waiting = (
@@ -44,13 +47,15 @@ def require_verified(db: Migration) -> None:
 
 
 def finish_batch(db: Migration) -> None:
-    """If the run is interrupted after this, the next one finds the remaining replication documents and removes them."""
+    """Record the batch as finished, if its comparison permits that."""
     fail_on(objection(db.fleet.fingerprint))
+    # If the run is interrupted after this, the next one finds the remaining replication documents and removes them.
     db.host.write_json(db.state_file, state.finished(db.batch))
     db.fleet.phase_detail = "replication documents removed; the old cluster keeps its data"
 
 
 def remove_replications(db: Migration) -> None:
+    """Delete the migration's replication documents, which hold both clusters' passwords."""
     db.api_client.call(
         "couchdb_replication",
         **db.pair,

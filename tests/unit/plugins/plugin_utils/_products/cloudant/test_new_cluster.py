@@ -14,7 +14,9 @@ from ansible_collections.dbfleet.upgrade.plugins.module_utils._errors import Fle
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._verdict import coverage
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._deprecated import cloudant_to_new_cluster as deprecated
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._products.cloudant_to_new_cluster import (
+    access,
     batch,
+    compatibility,
     disk,
     findings,
     hosts,
@@ -194,7 +196,7 @@ def test_logins_that_end_with_the_switch(handlers, digests, settings, rejected):
 
 def test_a_hidden_setting_with_another_value_is_named():
     old, new = (with_logins("default", {"chttpd_auth/x_auth_token": digest}) for digest in "ab")
-    (finding,) = findings._settings(old, new)
+    (finding,) = compatibility.settings_findings(old, new)
     assert finding["message"].endswith("[chttpd_auth] x_auth_token: set -> set to another value")
 
 
@@ -209,5 +211,5 @@ def test_what_the_old_cluster_does_not_show_is_a_decision(old, gap):
 
 def test_a_request_that_the_new_cluster_does_not_answer_is_listed_as_not_checked():
     old, new = info(service={"anonymous": {"GET /_all_dbs": "refused"}}), info(service={"anonymous": {}})
-    assert [gap["id"] for gap in findings._access_gaps(old, new)] == ["not-checked"]
-    assert findings._access_gaps(old, old) == []
+    assert [gap["id"] for gap in access.access_gaps(old, new)] == ["not-checked"]
+    assert access.access_gaps(old, old) == []
