@@ -19,22 +19,25 @@ from .._records import Facts, NodeInfo
 
 def changed_security(before: Facts, after: Facts) -> list[str]:
     """Return the databases whose _security differs from cluster.json."""
-    now = record(after)["security"]
-    return sorted(name for name, old in before["security"].items() if now.get(name, old) != old)
+    current = record(after)["security"]
+    changed = []
+    for name, security in before["security"].items():
+        if name in current and current[name] != security:
+            changed.append(name)
+    return sorted(changed)
 
 
 def gone_back(before: Facts, after: Facts) -> list[str]:
     """Return the losses between two results of cloudant_copies_info."""
-    return [one["message"] for one in baseline.shard_differences(before.get("copies", {}), after["copies"])]
+    differences = baseline.shard_differences(before.get("copies", {}), after["copies"])
+    return [difference["message"] for difference in differences]
 
 
 def without_baseline(before: Facts, after: Facts) -> list[str]:
-    """List the shards that have no baseline."""
-    return (
-        []
-        if before
-        else [f"{shard}: the server was down when its baseline was due" for shard in after["copies"]["shards"]]
-    )
+    """Describe each shard in after if there is no baseline (before), and otherwise none."""
+    if before:
+        return []
+    return [f"{shard}: the server was down when its baseline was due" for shard in after["copies"]["shards"]]
 
 
 def counted(result: Facts) -> dict[str, int]:
@@ -49,26 +52,37 @@ def shares(result: Facts) -> bool:
 
 def loop_items(balancers: Sequence[Facts]) -> list[Facts]:
     """Return the balancers without credentials, because Ansible prints loop items."""
-    return [{"index": index, "stats_url": without_login(one["stats_url"])} for index, one in enumerate(balancers)]
+    urls = [without_login(balancer["stats_url"]) for balancer in balancers]
+    return [{"index": index, "stats_url": url} for index, url in enumerate(urls)]
 
 
 def reading(node: NodeInfo, file: str, copy: str) -> list[str]:
     """Return HAProxy's -f options, with a copy in place of the file."""
-    return [word for path in configuration(node, file) for word in ("-f", copy if path == file else path)]
+    options = []
+    for path in configuration(node, file):
+        options += ["-f", copy if path == file else path]
+    return options
 
 
 def former_formats(former: str, target: str) -> str:
     """Return the ini text that keeps the target's files readable by the old version, or "" if none is needed."""
-    return "".join(f"[{section}]\n{key} = false\n" for section, key in marked.FORMATS if is_unreadable(former, target))
+    if not is_unreadable(former, target):
+        return ""
+    return "".join(f"[{section}]\n{key} = false\n" for section, key in marked.FORMATS)
 
 
 def own_files(paths: Sequence[str], etc: str) -> list[str]:
-    """Return the user's files: neither packaged defaults nor leftovers of dpkg and rpm."""
-    relative = [(path, path[len(etc.rstrip("/")) + 1 :]) for path in paths]
-    return sorted(path for path, name in relative if not name.startswith(PACKAGED) and not name.endswith(LEFT_BESIDE))
+    """Return the operator's files among paths in etc: neither packaged defaults nor leftovers of dpkg and rpm."""
+    prefix = etc.rstrip("/") + "/"
+    own = []
+    for path in paths:
+        name = path[len(prefix) :]
+        if not name.startswith(PACKAGED) and not name.endswith(LEFT_BESIDE):
+            own.append(path)
+    return sorted(own)
 
 
 def placed(paths: Sequence[str], etc: str, copies: str) -> list[dict[str, str]]:
-    """Return the files that node_swap restores after the installation."""
+    """Return the files that node_swap restores after the installation. copies is the directory with the copy of etc."""
     directory = etc.rstrip("/")
     return [{"src": f"{copies}{path[len(directory) :]}", "dest": path} for path in own_files(paths, etc)]

@@ -4,7 +4,8 @@
 
 """Facts that were released under another name.
 
-Steps set both names. Python reads the released one, so that a playbook that sets it, or passes it to a filter, keeps its effect.
+Steps set both names. Python reads the released one, so that a playbook that sets it, or passes it to a filter, keeps
+its effect.
 """
 
 from __future__ import annotations
@@ -17,3 +18,4 @@ RELEASED_NAMES = {
     "influxdb_candidate": "influxdb_offer",
     "influxdb_unverified": "influxdb_unproved",
 }
+"""By the current name."""

@@ -7,27 +7,32 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
 
 from .._node.query_record import query_record
 from .._products.influxdb.records import InfluxNode
 from .._products.influxdb.rollback import rollback_state
-from .._records import Facts, Verification
+from .._records import Facts, HostVars, Result, Verification
 
 
 def chain(paths: Sequence[str], etc: str) -> list[str]:
     """Return the ini files in the order in which CouchDB reads them."""
-    sources = [f"{etc.rstrip('/')}/{name}/" for name in ("default.ini", "default.d", "local.ini", "local.d")]
-    files = sorted(path for path in paths if path.endswith(".ini"))
-    return [path for source in sources for path in files if f"{path}/".startswith(source)]
+    ini_files = sorted(path for path in paths if path.endswith(".ini"))
+    ordered = []
+    for name in ("default.ini", "default.d", "local.ini", "local.d"):
+        source = f"{etc.rstrip('/')}/{name}"
+        ordered += [path for path in ini_files if path == source or path.startswith(f"{source}/")]
+    return ordered
 
 
-def package_of(results: Sequence[Facts], wanted: Facts) -> dict[str, Any]:
+def package_of(results: Sequence[Facts], wanted: Facts) -> Result:
     """Return one package's result from a loop over fleet_package, or {}."""
-    return next((dict(result) for result in results if result["item"]["package"] == wanted), {})
+    for result in results:
+        if result["item"]["package"] == wanted:
+            return dict(result)
+    return {}
 
 
-def unproved(hosts: Sequence[str], hostvars: Facts) -> list[str]:
+def unproved(hosts: Sequence[str], hostvars: HostVars) -> list[str]:
     """Return the hosts without a successful outcome."""
     outcomes = {host: hostvars[host].get("fleet_outcome") or {} for host in hosts}
     return [host for host in hosts if outcomes[host].get("status") not in ("done", "nothing")]
@@ -43,7 +48,9 @@ def copies_id(node: InfluxNode, plan_node: Facts) -> str:
 
 def asked_again(node: InfluxNode, info: Facts) -> InfluxNode:
     """Update the node with a new result of influxdb_info, unless the query failed."""
-    return {**node, "server": info} if "version" in info else node
+    if "version" not in info:
+        return node
+    return {**node, "server": info}
 
 
 def turn(plan: Facts, name: str) -> list[str]:
@@ -52,31 +59,48 @@ def turn(plan: Facts, name: str) -> list[str]:
     return [other for other, group in groups.items() if group == groups[name]]
 
 
-def behind(hosts: Sequence[str], hostvars: Facts, step: str) -> list[str]:
+def behind(hosts: Sequence[str], hostvars: HostVars, step: str) -> list[str]:
     """Return the hosts that have not reached a step."""
-    variables = ("fleet_steps", "influxdb_legacy_steps")
-    return [host for host in hosts if not any(step in (hostvars[host].get(name) or ()) for name in variables)]
+    return [host for host in hosts if not _has_reached(hostvars[host], step)]
+
+
+def _has_reached(variables: Facts, step: str) -> bool:
+    for fact in ("fleet_steps", "influxdb_legacy_steps"):
+        reached = variables.get(fact) or ()
+        if step in reached:
+            return True
+    return False
 
 
 def differences(results: Sequence[Facts]) -> list[str]:
     """Return the differences from a loop of influxdb_fingerprint over data nodes."""
-    return [f"{result['item']['host']}: {one}" for result in results for one in result["differences"]]
+    texts = []
+    for result in results:
+        for difference in result["differences"]:
+            texts.append(f"{result['item']['host']}: {difference}")
+    return texts
 
 
 def compared_with(before: Facts, results: Sequence[Facts]) -> Verification:
-    """Return one comparison record for a loop of influxdb_fingerprint over data nodes."""
-    worst = next((result for result in results if result["differences"]), results[0])
-    return {**query_record(before, worst), "differences": differences(results)}
+    """Return one comparison record for a loop of influxdb_fingerprint over data nodes.
+
+    It is that of the first node that differs, or else of the first node, with the differences of all nodes.
+    """
+    differing = [result for result in results if result["differences"]]
+    reported = differing[0] if differing else results[0]
+    return {**query_record(before, reported), "differences": differences(results)}
 
 
-def without(hosts: Sequence[str], hostvars: Facts, fact: str) -> list[str]:
+def without(hosts: Sequence[str], hostvars: HostVars, fact: str) -> list[str]:
     """Return the hosts on which a fact is missing or false."""
     return [host for host in hosts if not hostvars[host].get(fact)]
 
 
 def wave_places(plan: Facts) -> list[dict[str, str]]:
     """Return a name and an announcement for each wave."""
-    return [
-        {"name": f"wave-{number}", "announcement": f"Wave {number} of {len(plan['waves'])}: {', '.join(wave)}"}
-        for number, wave in enumerate(plan["waves"], 1)
-    ]
+    waves = plan["waves"]
+    places = []
+    for number, hosts in enumerate(waves, 1):
+        announcement = f"Wave {number} of {len(waves)}: {', '.join(hosts)}"
+        places.append({"name": f"wave-{number}", "announcement": announcement})
+    return places

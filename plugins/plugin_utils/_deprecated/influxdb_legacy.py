@@ -10,8 +10,11 @@ from .._products.influxdb_legacy import preflight as current
 from .._products.influxdb_legacy.node import LegacyNode
 from .._records import Facts, Finding
 
-KEYS = {"room": "df", "proofs": "records", "way_back": "rollback_package"}
+CURRENT_KEYS = {"room": "df", "proofs": "records", "way_back": "rollback_package"}
+"""By the released key."""
 
 
 def preflight(node: LegacyNode, target: str, requested: Facts) -> list[Finding]:
-    return current.preflight(node, target, {KEYS.get(key, key): value for key, value in requested.items()})
+    """Return the role's preflight findings. requested may have the released keys."""
+    renamed = {CURRENT_KEYS.get(key, key): value for key, value in requested.items()}
+    return current.preflight(node, target, renamed)
