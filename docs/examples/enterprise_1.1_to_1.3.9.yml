@@ -1,5 +1,5 @@
 ---
-# Upgrades InfluxDB Enterprise 1.1 to 1.2.5, then to 1.3.9. Run it again to resume. See docs/status.md.
+# Upgrades InfluxDB Enterprise 1.1 to 1.2.5, then to 1.3.9. Run it again to resume. See docs/paths.md.
 #   ansible-playbook -i inventory.yml enterprise_1.1_to_1.3.9.yml -e package_dir=packages
 # Set influxdb_enterprise_package to influxdb-meta or influxdb-data for each host.
 - name: Find the remaining hops of each node

@@ -1,5 +1,5 @@
 ---
-# Upgrades InfluxDB 0.10 or 0.11 to 1.8.10, then to 1.12.4. Run it again to resume. See docs/status.md.
+# Upgrades InfluxDB 0.10 or 0.11 to 1.8.10, then to 1.12.4. Run it again to resume. See docs/paths.md.
 #   ansible-playbook -i inventory.yml influxdb_0.11_to_1.12.yml -e package_dir=packages
 - name: Find the remaining hops of each node
   ansible.builtin.import_playbook: dbfleet.upgrade.status

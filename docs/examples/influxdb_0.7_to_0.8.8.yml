@@ -1,5 +1,5 @@
 ---
-# Upgrades InfluxDB 0.7 to 0.8.3, then to 0.8.8. Run it again to resume. See docs/status.md.
+# Upgrades InfluxDB 0.7 to 0.8.3, then to 0.8.8. Run it again to resume. See docs/paths.md.
 #   ansible-playbook -i inventory.yml influxdb_0.7_to_0.8.8.yml -e package_dir=packages
 - name: Find the remaining hops of each node
   ansible.builtin.import_playbook: dbfleet.upgrade.status
