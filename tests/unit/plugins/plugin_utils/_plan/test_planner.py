@@ -736,3 +736,9 @@ def test_a_saved_plan_that_was_refused_does_not_match() -> None:
 def test_a_node_that_was_done_and_is_not_any_more_does_not_match() -> None:
     saved = plan(node("a", version="1.4.3"), node("b"))
     assert plan_differences(saved, plan(node("a"), node("b")))
+
+
+@pytest.mark.parametrize(("version", "expected"), [("1.3.9", ["The hooks of a changed"]), ("1.4.3", [])])
+def test_other_hooks_matter_until_the_node_has_reached_its_target(version: str, expected: list[str]) -> None:
+    saved = plan(node("a", hooks={"before_node": "drain.yml"}))
+    assert plan_differences(saved, plan(node("a", version=version, hooks={"before_node": "other.yml"}))) == expected

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._container.reference import NOT_PULLED
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._node import changes
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._versions import same
 from ansible_collections.dbfleet.upgrade.tests.unit.plugins.plugin_utils._plan.test_planner import back, node, plan
@@ -69,3 +70,26 @@ def test_a_clusters_rollback_leaves_the_nodes_that_never_got_it():
     older = {"id": UPGRADE, "source": "1.3.9", "target": "1.4.3"}
     made = back(node("a", "c", version="1.4.3", last=CHANGE), node("b", "c", version="1.4.3", last=older))
     assert {one.name: one.state for one in made.nodes} == {"a": "upgrade", "b": "nothing"}
+
+
+def test_it_is_refused_if_no_path_starts_and_ends_at_the_version():
+    made = plan(node("a", version="0.13.0", revision=["0.13.0-1", "0.13.0-2"]), target_version="0.13.0")
+    assert (made.verdict, made.nodes[0].reason) == ("refused", "No path stays on 0.13.0")
+
+
+@pytest.mark.parametrize(
+    ("offered", "reason"),
+    [
+        ("bbbb", "Another image of 1.4.3"),
+        (NOT_PULLED, "Another image of 1.4.3, unless the pull shows that it is the running one"),
+    ],
+)
+def test_another_image_of_the_version(offered, reason):
+    made = plan(node("a", version="1.4.3", revision=["aaaa", offered]), package={"image": "influxdb:1.4.3"})
+    assert (made.verdict, made.nodes[0].reason) == ("go", reason)
+
+
+@pytest.mark.parametrize("offered", ["", NOT_PULLED])
+def test_an_interrupted_one_resumes_if_the_package_is_not_known_yet(offered):
+    made = plan(node("a", version="1.4.3", revision=["1.4.3-1+u4", offered], unfinished=CHANGE))
+    assert (made.verdict, made.nodes[0].backup_id) == ("go", REVISION)
