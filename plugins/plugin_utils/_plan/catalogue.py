@@ -15,5 +15,9 @@ ID = "[a-z][a-z0-9_-]*"
 
 @cache
 def finding_ids() -> frozenset[str]:
-    files = Path(__file__).parents[3].glob("meta/findings/*.yml")
-    return frozenset(name for file in files for name in re.findall(f"(?m)^({ID}):", file.read_text("utf-8")))
+    """Return the top-level keys of the files in meta/findings."""
+    collection = Path(__file__).parents[3]
+    ids: set[str] = set()
+    for file in collection.glob("meta/findings/*.yml"):
+        ids.update(re.findall(f"(?m)^({ID}):", file.read_text("utf-8")))
+    return frozenset(ids)

@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The checks that need the whole fleet or a resolved path."""
+"""The checks that need the whole fleet or a resolved path. The roles' preflight has all others.
+
+They compare what detection has reported, and inspect nothing themselves. A package's name, version or architecture
+that detection left empty passes. A machine without an id is not recognized under a second name.
+"""
 
 from __future__ import annotations
 
@@ -42,15 +46,20 @@ def check_names(nodes: Iterable[Node]) -> None:
 
 
 def flag_duplicate_machines(nodes: Sequence[Node]) -> list[Node]:
-    """Flag hosts that are the same machine. Its lock would not stop one run from changing it twice at once."""
-    machines: dict[str, list[str]] = {}
+    """Return the nodes, with an error on those that are the same machine under different names."""
+    # The machine's lock would not stop one run from changing it twice at once.
+    names_by_machine: dict[str, list[str]] = {}
     for node in nodes:
-        machines.setdefault(node.machine or node.name, []).append(node.name)
-    return [_with_other_names(node, machines[node.machine or node.name]) for node in nodes]
+        names_by_machine.setdefault(_machine_of(node), []).append(node.name)
+    return [_flag_other_names(node, names_by_machine[_machine_of(node)]) for node in nodes]
 
 
-def _with_other_names(node: Node, found: Sequence[str]) -> Node:
-    others = [name for name in found if name != node.name]
+def _machine_of(node: Node) -> str:
+    return node.machine or node.name
+
+
+def _flag_other_names(node: Node, machine_names: Sequence[str]) -> Node:
+    others = [name for name in machine_names if name != node.name]
     if not others:
         return node
     finding = Finding(
@@ -65,7 +74,8 @@ def _with_other_names(node: Node, found: Sequence[str]) -> Node:
 
 def path_findings(node: Node, path: Path) -> Iterable[Finding]:
     """Yield the blockers of an untested version or a one-way path."""
-    if newer := untested(node.product, node.version, node.target_version):
+    newer = untested(node.product, node.version, node.target_version)
+    if newer:
         yield Finding(
             node.name,
             "version-untested",
@@ -108,37 +118,45 @@ def package_findings(node: Node, path: Path) -> Iterable[Finding]:
     package = node.package
     if package is None:
         return
-    if package.name and not package.image and path.packages and package.name not in path.packages:
+    is_package_file = bool(package.name) and not package.image
+    if is_package_file and path.packages and package.name not in path.packages:
         expected = " or ".join(path.packages)
         yield _package_error(node, "package-product", f"The package is {package.name}, not {expected}")
     if package.version and not same(package.version, node.target_version):
         message = f"The package holds version {package.version}, and the target is {node.target_version}"
         yield _package_error(node, "package-version", message)
-    if package.arch and node.arch and _dpkg_arch(package.arch) not in ("all", _dpkg_arch(node.arch)):
+    if package.arch and node.arch and not _runs_on(package.arch, node.arch):
         message = f"The package is built for {package.arch}, and the node is {node.arch}"
         yield _package_error(node, "package-arch", message)
 
 
-def _package_error(node: Node, name: str, message: str) -> Finding:
-    return Finding(node.name, name, "error", message, "Set fleet_package to the correct package")
+def _package_error(node: Node, finding_id: str, message: str) -> Finding:
+    return Finding(node.name, finding_id, "error", message, "Set fleet_package to the correct package")
+
+
+def _runs_on(package_arch: str, node_arch: str) -> bool:
+    return _dpkg_arch(package_arch) in ("all", _dpkg_arch(node_arch))
 
 
 def _dpkg_arch(name: str) -> str:
     return _ARCHITECTURES.get(name, name)
 
 
-def unknown_accepts(found: Sequence[Node], findings: Sequence[Finding]) -> list[Finding]:
-    """Warn about ids in fleet_accept that match no finding. A known one may be raised after the plan."""
-    known = {finding.id for finding in findings}.union(finding_ids())
-    accepted = dict.fromkeys(name for node in found for name in node.accept)
-    return [
-        Finding(
-            "",
-            "accept-unknown",
-            "warning",
-            f"fleet_accept names {name}, but no finding has this id",
-            "Check the spelling, or remove it from fleet_accept",
-        )
-        for name in accepted
-        if name not in known
-    ]
+def unknown_accepts(nodes: Sequence[Node], findings: Sequence[Finding]) -> list[Finding]:
+    """Return a warning for each id in fleet_accept that matches no finding."""
+    # A finding of the catalogue may still be raised after the plan.
+    known = finding_ids() | {finding.id for finding in findings}
+    accepted: list[str] = []
+    for node in nodes:
+        accepted += node.accept
+    return [_unknown_accept(finding_id) for finding_id in dict.fromkeys(accepted) if finding_id not in known]
+
+
+def _unknown_accept(finding_id: str) -> Finding:
+    return Finding(
+        "",
+        "accept-unknown",
+        "warning",
+        f"fleet_accept names {finding_id}, but no finding has this id",
+        "Check the spelling, or remove it from fleet_accept",
+    )

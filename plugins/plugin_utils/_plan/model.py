@@ -6,123 +6,37 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import asdict, dataclass, replace
-from typing import Any
+from typing import Any, NamedTuple
 
-from ...module_utils._errors import FleetError
 from .._report.formatting import image_label
 from .._report.normalize import HOOKS
 from .path import Step
+from .reader import Reader
 
 SCHEMA = 1
 SEVERITIES = ("error", "blocker", "warning", "info")
 
-UPGRADE = "upgrade"
-NOTHING = "nothing"
+# The states of a planned node.
+UPGRADE = "upgrade"  # this run changes it, in whichever direction
+NOTHING = "nothing"  # it is only verified
 REFUSED = "refused"
-LATER = "later"
+LATER = "later"  # its wave comes after fleet_pause_after
 STATES = (UPGRADE, NOTHING, REFUSED, LATER)
 
+# The verdicts on a whole plan.
 GO = "go"
 VERDICTS = (GO, REFUSED, NOTHING)
 
+# The directions of a run.
 FORWARD = "upgrade"
-RECOVER = "recover"
-ROLLBACK = "rollback"
+RECOVER = "recover"  # undoes an interrupted change
+ROLLBACK = "rollback"  # also undoes the last finished change
 DIRECTIONS = (FORWARD, RECOVER, ROLLBACK)
 
-
-class Reader:
-    """Reads typed values from a mapping. An invalid value raises a FleetError that names its location."""
-
-    def __init__(self, data: Any, where: str) -> None:
-        if not isinstance(data, Mapping):
-            raise FleetError(f"{where} is {data!r:.80}", "a dictionary", "Correct the task or file that supplies it")
-        self._data: Mapping[Any, Any] = data
-        self.where = where
-
-    def text(self, key: str) -> str:
-        """Read a string, by default ""."""
-        value = self._data.get(key)
-        if value is None:
-            return ""
-        if not isinstance(value, str):
-            raise self.invalid(key, "a string; put it in quotes")
-        return value
-
-    def one_of(self, key: str, choices: tuple[str, ...]) -> str:
-        """Read one of the choices."""
-        value = self.text(key)
-        if value not in choices:
-            raise self.invalid(key, "one of " + ", ".join(choices))
-        return value
-
-    def number(self, key: str) -> int:
-        """Read a non-negative integer or its string form, by default 0."""
-        value = self._data.get(key)
-        if value is None:
-            return 0
-        if isinstance(value, str) and value.isdecimal():
-            return int(value)
-        if isinstance(value, bool) or not isinstance(value, int) or value < 0:
-            raise self.invalid(key, "a whole number, 0 or more")
-        return value
-
-    def integer(self, key: str) -> int:
-        """Read a signed integer, by default 0."""
-        value = self._data.get(key)
-        if isinstance(value, int) and not isinstance(value, bool):
-            return value
-        return self.number(key)
-
-    def flag(self, key: str, default: bool | None = None) -> bool:
-        """Read a boolean, which is required unless it has a default."""
-        value = self._data.get(key, default)
-        if not isinstance(value, bool):
-            raise self.invalid(key, "true or false")
-        return value
-
-    def items(self, key: str) -> list[Any]:
-        """Read a list, by default empty."""
-        value = self._data.get(key)
-        if value is None:
-            return []
-        if not isinstance(value, list):
-            raise self.invalid(key, "a list")
-        return value
-
-    def texts(self, key: str) -> list[str]:
-        """Read a list of strings."""
-        return self._texts(key, self.items(key))
-
-    def lists_of_texts(self, key: str) -> list[list[str]]:
-        """Read a list of lists of strings."""
-        return [self._texts(key, entry if isinstance(entry, list) else [entry]) for entry in self.items(key)]
-
-    def part(self, key: str) -> Reader | None:
-        """Read a dictionary; None if it is missing or empty (an empty template gives an empty string)."""
-        value = self._data.get(key)
-        return Reader(value, f"{self.where}: {key}") if value else None
-
-    def parts(self, key: str) -> list[Reader]:
-        """Read a list of dictionaries."""
-        return [
-            Reader(entry, f"{self.where}: {key}, entry {number}") for number, entry in enumerate(self.items(key), 1)
-        ]
-
-    def invalid(self, key: str, expected: str) -> FleetError:
-        """Return the error for an invalid value."""
-        return FleetError(
-            f"{self.where}: {key} is {self._data.get(key)!r:.80}",
-            expected,
-            "Correct the task or file that supplies it",
-        )
-
-    def _texts(self, key: str, entries: list[Any]) -> list[str]:
-        if not all(isinstance(entry, str) for entry in entries):
-            raise self.invalid(key, "strings only")
-        return entries
+# The value of a node's hold if fleet_hold applies and the package is not held yet.
+HOLD_DUE = "due"
 
 
 @dataclass(frozen=True)
@@ -139,7 +53,9 @@ class Finding:
     @property
     def stops(self) -> bool:
         """Return whether the finding stops the run."""
-        return self.severity == "error" or (self.severity == "blocker" and not self.accepted)
+        if self.severity == "blocker":
+            return not self.accepted
+        return self.severity == "error"
 
 
 def read_finding(data: Reader, node: str, accepted: bool) -> Finding:
@@ -152,7 +68,8 @@ def read_finding(data: Reader, node: str, accepted: bool) -> Finding:
 
 def mark_accepted(finding: Finding, accept: tuple[str, ...]) -> Finding:
     """Mark a finding as accepted if it is a blocker listed in accept."""
-    return replace(finding, accepted=finding.severity == "blocker" and finding.id in accept)
+    is_accepted = finding.severity == "blocker" and finding.id in accept
+    return replace(finding, accepted=is_accepted)
 
 
 @dataclass(frozen=True)
@@ -167,6 +84,7 @@ class Package:
 
     @property
     def image(self) -> str:
+        """The image's reference, or "" if this is a package file."""
         return self.name if image_label(self.name) else ""
 
 
@@ -192,7 +110,14 @@ def read_change(data: Reader | None) -> Change | None:
     """Read a change that was found on a node."""
     if data is None:
         return None
-    return Change(data.text("id"), data.text("source"), data.text("target"), data.flag("one_way", False))
+    return Change(data.text("id"), data.text("source"), data.text("target"), data.flag("one_way", default=False))
+
+
+class Hook(NamedTuple):
+    """An operator's task file, and the point of the run at which it is included."""
+
+    name: str
+    file: str
 
 
 @dataclass(frozen=True)
@@ -222,14 +147,22 @@ class Node:
     moved: bool
     reachable: bool
     reason: str
-    hooks: tuple[tuple[str, str], ...]
+    hooks: tuple[Hook, ...]
     revision: tuple[str, ...] = ()
     footprint: tuple[str, ...] = ()
     hold: str = ""  # held or due, if fleet_hold applies
 
 
-def _read_hooks(data: Reader | None) -> tuple[tuple[str, str], ...]:
-    return tuple((name, data.text(name)) for name in ("preflight", *HOOKS) if data and data.text(name))
+def _read_hooks(data: Reader | None) -> tuple[Hook, ...]:
+    if data is None:
+        return ()
+    hooks = [Hook(name, data.text(name)) for name in ("preflight", *HOOKS)]
+    return tuple(hook for hook in hooks if hook.file)
+
+
+def _read_node_findings(data: Reader, node: str, accept: tuple[str, ...]) -> tuple[Finding, ...]:
+    findings = [read_finding(finding, node, accepted=False) for finding in data.parts("findings")]
+    return tuple(mark_accepted(finding, accept) for finding in findings)
 
 
 def read_node(entry: Any) -> Node:
@@ -251,7 +184,7 @@ def read_node(entry: Any) -> Node:
         accept=accept,
         unfinished=read_change(data.part("unfinished")),
         last=read_change(data.part("last")),
-        moved=data.flag("moved", False),
+        moved=data.flag("moved", default=False),
         product=data.text("product"),
         version=data.text("version"),
         arch=data.text("arch"),
@@ -261,8 +194,8 @@ def read_node(entry: Any) -> Node:
         disk_free=disk.number("state_dir_free") if disk else 0,
         disk_needed=disk.number("needed") if disk else 0,
         snapshot_bytes=data.number("snapshot_bytes"),
-        rollback_removed=data.flag("rollback_removed", False),
-        findings=tuple(mark_accepted(read_finding(finding, name, False), accept) for finding in data.parts("findings")),
+        rollback_removed=data.flag("rollback_removed", default=False),
+        findings=_read_node_findings(data, name, accept),
         hooks=_read_hooks(data.part("hooks")),
         revision=tuple(data.texts("revision")),
         footprint=tuple(data.texts("footprint")),
@@ -301,7 +234,14 @@ def read_options(entry: Any) -> Options:
 
 @dataclass(frozen=True)
 class PlannedNode:
-    """A node's plan entry. wave is 0 if it has none; after lists the nodes that must succeed first."""
+    """A node's plan entry.
+
+    wave: counts from 1; 0 if the node has none.
+    after: the nodes that must succeed first.
+    moves: its data migrates to another cluster.
+    backup_id: the id of the change, PATH-FROM-TO, which also names its backup directory.
+    footprint: the side effects of the run on the node.
+    """
 
     name: str
     cluster: str
@@ -321,28 +261,26 @@ class PlannedNode:
     snapshot_bytes: int = 0
     backup_id: str = ""
     package: Package | None = None
-    hooks: tuple[tuple[str, str], ...] = ()
+    hooks: tuple[Hook, ...] = ()
     footprint: tuple[str, ...] = ()
     hold: str = ""  # held or due, if fleet_hold applies
 
     @property
     def image(self) -> str:
+        """The reference of the image to run, or "" if there is none."""
         return self.package.image if self.package else ""
 
     def to_dict(self) -> dict[str, Any]:
         """Write the node for JSON."""
         data = asdict(self)
-        for name in ("from", "to"):
-            data[name] = data.pop(f"{name}_version")
-        return {
-            **data,
-            "wave": self.wave or None,
-            "hooks": dict(self.hooks),
-            "after": list(self.after),
-            "footprint": list(self.footprint),
-            "hold": self.hold,
-            "steps": [asdict(step) for step in self.steps],
-        }
+        data["from"] = data.pop("from_version")
+        data["to"] = data.pop("to_version")
+        data["wave"] = self.wave or None
+        data["hooks"] = dict(self.hooks)
+        data["after"] = list(self.after)
+        data["footprint"] = list(self.footprint)
+        data["steps"] = [asdict(step) for step in self.steps]
+        return data
 
 
 def plan_entry(node: Node, options: Options, state: str, reason: str = "") -> PlannedNode:
@@ -365,9 +303,13 @@ def plan_entry(node: Node, options: Options, state: str, reason: str = "") -> Pl
 def refuse(planned: Sequence[PlannedNode], findings: Sequence[Finding]) -> list[PlannedNode]:
     """Mark the nodes that have one of these findings as refused."""
     reasons = {finding.node: finding.message for finding in findings}
-    return [
-        replace(node, state=REFUSED, reason=reasons[node.name]) if node.name in reasons else node for node in planned
-    ]
+    entries = []
+    for node in planned:
+        if node.name in reasons:
+            entries.append(replace(node, state=REFUSED, reason=reasons[node.name]))
+        else:
+            entries.append(node)
+    return entries
 
 
 def _read_planned_node(data: Reader) -> PlannedNode:
@@ -385,7 +327,7 @@ def _read_planned_node(data: Reader) -> PlannedNode:
         after=tuple(data.texts("after")),
         steps=tuple(Step(step.text("name"), step.flag("reversible")) for step in data.parts("steps")),
         one_way=data.flag("one_way"),
-        moves=data.flag("moves", False),
+        moves=data.flag("moves", default=False),
         disk_needed=data.number("disk_needed"),
         snapshot_bytes=data.number("snapshot_bytes"),
         hooks=_read_hooks(data.part("hooks")),
@@ -426,6 +368,10 @@ class Plan:
         }
 
 
+def _read_saved_finding(data: Reader) -> Finding:
+    return read_finding(data, data.text("node"), data.flag("accepted"))
+
+
 def read_plan(entry: Any) -> Plan:
     """Read a plan that was written by to_dict."""
     data = Reader(entry, "The saved plan")
@@ -440,7 +386,7 @@ def read_plan(entry: Any) -> Plan:
         nodes=tuple(_read_planned_node(node) for node in data.parts("nodes")),
         waves=tuple(tuple(wave) for wave in data.lists_of_texts("waves")),
         verify_only=tuple(data.texts("verify_only")),
-        findings=tuple(read_finding(each, each.text("node"), each.flag("accepted")) for each in data.parts("findings")),
+        findings=tuple(_read_saved_finding(finding) for finding in data.parts("findings")),
         notes=tuple(data.texts("notes")),
         verdict=data.one_of("verdict", VERDICTS),
         verdict_reason=data.text("verdict_reason"),

@@ -2,14 +2,22 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Builds the plan from the detected nodes and the settings, without any I/O."""
+"""Builds the plan from the detected nodes and the settings, without contacting any node.
+
+Each node is planned by itself first: it gets a path, has nothing to do, or is refused. The rules that concern whole
+clusters follow (rollback.py, schedule.py), and then one verdict on everything (verdict.py).
+
+Every node has exactly one entry, in inventory order. The plan has waves only if its verdict is "go". Invalid input
+raises FleetError; a problem with a node is a finding. The planner knows only what detection and preflight reported,
+so staging can still refuse the run.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from datetime import datetime, timezone
-from typing import Any
+from typing import Any, NamedTuple
 
 from ...module_utils._container.reference import NOT_PULLED
 from ...module_utils._release import number
@@ -26,10 +34,12 @@ from .model import (
     FORWARD,
     GO,
     NOTHING,
+    RECOVER,
     REFUSED,
     ROLLBACK,
     UPGRADE,
     Finding,
+    Hook,
     Node,
     Options,
     Plan,
@@ -63,24 +73,42 @@ from .unknowns import unknowns
 from .verdict import decide, names
 
 
+class _NodePlan(NamedTuple):
+    """A node's entry, and the findings that the planner adds to the node's own."""
+
+    entry: PlannedNode
+    new_findings: Sequence[Finding] = ()
+
+
 def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS) -> Plan:
     """Plan the run. The module fleet_plan documents nodes and options."""
     settings = read_options(options)
-    found = flag_duplicate_machines([read_node(node) for node in nodes])
-    check_names(found)
-    entries = [_plan_node(node, settings, paths) for node in found]
-    findings = [finding for entry in entries for finding in entry[1]]
-    own = [entry[0] for entry in entries]
+    fleet = flag_duplicate_machines([read_node(node) for node in nodes])
+    check_names(fleet)
+
+    planned: list[PlannedNode] = []
+    findings: list[Finding] = []
+    for node in fleet:
+        node_plan = _plan_node(node, settings, paths)
+        planned.append(node_plan.entry)
+        findings += node.findings
+        findings += node_plan.new_findings
+
     if settings.direction == ROLLBACK:
-        own = skip_rolled_back(own, found, settings)
-        own, removed = refuse_without_backup(own, found)
-        findings += removed
-    together = changed_together(own, settings, paths)
-    complete, missing = refuse_incomplete_clusters(own, together)
-    findings += missing
-    planned = schedule(complete, found, settings, together)
-    findings += unknown_accepts(found, findings)
-    verdict, reason = decide(planned, findings, settings)
+        planned = skip_rolled_back(planned, fleet, settings)
+        planned, backup_errors = refuse_without_backup(planned, fleet)
+        findings += backup_errors
+
+    together = changed_together(planned, settings, paths)
+    planned, cluster_errors = refuse_incomplete_clusters(planned, together)
+    findings += cluster_errors
+    planned = schedule(planned, fleet, settings, together)
+
+    findings += unknown_accepts(fleet, findings)
+    decision = decide(planned, findings, settings)
+    waves: tuple[tuple[str, ...], ...] = ()
+    if decision.verdict == GO:
+        waves = current_waves(planned)
     return Plan(
         direction=settings.direction,
         path=settings.path,
@@ -88,128 +116,165 @@ def make_plan(nodes: Sequence[Any], options: Any, paths: Sequence[Path] = PATHS)
         wave_limit=settings.wave_limit,
         pause_after=settings.pause_after,
         nodes=tuple(planned),
-        waves=current_waves(planned) if verdict == GO else (),
+        waves=waves,
         verify_only=tuple(node.name for node in planned if node.state == NOTHING),
         findings=tuple(findings),
-        notes=(
-            *(_notes(planned, paths) if settings.direction == FORWARD else ()),
-            *(unknowns(planned, findings, paths) if settings.direction != "recover" else ()),
-            *_schedule_notes(planned, settings),
-        ),
-        verdict=verdict,
-        verdict_reason=reason,
+        notes=_notes(planned, findings, settings, paths),
+        verdict=decision.verdict,
+        verdict_reason=decision.reason,
     )
 
 
-def _plan_node(node: Node, options: Options, paths: Sequence[Path]) -> tuple[PlannedNode, list[Finding]]:
+def _plan_node(node: Node, options: Options, paths: Sequence[Path]) -> _NodePlan:
+    """Plan a node without regard to the others."""
     if not node.reachable:
-        return _unreachable(node, options)
+        return _plan_unreachable(node, options)
     if options.direction != FORWARD:
-        return plan_rollback(node, options), list(node.findings)
+        return _NodePlan(plan_rollback(node, options))
     if node.moved:
-        return replace(plan_entry(node, options, NOTHING, "Its data was already migrated"), moves=True), list(
-            node.findings
-        )
+        entry = plan_entry(node, options, NOTHING, "Its data was already migrated")
+        return _NodePlan(replace(entry, moves=True))
+
     resolved = _resolve(node, options, paths)
     if isinstance(resolved, Refusal):
-        return _refused(node, options, resolved)
-    if isinstance(resolved, Nothing) and node.revision:
-        return _revised(node, options, paths)
-    if isinstance(resolved, Nothing):
-        reason = f"It already runs {node.target_version}"
-        return plan_entry(node, options, NOTHING, reason), list(node.findings)
-    return _upgraded(node, options, resolved)
+        return _plan_refusal(node, options, resolved)
+    if isinstance(resolved, Path):
+        return _plan_upgrade(node, options, resolved)
+    # The node has the target version.
+    if node.revision:
+        return _plan_revision(node, options, paths)
+    return _NodePlan(plan_entry(node, options, NOTHING, f"It already runs {node.target_version}"))
 
 
 def _resolve(node: Node, options: Options, paths: Sequence[Path]) -> Path | Nothing | Refusal:
+    """Look up a node's path, within the path to which the run is pinned."""
     if node.role and options.path and options.path not in (node.role, playbook_of(node.role)):
         return Refusal(
             f"The node needs the path {node.role}, and this run is pinned to {options.path}",
             "Exclude the node, or run dbfleet.upgrade.fleet, which selects each node's path",
         )
-    return resolve(node.product, node.version, node.target_version, node.path or node.role or options.path, paths)
+    return resolve(node.product, node.version, node.target_version, _selected_path(node, options), paths)
 
 
-def _unreachable(node: Node, options: Options) -> tuple[PlannedNode, list[Finding]]:
-    why = node.reason.rstrip(".") or "no reason was given"
-    finding = Finding(
+def _selected_path(node: Node, options: Options) -> str:
+    """Return the most specific path id or role name that is known for a node, or ""."""
+    if node.path:
+        return node.path
+    return node.role or options.path
+
+
+def _plan_unreachable(node: Node, options: Options) -> _NodePlan:
+    cause = node.reason.rstrip(".") or "no reason was given"
+    blocker = Finding(
         node.name,
         "node-unreachable",
         "blocker",
-        f"The node cannot be reached: {why}",
+        f"The node cannot be reached: {cause}",
         "Restore the connection, exclude the node, or add node-unreachable to fleet_accept to continue without it",
     )
-    planned = plan_entry(node, options, REFUSED, finding.message)
-    return planned, [*node.findings, mark_accepted(finding, node.accept)]
+    entry = plan_entry(node, options, REFUSED, blocker.message)
+    return _NodePlan(entry, [mark_accepted(blocker, node.accept)])
 
 
-def _refused(node: Node, options: Options, refusal: Refusal) -> tuple[PlannedNode, list[Finding]]:
+def _plan_refusal(node: Node, options: Options, refusal: Refusal) -> _NodePlan:
     errors = [finding for finding in node.findings if finding.severity == "error"]
-    if errors and not node.version:  # detection has already reported why
-        return plan_entry(node, options, REFUSED, errors[0].message), list(node.findings)
-    finding = Finding(node.name, "version-path", "error", refusal.reason, refusal.remedy)
-    return plan_entry(node, options, REFUSED, refusal.reason), [*node.findings, finding]
+    if errors and not node.version:
+        # Detection has already reported why the version is unknown.
+        return _NodePlan(plan_entry(node, options, REFUSED, errors[0].message))
+    error = Finding(node.name, "version-path", "error", refusal.reason, refusal.remedy)
+    return _NodePlan(plan_entry(node, options, REFUSED, refusal.reason), [error])
 
 
-def _upgraded(node: Node, options: Options, path: Path) -> tuple[PlannedNode, list[Finding]]:
-    planned = replace(
+def _plan_upgrade(node: Node, options: Options, path: Path) -> _NodePlan:
+    entry = replace(
         plan_entry(node, options, UPGRADE),
         path=path.id,
         role=path.role,
         steps=path.steps,
         one_way=bool(path.one_way),
-        moves=bool(path.to_product),
+        moves=path.is_migration,
         disk_needed=node.disk_needed,
         snapshot_bytes=node.snapshot_bytes,
         backup_id=f"{path.id}-{number(node.version)}-{number(node.target_version)}",
         package=node.package,
         footprint=node.footprint,
     )
-    found = [*path_findings(node, path), *node_findings(node, path), *package_findings(node, path)]
-    return planned, [*node.findings, *(mark_accepted(finding, node.accept) for finding in found)]
+    findings = [*path_findings(node, path), *node_findings(node, path), *package_findings(node, path)]
+    return _NodePlan(entry, [mark_accepted(finding, node.accept) for finding in findings])
 
 
-def _revised(node: Node, options: Options, paths: Sequence[Path]) -> tuple[PlannedNode, list[Finding]]:
-    """Plan the change to another package of the same version, on the path that upgrades within that version's range."""
+def _plan_revision(node: Node, options: Options, paths: Sequence[Path]) -> _NodePlan:
+    """Plan the change to another package or image of the same version, on a path that covers that version."""
     installed, available = node.revision
     path = revision_path(node.product, node.version, paths)
     if path is None:
-        return _refused(node, options, Refusal(f"No path stays on {node.version}", "Choose a later version"))
-    version = number(node.version)
-    change = f"{path.id}-{version}_{revision_tag(installed)}-{version}_{revision_tag(available)}"
-    reason = f"New package revision: {installed} to {available}"
-    if node.package and node.package.image:
-        reason = f"Another image of {version}"
-        if available == NOT_PULLED:
-            reason += ", unless the pull shows that it is the running one"
+        return _plan_refusal(node, options, Refusal(f"No path stays on {node.version}", "Choose a later version"))
+
     if node.unfinished:
-        change, reason = node.unfinished.id, "It finishes an interrupted change of the package revision"
-        if available not in ("", NOT_PULLED) and revisions_of(change)[1] != revision_tag(available):
+        change_id = node.unfinished.id
+        if _is_other_package(available, change_id):
             remedy = "Finish it with the same package, or undo it with the playbook dbfleet.upgrade.recover"
-            return _refused(node, options, Refusal(f"The change {change} is unfinished", remedy))
-    planned, findings = _upgraded(node, options, path)
-    return replace(planned, backup_id=change, reason=reason), findings
+            return _plan_refusal(node, options, Refusal(f"The change {change_id} is unfinished", remedy))
+        reason = "It finishes an interrupted change of the package revision"
+    else:
+        version = number(node.version)
+        change_id = f"{path.id}-{version}_{revision_tag(installed)}-{version}_{revision_tag(available)}"
+        reason = _revision_reason(node, installed, available)
+
+    upgrade = _plan_upgrade(node, options, path)
+    return _NodePlan(replace(upgrade.entry, backup_id=change_id, reason=reason), upgrade.new_findings)
 
 
-def _notes(planned: Sequence[PlannedNode], paths: Sequence[Path]) -> tuple[str, ...]:
-    rows = {path.id: path for path in paths}
-    notes = (
-        note
-        for node in planned
-        if node.path
-        for note in rows[node.path].notes_for(node.from_version, node.to_version, bool(node.image))
-    )
-    return tuple(dict.fromkeys(notes))
+def _is_other_package(available: str, change_id: str) -> bool:
+    """Return whether the available package is known to differ from the one that an interrupted change installs."""
+    if available in ("", NOT_PULLED):
+        return False
+    _old_revision, new_revision = revisions_of(change_id)
+    return new_revision != revision_tag(available)
 
 
-def _schedule_notes(planned: Sequence[PlannedNode], options: Options) -> Iterable[str]:
-    hooks: dict[tuple[str, str], list[str]] = {}
-    for node in planned:
-        for hook in node.hooks if node.state == UPGRADE else ():
-            hooks.setdefault(hook, []).append(node.name)
-    for (name, file), hosts in hooks.items():
-        yield f"Hook {name} on {names(hosts)}: {file}"
+def _revision_reason(node: Node, installed: str, available: str) -> str:
+    if not node.package or not node.package.image:
+        return f"New package revision: {installed} to {available}"
+    reason = f"Another image of {number(node.version)}"
+    if available == NOT_PULLED:
+        reason += ", unless the pull shows that it is the running one"
+    return reason
+
+
+def _notes(
+    planned: Sequence[PlannedNode], findings: Sequence[Finding], options: Options, paths: Sequence[Path]
+) -> tuple[str, ...]:
+    notes: list[str] = []
+    if options.direction == FORWARD:
+        notes += _path_notes(planned, paths)
+    if options.direction != RECOVER:
+        notes += unknowns(planned, findings, paths)
+    notes += _hook_notes(planned)
     if options.soak_time:
-        yield f"Soak time between waves: {options.soak_time} s."
+        notes.append(f"Soak time between waves: {options.soak_time} s.")
     if options.deadline:
-        yield f"No node starts after {datetime.fromtimestamp(options.deadline, timezone.utc):%Y-%m-%d %H:%M:%S} UTC."
+        deadline = datetime.fromtimestamp(options.deadline, timezone.utc)
+        notes.append(f"No node starts after {deadline:%Y-%m-%d %H:%M:%S} UTC.")
+    return tuple(notes)
+
+
+def _path_notes(planned: Sequence[PlannedNode], paths: Sequence[Path]) -> list[str]:
+    """Return the notes of the nodes' paths, each once."""
+    paths_by_id = {path.id: path for path in paths}
+    notes: list[str] = []
+    for node in planned:
+        if node.path:
+            notes += paths_by_id[node.path].notes_for(node.from_version, node.to_version, is_image=bool(node.image))
+    return list(dict.fromkeys(notes))
+
+
+def _hook_notes(planned: Sequence[PlannedNode]) -> Iterable[str]:
+    """Yield a note for each hook of the nodes that this run changes."""
+    hosts_by_hook: dict[Hook, list[str]] = {}
+    for node in planned:
+        if node.state == UPGRADE:
+            for hook in node.hooks:
+                hosts_by_hook.setdefault(hook, []).append(node.name)
+    for hook, hosts in hosts_by_hook.items():
+        yield f"Hook {hook.name} on {names(hosts)}: {hook.file}"

@@ -2,12 +2,22 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Plans rollbacks and recoveries."""
+"""Plans rollbacks and recoveries, from the changes that are recorded on each node.
+
+A recovery undoes only an interrupted change. A rollback undoes that, or else the last finished one. A one-way change is
+finished instead of undone. A finding that stops a node refuses that node, and not the plan: the others may be urgent.
+
+A rollback leaves a node alone that already runs the version to which another member of its cluster returns. After a
+partial upgrade, that node's last change is an earlier upgrade, which must stay.
+
+Nothing here checks that a backup is usable. It only knows whether the cleanup playbook has removed one.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
 from ...module_utils._release import number
 from .._versions import revisions_of
@@ -27,86 +37,130 @@ from .model import (
 from .path import Step
 
 
+class _Target(NamedTuple):
+    """What a member of a cluster rolls back to."""
+
+    cluster: str
+    version: str
+    revision: str  # of the package; "" if the rollback changes the version
+
+
 def plan_rollback(node: Node, options: Options) -> PlannedNode:
-    """Plan a node's rollback. Its blockers do not stop other nodes, whose rollback may be urgent."""
-    change = node.unfinished or (node.last if options.direction == ROLLBACK else None)
-    stops = [finding for finding in node.findings if finding.stops]
-    if stops:
-        planned = plan_entry(node, options, REFUSED, stops[0].message)
+    """Return a node's entry in a rollback or a recovery."""
+    change = _change_to_undo(node, options)
+    stopping = [finding for finding in node.findings if finding.stops]
+    if stopping:
+        entry = plan_entry(node, options, REFUSED, stopping[0].message)
     elif change:
-        planned = plan_entry(node, options, UPGRADE)
+        entry = plan_entry(node, options, UPGRADE)
     else:
-        planned = plan_entry(node, options, NOTHING, "There is no change to roll back")
-    return _with_change(planned, change) if change else planned
+        entry = plan_entry(node, options, NOTHING, "There is no change to roll back")
+
+    if change is None:
+        return entry
+    if change.one_way:
+        return _finishing(entry, change)
+    return _undoing(entry, change)
+
+
+def _change_to_undo(node: Node, options: Options) -> Change | None:
+    if node.unfinished:
+        return node.unfinished
+    if options.direction == ROLLBACK:
+        return node.last
+    return None
+
+
+def _finishing(entry: PlannedNode, change: Change) -> PlannedNode:
+    """Return the entry with the versions and steps that finish a one-way change."""
+    return replace(
+        entry,
+        from_version=change.source,
+        to_version=change.target,
+        path=entry.role,
+        backup_id=change.id,
+        one_way=True,
+        steps=(Step("finish the change", reversible=False), Step("compare the data")),
+    )
+
+
+def _undoing(entry: PlannedNode, change: Change) -> PlannedNode:
+    """Return the entry with the versions and steps that undo a change."""
+    old_revision, new_revision = revisions_of(change.id)
+    reason = entry.reason
+    if old_revision and not reason:
+        reason = f"Package revision {new_revision} to {old_revision}"
+    return replace(
+        entry,
+        reason=reason,
+        from_version=change.target,
+        to_version=change.source,
+        path=entry.role,
+        backup_id=change.id,
+        steps=(Step("restore and start the old version"), Step("compare the data")),
+    )
 
 
 def skip_rolled_back(planned: Sequence[PlannedNode], nodes: Sequence[Node], options: Options) -> list[PlannedNode]:
     """Skip nodes that already run their cluster's rollback target, as after a partial upgrade."""
-    reached = _rollback_targets(planned)
-    reason = "It already runs its cluster's rollback target"
-    return [
-        plan_entry(node, options, NOTHING, reason)
-        if plan.state == UPGRADE and not node.unfinished and _has_reached(node, plan.backup_id, reached)
-        else plan
-        for plan, node in zip(planned, nodes, strict=True)
-    ]
-
-
-def _rollback_targets(planned: Sequence[PlannedNode]) -> set[tuple[str, str]]:
-    changing = [node for node in planned if node.state == UPGRADE]
-    return {(node.cluster, _name(node.to_version, revisions_of(node.backup_id)[0])) for node in changing}
-
-
-def _name(version: str, revision: str) -> str:
-    return f"{number(version)} {revision}".rstrip()
-
-
-def _has_reached(node: Node, change: str, targets: set[tuple[str, str]]) -> bool:
-    """A node whose last change was not one of revision has the first revision of its version."""
-    revision = revisions_of(change)[1]
-    names = {name for cluster, name in targets if cluster == node.cluster}
-    if revision:
-        return bool(names & {_name(node.version, ""), _name(node.version, revision)})
-    return number(node.version) in {name.partition(" ")[0] for name in names}
+    targets = _rollback_targets(planned)
+    entries = []
+    for entry, node in zip(planned, nodes, strict=True):
+        undoes_finished_change = entry.state == UPGRADE and not node.unfinished
+        _old_revision, installed_revision = revisions_of(entry.backup_id)
+        if undoes_finished_change and _runs_target(node, targets, installed_revision):
+            entries.append(plan_entry(node, options, NOTHING, "It already runs its cluster's rollback target"))
+        else:
+            entries.append(entry)
+    return entries
 
 
 def refuse_without_backup(
     planned: Sequence[PlannedNode], nodes: Sequence[Node]
 ) -> tuple[list[PlannedNode], list[Finding]]:
-    """Refuse the nodes that would roll back if the cleanup playbook had not removed their backup."""
-    reached = _rollback_targets(planned)
-    found = [
-        Finding(
-            node.name,
-            "rollback-removed",
-            "error",
-            f"Rollback is unavailable: dbfleet.upgrade.cleanup removed the backup of the upgrade to {node.version}",
-            "Stay on this version, or restore the node from your own backup",
-        )
-        for plan, node in zip(planned, nodes, strict=True)
-        if plan.state == NOTHING and node.rollback_removed and not _has_reached(node, "", reached)
-    ]
-    return refuse(planned, found), found
+    """Refuse the nodes that would roll back if the cleanup playbook had not removed their backup.
+
+    Return all entries, and the errors.
+    """
+    targets = _rollback_targets(planned)
+    errors = []
+    for entry, node in zip(planned, nodes, strict=True):
+        if entry.state == NOTHING and node.rollback_removed and not _runs_target(node, targets):
+            errors.append(_backup_removed(node))
+    return refuse(planned, errors), errors
 
 
-def _with_change(planned: PlannedNode, change: Change) -> PlannedNode:
-    if change.one_way:
-        return replace(
-            planned,
-            from_version=change.source,
-            to_version=change.target,
-            path=planned.role,
-            backup_id=change.id,
-            one_way=True,
-            steps=(Step("finish the change", False), Step("compare the data")),
-        )
-    source, target = revisions_of(change.id)
-    return replace(
-        planned,
-        reason=planned.reason or (f"Package revision {target} to {source}" if source else ""),
-        from_version=change.target,
-        to_version=change.source,
-        path=planned.role,
-        backup_id=change.id,
-        steps=(Step("restore and start the old version"), Step("compare the data")),
+def _backup_removed(node: Node) -> Finding:
+    return Finding(
+        node.name,
+        "rollback-removed",
+        "error",
+        f"Rollback is unavailable: dbfleet.upgrade.cleanup removed the backup of the upgrade to {node.version}",
+        "Stay on this version, or restore the node from your own backup",
     )
+
+
+def _rollback_targets(planned: Sequence[PlannedNode]) -> set[_Target]:
+    targets = set()
+    for entry in planned:
+        if entry.state == UPGRADE:
+            old_revision, _new_revision = revisions_of(entry.backup_id)
+            targets.add(_Target(entry.cluster, number(entry.to_version), old_revision))
+    return targets
+
+
+def _runs_target(node: Node, targets: set[_Target], installed_revision: str = "") -> bool:
+    """Return whether a node runs what a member of its cluster rolls back to.
+
+    installed_revision is known only if the node's last change was one of the package revision.
+    """
+    version = number(node.version)
+    for target in targets:
+        if target.cluster != node.cluster or target.version != version:
+            continue
+        # A node whose last change was not one of revision has the first revision of its version.
+        if not installed_revision:
+            return True
+        if target.revision in ("", installed_revision):
+            return True
+    return False

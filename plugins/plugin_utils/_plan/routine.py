@@ -2,34 +2,63 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Selects the parts of a plan that follow from its path and versions, and say nothing about a node's condition."""
+"""Selects the parts of a plan that follow from its path and versions, and say nothing about a node's condition.
+
+The compact form of a plan leaves them out. It never leaves out a finding that stops the run.
+"""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
 from ...module_utils._text import plural
-from .model import UPGRADE, Plan
+from .model import UPGRADE, Finding, Plan, PlannedNode
 from .paths import PATHS
 
-_FINDINGS = ("api-removed", "format-former", "node-alone")
-_FOOTPRINT = ("Keeps ", "Rebuilds ", "Runs ", "Starts ", "A rollback can move ")
-"""The run's own files and processes. What it edits, installs or converts is always shown."""
-_NOTES = {note.text for path in PATHS for note in path.notes}
+_ROUTINE_FINDINGS = ("api-removed", "format-former", "node-alone")
+# How the side effects start that name the run's own files and processes. What it edits, installs or converts is always
+# shown.
+_ROUTINE_SIDE_EFFECTS = ("Keeps ", "Rebuilds ", "Runs ", "Starts ", "A rollback can move ")
 
 
 def without_routine(plan: Plan) -> tuple[Plan, str]:
-    """Return the plan without those parts, and a short list of them."""
-    findings = [one for one in plan.findings if one.id in _FINDINGS and not one.stops]
-    changed = [node for node in plan.nodes if node.state == UPGRADE]
-    items = {item for node in changed for item in node.footprint if item.startswith(_FOOTPRINT)}
-    counts = {"note": len(_NOTES.intersection(plan.notes)), "side effect": len(items)}
-    omitted = [*sorted({one.id for one in findings}), *(plural(count, name) for name, count in counts.items() if count)]
-    nodes = (replace(node, footprint=tuple(one for one in node.footprint if one not in items)) for node in plan.nodes)
-    rest = replace(
-        plan,
-        nodes=tuple(nodes),
-        findings=tuple(one for one in plan.findings if one.id not in _FINDINGS or one.stops),
-        notes=tuple(one for one in plan.notes if one not in _NOTES),
-    )
-    return rest, ", ".join(omitted)
+    """Return the plan without its routine findings, notes and side effects, and a short list of what was left out."""
+    finding_ids = {finding.id for finding in plan.findings if _is_routine(finding)}
+    notes = _notes_of_paths().intersection(plan.notes)
+    side_effects = _routine_side_effects(plan)
+
+    omitted = sorted(finding_ids)
+    if notes:
+        omitted.append(plural(len(notes), "note"))
+    if side_effects:
+        omitted.append(plural(len(side_effects), "side effect"))
+
+    kept_nodes = tuple(_without_side_effects(node, side_effects) for node in plan.nodes)
+    kept_findings = tuple(finding for finding in plan.findings if not _is_routine(finding))
+    kept_notes = tuple(note for note in plan.notes if note not in notes)
+    compact = replace(plan, nodes=kept_nodes, findings=kept_findings, notes=kept_notes)
+    return compact, ", ".join(omitted)
+
+
+def _is_routine(finding: Finding) -> bool:
+    return finding.id in _ROUTINE_FINDINGS and not finding.stops
+
+
+def _notes_of_paths() -> set[str]:
+    texts: set[str] = set()
+    for path in PATHS:
+        texts.update(note.text for note in path.notes)
+    return texts
+
+
+def _routine_side_effects(plan: Plan) -> set[str]:
+    side_effects: set[str] = set()
+    for node in plan.nodes:
+        if node.state == UPGRADE:
+            side_effects.update(effect for effect in node.footprint if effect.startswith(_ROUTINE_SIDE_EFFECTS))
+    return side_effects
+
+
+def _without_side_effects(node: PlannedNode, side_effects: set[str]) -> PlannedNode:
+    remaining = tuple(effect for effect in node.footprint if effect not in side_effects)
+    return replace(node, footprint=remaining)

@@ -4,14 +4,19 @@
 
 """Orders the nodes: serially within a cluster, clusters in parallel.
 
-A wave holds one node of each cluster, or all nodes of a cluster that changes as a whole. `after` lists the nodes that must succeed
-first, so a failure stops only its own cluster, unless the node is a canary.
+Within a cluster, lower ranks go first, and equal ranks keep the inventory's order. A wave holds at most one node of
+each cluster, or all nodes of a cluster that changes as a whole. Such a cluster is refused if one of its nodes is.
+
+A node's `after` lists the nodes that must succeed first: the canaries, and the earlier members of its cluster, even
+those that are only verified. So a failure stops only its own cluster, unless the node is a canary.
+
+A cluster is only the name that its nodes report: members that are not in this run are invisible here.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
 from .model import (
@@ -28,90 +33,126 @@ from .model import (
 )
 from .path import Path
 from .verdict import names
-from .waves import cut_waves
+from .waves import Turn, cut_waves
 
 
 def changed_together(planned: Sequence[PlannedNode], options: Options, paths: Sequence[Path]) -> set[str]:
-    """Return the names of the nodes that change together with the rest of their cluster.
-
-    A change id starts with its path id. On a whole_rollback path, an interrupted rollback leaves several unfinished nodes, which
-    recover together. An interrupted upgrade leaves at most one, which recovers alone.
-    """
-    rows = {path.id: path for path in paths}
-    found = [(node, rows.get(node.backup_id.rsplit("-", 2)[0])) for node in planned if node.state == UPGRADE]
-    always = {node.name for node, path in found if path and path.whole_cluster}
+    """Return the names of the nodes that change together with the rest of their cluster."""
+    paths_by_id = {path.id: path for path in paths}
+    together = set()
+    on_whole_rollback_path = []
+    for node in planned:
+        path = paths_by_id.get(_path_id_of(node.backup_id))
+        if node.state != UPGRADE or path is None:
+            continue
+        if path.whole_cluster:
+            together.add(node.name)
+        if path.whole_rollback:
+            on_whole_rollback_path.append(node)
     if options.direction == FORWARD:
-        return always
-    back = [node for node, path in found if path and path.whole_rollback]
-    several = Counter(node.cluster for node in back)
-    return always | {node.name for node in back if options.direction == ROLLBACK or several[node.cluster] > 1}
+        return together
+
+    # In a recovery, several unfinished nodes of a cluster come from an interrupted rollback, and recover together. An
+    # interrupted upgrade leaves at most one, which recovers alone.
+    nodes_per_cluster = Counter(node.cluster for node in on_whole_rollback_path)
+    for node in on_whole_rollback_path:
+        if options.direction == ROLLBACK or nodes_per_cluster[node.cluster] > 1:
+            together.add(node.name)
+    return together
+
+
+def _path_id_of(change_id: str) -> str:
+    """Return the first part of PATH-FROM-TO."""
+    return change_id.rsplit("-", 2)[0]
 
 
 def refuse_incomplete_clusters(
-    planned: Sequence[PlannedNode], simultaneous: Collection[str]
+    planned: Sequence[PlannedNode], together: Collection[str]
 ) -> tuple[list[PlannedNode], list[Finding]]:
-    """Refuse a cluster that changes as a whole if one of its nodes is refused."""
-    members: dict[str, list[PlannedNode]] = {}
+    """Refuse a cluster that changes as a whole if one of its nodes is refused. Return all entries, and the errors."""
+    whole_clusters = {node.cluster for node in planned if node.name in together}
+    refused_members: dict[str, list[str]] = {}
     for node in planned:
-        members.setdefault(node.cluster, []).append(node)
-    missing = {
-        cluster: names(node.name for node in nodes if node.state == REFUSED)
-        for cluster, nodes in members.items()
-        if any(node.name in simultaneous for node in nodes)
-    }
-    found = [
-        Finding(
-            node.name,
-            "cluster-incomplete",
-            "error",
-            f"All nodes of its cluster change at once, and this is not possible without {missing[node.cluster]}",
-            "Fix those nodes first",
-        )
-        for node in planned
-        if node.state == UPGRADE and missing.get(node.cluster)
-    ]
-    return refuse(planned, found), found
+        if node.state == REFUSED and node.cluster in whole_clusters:
+            refused_members.setdefault(node.cluster, []).append(node.name)
+    missing = {cluster: names(members) for cluster, members in refused_members.items()}
+
+    errors = []
+    for node in planned:
+        if node.state == UPGRADE and node.cluster in missing:
+            message = (
+                f"All nodes of its cluster change at once, and this is not possible without {missing[node.cluster]}"
+            )
+            errors.append(Finding(node.name, "cluster-incomplete", "error", message, "Fix those nodes first"))
+    return refuse(planned, errors), errors
 
 
 def schedule(
-    planned: Sequence[PlannedNode], found: Sequence[Node], options: Options, simultaneous: Collection[str]
+    planned: Sequence[PlannedNode], nodes: Sequence[Node], options: Options, together: Collection[str]
 ) -> list[PlannedNode]:
-    """Give every node to be upgraded its wave and the nodes it waits for."""
-    clusters = _clusters(planned, found)
-    todo = {node.name: node for node in planned if node.state == UPGRADE}
-    queues = [_turns([todo[name] for name in names if name in todo], simultaneous) for names in clusters.values()]
-    waves = cut_waves([queue for queue in queues if queue], options.wave_limit, options.canary)
-    numbers = {name: number for number, wave in enumerate(waves, 1) for name in wave}
-    canaries = waves[0] if options.canary and waves else []
-    return [_with_wave(node, numbers, clusters[node.cluster], canaries, options.pause_after) for node in planned]
+    """Give every node to be changed its wave and the nodes it waits for, and postpone the waves after the pause."""
+    clusters = _members_in_order(planned, nodes)
+    changing = {node.name for node in planned if node.state == UPGRADE}
+    queues = [_turns(members, changing, together) for members in clusters.values()]
+    waves = cut_waves(queues, options.wave_limit, options.canary)
+    canaries: list[str] = []
+    if options.canary and waves:
+        canaries = waves[0]
+
+    wave_of = {}
+    for number, wave in enumerate(waves, 1):
+        for name in wave:
+            wave_of[name] = number
+
+    scheduled = []
+    for node in planned:
+        if node.name in wave_of:
+            after = _predecessors(node.name, clusters[node.cluster], canaries, wave_of)
+            scheduled.append(_placed(node, wave_of[node.name], after, options.pause_after))
+        else:
+            scheduled.append(node)
+    return scheduled
 
 
-def _clusters(planned: Sequence[PlannedNode], found: Sequence[Node]) -> dict[str, list[str]]:
+def _members_in_order(planned: Sequence[PlannedNode], nodes: Sequence[Node]) -> dict[str, list[str]]:
     """Return each cluster's node names in upgrade order, without refused nodes."""
-    ranks = {node.name: node.rank for node in found}
+    ranks = {node.name: node.rank for node in nodes}
     clusters: dict[str, list[str]] = {node.cluster: [] for node in planned}
-    for node in sorted(planned, key=lambda one: ranks[one.name]):  # stable: equal ranks keep the inventory's order
+    # The sort is stable: equal ranks keep the inventory's order.
+    for node in sorted(planned, key=lambda entry: ranks[entry.name]):
         if node.state != REFUSED:
             clusters[node.cluster].append(node.name)
     return clusters
 
 
-def _turns(nodes: Sequence[PlannedNode], simultaneous: Collection[str]) -> list[list[str]]:
-    """Group a cluster's nodes into turns: those that change together, then each other node."""
-    together = [node.name for node in nodes if node.name in simultaneous]
-    alone = [[node.name] for node in nodes if node.name not in simultaneous]
-    return [together, *alone] if together else alone
+def _turns(members: Sequence[str], changing: Collection[str], together: Collection[str]) -> list[Turn]:
+    """Group a cluster's changing nodes into turns: those that change together, then each other node."""
+    names_to_change = [name for name in members if name in changing]
+    turns: list[Turn] = []
+    joint_turn = [name for name in names_to_change if name in together]
+    if joint_turn:
+        turns.append(joint_turn)
+    turns += [[name] for name in names_to_change if name not in together]
+    return turns
 
 
-def _with_wave(
-    node: PlannedNode, numbers: dict[str, int], cluster: Sequence[str], canaries: Sequence[str], pause_after: int
-) -> PlannedNode:
-    if node.name not in numbers:
-        return node
-    earlier = [name for name in cluster[: cluster.index(node.name)] if numbers.get(name) != numbers[node.name]]
-    others = [] if node.name in canaries else [name for name in canaries if name not in earlier]
-    placed = replace(node, wave=numbers[node.name], after=(*others, *earlier))
-    if pause_after and placed.wave > pause_after:
+def _predecessors(
+    name: str, members: Sequence[str], canaries: Sequence[str], wave_of: Mapping[str, int]
+) -> tuple[str, ...]:
+    """Return the nodes that must succeed before a node starts. members is its cluster, in upgrade order."""
+    earlier_members = members[: members.index(name)]
+    # Nodes that change together do not wait for each other.
+    own_cluster = [member for member in earlier_members if wave_of.get(member) != wave_of[name]]
+    if name in canaries:
+        return tuple(own_cluster)
+    other_canaries = [canary for canary in canaries if canary not in own_cluster]
+    return (*other_canaries, *own_cluster)
+
+
+def _placed(node: PlannedNode, wave: int, after: tuple[str, ...], pause_after: int) -> PlannedNode:
+    """Return a node's entry with its wave, postponed if that comes after the pause."""
+    placed = replace(node, wave=wave, after=after)
+    if pause_after and wave > pause_after:
         return replace(placed, state=LATER, reason=f"This run pauses after wave {pause_after}; run again to continue")
     return placed
 

@@ -13,18 +13,46 @@ from .model import NOTHING, Finding, PlannedNode
 from .path import Path
 from .verdict import names
 
+# Id prefixes of the errors with which the server, its files or its cluster cannot be inspected. No other error hides a
+# finding.
 PREREQUISITES = (
-    *("api-", "server-empty", "service-not-running", "service-unknown", "process-", "swap-unfinished", "detect-failed"),
-    *("package-none", "package-mismatch", "config-unreadable", "config-unusable", "metadata-unreadable", "metastore-"),
-    *("shards-elsewhere", "shards-interrupted", "shards-unchecked", "shards-unknown", "databases-none"),
-    *("cluster-empty", "cluster-mixed", "cluster-unchecked", "join-config", "join-package"),
-    *("member-silent", "member-unknown", "meta-disagrees", "meta-unreached"),
+    # The server.
+    "api-",
+    "server-empty",
+    "service-not-running",
+    "service-unknown",
+    "process-",
+    "swap-unfinished",
+    "detect-failed",
+    # Its package, configuration and metadata.
+    "package-none",
+    "package-mismatch",
+    "config-unreadable",
+    "config-unusable",
+    "metadata-unreadable",
+    "metastore-",
+    # Its data.
+    "shards-elsewhere",
+    "shards-interrupted",
+    "shards-unchecked",
+    "shards-unknown",
+    "databases-none",
+    # Its cluster.
+    "cluster-empty",
+    "cluster-mixed",
+    "cluster-unchecked",
+    "join-config",
+    "join-package",
+    "member-silent",
+    "member-unknown",
+    "meta-disagrees",
+    "meta-unreached",
 )
-"""Id prefixes of the errors with which the server, its files or its cluster cannot be inspected. No other error hides a finding."""
-_TRIED = "how the staged version treats the settings and the data"
-_AFTER_STAGING = {
-    "influxdb": _TRIED,
-    "influxdb2": _TRIED,
+
+# What only staging shows, by role.
+_SHOWN_BY_STAGING = {
+    "influxdb": "how the staged version treats the settings and the data",
+    "influxdb2": "how the staged version treats the settings and the data",
     "influxdb_enterprise": "how the staged version treats the settings",
     "influxdb_to_enterprise": "whether the target accepts the metadata and the settings",
 }
@@ -32,13 +60,22 @@ _AFTER_STAGING = {
 
 def can_inspect(findings: Iterable[NodeFinding]) -> bool:
     """Return whether preflight can continue with the data."""
-    return not any(one["severity"] == "error" and one["id"].startswith(PREREQUISITES) for one in findings)
+    return not any(_prevents_checks(finding["severity"], finding["id"]) for finding in findings)
+
+
+def _prevents_checks(severity: str, finding_id: str) -> bool:
+    return severity == "error" and finding_id.startswith(PREREQUISITES)
 
 
 def unknowns(planned: Sequence[PlannedNode], findings: Sequence[Finding], paths: Sequence[Path]) -> Iterator[str]:
-    """Yield the notes of the plan."""
-    if ids := sorted({one.id for one in findings if one.severity == "error" and one.id.startswith(PREREQUISITES)}):
-        yield f"Further checks can run only after {names(ids)} {'is' if len(ids) == 1 else 'are'} fixed."
-    used = {node.path for node in planned if node.state != NOTHING}
-    for subject in filter(None, dict.fromkeys(_AFTER_STAGING.get(path.role) for path in paths if path.id in used)):
+    """Yield the plan's notes on the checks that have not run yet."""
+    ids = sorted({finding.id for finding in findings if _prevents_checks(finding.severity, finding.id)})
+    if ids:
+        verb = "is" if len(ids) == 1 else "are"
+        yield f"Further checks can run only after {names(ids)} {verb} fixed."
+
+    used_paths = {node.path for node in planned if node.state != NOTHING}
+    roles = [path.role for path in paths if path.id in used_paths]
+    subjects = [_SHOWN_BY_STAGING[role] for role in roles if role in _SHOWN_BY_STAGING]
+    for subject in dict.fromkeys(subjects):
         yield f"Only staging shows {subject}; it can still refuse the run."

@@ -2,12 +2,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Decides whether a plan may proceed, and explains why."""
+"""Decides whether a plan may proceed, and explains why.
+
+An upgrade is refused as a whole if any node has an error, or a blocker that is not accepted. A rollback or a recovery
+goes on without its refused nodes, because the others may be urgent. In every direction, a plan is refused if it has no
+nodes or only refused ones. Otherwise the verdict is "go" if this run changes a node, and "nothing" if it does not.
+"""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
+from typing import NamedTuple
 
 from ...module_utils._errors import name_list
 from ...module_utils._text import plural
@@ -24,32 +30,37 @@ from .model import (
 )
 
 
-def decide(planned: Sequence[PlannedNode], findings: Sequence[Finding], options: Options) -> tuple[str, str]:
+class Decision(NamedTuple):
+    """One of VERDICTS, and a sentence that explains it."""
+
+    verdict: str
+    reason: str
+
+
+def decide(planned: Sequence[PlannedNode], findings: Sequence[Finding], options: Options) -> Decision:
     """Return the verdict and its reason."""
     if not planned:
-        return REFUSED, "The fleet has no nodes: fleet_hosts matches no host of the inventory."
-    stops = [finding for finding in findings if finding.stops]
-    if stops and options.direction == FORWARD:
-        ids = ", ".join(sorted({finding.id for finding in stops}))
-        return (REFUSED, f"Preflight failed on {names(finding.node for finding in stops)} ({ids}).")
+        return Decision(REFUSED, "The fleet has no nodes: fleet_hosts matches no host of the inventory.")
+    stopping = [finding for finding in findings if finding.stops]
+    if stopping and options.direction == FORWARD:
+        hosts = names(finding.node for finding in stopping)
+        ids = ", ".join(sorted({finding.id for finding in stopping}))
+        return Decision(REFUSED, f"Preflight failed on {hosts} ({ids}).")
     if all(node.state == REFUSED for node in planned):
-        return REFUSED, _all_refused(planned, stops)
-    upgrades = [node for node in planned if node.state == UPGRADE]
-    if not upgrades:
-        return NOTHING, _nothing_to_do(planned, options)
-    last = max(node.wave for node in upgrades)
-    left = sum(node.state in (LATER, REFUSED) for node in planned)
-    rest = f"; {left} left for another run" if left else ""
-    return GO, f"{plural(len(upgrades), 'node')} {_operation(upgrades, options)} in {plural(last, 'wave')}{rest}."
+        return Decision(REFUSED, _why_all_refused(planned, stopping))
+    if not any(node.state == UPGRADE for node in planned):
+        return Decision(NOTHING, _why_nothing_to_do(planned, options))
+    return Decision(GO, _describe_run(planned, options))
 
 
-def _all_refused(planned: Sequence[PlannedNode], stops: Sequence[Finding]) -> str:
-    if all(finding.id == "node-unreachable" for finding in stops):
+def _why_all_refused(planned: Sequence[PlannedNode], stopping: Sequence[Finding]) -> str:
+    if all(finding.id == "node-unreachable" for finding in stopping):
         return "None of the nodes can be reached."
-    return f"None of the nodes can be rolled back: {planned[0].reason.rstrip('.')} ({planned[0].name})."
+    first = planned[0]
+    return f"None of the nodes can be rolled back: {first.reason.rstrip('.')} ({first.name})."
 
 
-def _nothing_to_do(planned: Sequence[PlannedNode], options: Options) -> str:
+def _why_nothing_to_do(planned: Sequence[PlannedNode], options: Options) -> str:
     unchanged = [node for node in planned if node.state == NOTHING]
     if any(node.moves for node in unchanged):
         return f"The data of {names(node.name for node in unchanged)} was already migrated."
@@ -58,10 +69,22 @@ def _nothing_to_do(planned: Sequence[PlannedNode], options: Options) -> str:
     return f"There is no change to roll back on {names(node.name for node in unchanged)}."
 
 
-def _operation(upgrades: Sequence[PlannedNode], options: Options) -> str:
-    back = "be recovered" if any(node.one_way for node in upgrades) else "roll back"
-    forward = "move" if any(node.moves for node in upgrades) else "be upgraded"
-    return f"to {forward if options.direction == FORWARD else back} to {target_versions(upgrades)}"
+def _describe_run(planned: Sequence[PlannedNode], options: Options) -> str:
+    """Return a sentence such as "6 nodes to be upgraded to 1.4.3 in 3 waves"."""
+    changing = [node for node in planned if node.state == UPGRADE]
+    nodes = plural(len(changing), "node")
+    waves = plural(max(node.wave for node in changing), "wave")
+    sentence = f"{nodes} to {_operation(changing, options)} to {target_versions(changing)} in {waves}"
+    left_out = [node for node in planned if node.state in (LATER, REFUSED)]
+    if left_out:
+        sentence += f"; {len(left_out)} left for another run"
+    return f"{sentence}."
+
+
+def _operation(changing: Sequence[PlannedNode], options: Options) -> str:
+    if options.direction == FORWARD:
+        return "move" if any(node.moves for node in changing) else "be upgraded"
+    return "be recovered" if any(node.one_way for node in changing) else "roll back"
 
 
 def target_versions(nodes: Iterable[PlannedNode]) -> str:
@@ -72,6 +95,6 @@ def target_versions(nodes: Iterable[PlannedNode]) -> str:
     return " and ".join(f"{version} ({plural(count, 'node')})" for version, count in targets.items())
 
 
-def names(found: Iterable[str], most: int = 5) -> str:
+def names(all_names: Iterable[str], most: int = 5) -> str:
     """List the first distinct names, and count the rest."""
-    return name_list(list(dict.fromkeys(found)), most)
+    return name_list(list(dict.fromkeys(all_names)), most)
