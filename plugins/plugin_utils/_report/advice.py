@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Builds the report's "What to do next" section."""
+"""Builds the report's "What to do next" section.
+
+Advice for the whole run comes first: for a missing or refused plan, a dry run, a success, or a snapshot that can fill
+a disk. Then every node with a bad status, a postponement or a wait gets the steps for that status, unless the advice
+for the run covers it. Nodes with the same status and steps share an entry. The reminder to update the configuration
+management comes last if any node has steps, and first otherwise.
+
+A printed rollback or recovery command never names a node whose change is one-way.
+"""
 
 from __future__ import annotations
 
@@ -15,118 +23,148 @@ from . import status
 from .handback import TITLE, handback
 from .records import NodeReport
 
-AGAIN = "Run the same playbook again: it inspects every node and resumes where this run stopped."
+_RUN_AGAIN = "the same playbook again: it inspects every node and resumes where this run stopped."
+AGAIN = f"Run {_RUN_AGAIN}"
 
-# After an upgrade, and after a rollback.
-_NOTHING_LEFT = (
-    "Nothing. Once you no longer need a rollback, free the disk space with dbfleet.upgrade.cleanup.",
-    "Nothing. The backups stay on the nodes, and the same upgrade can be run again.",
-)
+_AFTER_UPGRADE = "Nothing. Once you no longer need a rollback, free the disk space with dbfleet.upgrade.cleanup."
+_AFTER_ROLLBACK = "Nothing. The backups stay on the nodes, and the same upgrade can be run again."
+_AFTER_MIGRATION = "Nothing. The source keeps its data until you remove it."
 
 _CHECK_FIRST = "Check first which version it runs and whether it serves."
 _UNFINISHED = (
     "If the run is still active, wait: it replaces this report. Otherwise, check that the nodes are reachable."
 )
-_MOVED = "Nothing. The source keeps its data until you remove it."
-
-# Held nodes only wait for one of these.
-_FAILURES = tuple(name for name in status.BAD if name != "held")
 
 
 class _Context:
     """The advice that depends on other nodes, computed once per report."""
 
-    def __init__(self, nodes: Sequence[NodeReport], back: bool) -> None:
-        self.back = back
+    def __init__(self, nodes: Sequence[NodeReport], is_rollback: bool) -> None:
+        self.is_rollback = is_rollback
         changed = [node for node in nodes if node["status"] == "failed" and status.was_changed(node)]
         lost = [node for node in nodes if node["status"] in ("unreachable", "unknown")]
-        self.rollback = f"Not rolled back. {_CHECK_FIRST} To roll back: {_command('rollback', changed)}"
-        self.recover = f"To restore the old version instead: {_command('recover', lost)}"
-        # By cluster; None is the whole fleet.
-        self.causes: dict[str | None, list[str]] = {None: []}
+        self.rollback_step = f"Not rolled back. {_CHECK_FIRST} To roll back: {_command('rollback', changed)}"
+        self.recover_step = f"To restore the old version instead: {_command('recover', lost)}"
+
+        # The nodes for which others are held back, each as "name (status)".
+        self.failures: list[str] = []
+        self.failures_by_cluster: dict[str, list[str]] = {}
         for node in nodes:
-            for cluster in {None, node["cluster"]} if node["status"] in _FAILURES else ():
-                self.causes.setdefault(cluster, []).append(f"{node['name']} ({fmt.STATUS_LABELS[node['status']]})")
+            if node["status"] not in status.FAILURES:
+                continue
+            failure = f"{node['name']} ({fmt.STATUS_LABELS[node['status']]})"
+            self.failures.append(failure)
+            if node["cluster"]:
+                self.failures_by_cluster.setdefault(node["cluster"], []).append(failure)
 
 
 def advice(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> list[Facts]:
-    """Return the next steps as {nodes, status, steps}, the most urgent first; nodes with the same steps share an entry."""
+    """Return the next steps as {nodes, status, steps}, the most urgent first."""
     if status.is_provisional(plan, nodes):
-        return [_general(_UNFINISHED, AGAIN)]
-    context = _Context(nodes, status.is_rollback(plan))
-    entries: dict[tuple[str, ...], Facts] = {}
-    for node in nodes:
-        if node["status"] in _STEPS and not _is_covered(node, run, plan):
-            steps = _STEPS[node["status"]](node, context)
-            entry = entries.setdefault(
-                (node["status"], *steps), {"nodes": [], "status": node["status"], "steps": steps}
-            )
-            entry["nodes"].append(node["name"])
-    general = _run_advice(run, plan, nodes)
-    if warning := disk_warning(nodes):
-        general = [*(entry for entry in general if entry["steps"][0] not in _NOTHING_LEFT), _general(warning)]
-    if handback(nodes):
-        general = [_general(*(step.removeprefix("Nothing. ") for step in entry["steps"])) for entry in general]
-        update = _general(f"{TITLE}, as listed at the end of this report.")
-        return [*general, *entries.values(), update] if entries else [update, *general]
-    return [*general, *entries.values()]
+        return [_general_entry([_UNFINISHED, AGAIN])]
+
+    run_steps = _run_steps(run, plan, nodes)
+    warning = disk_warning(nodes)
+    if warning and run_steps in ([_AFTER_UPGRADE], [_AFTER_ROLLBACK]):
+        run_steps = []
+    has_handback = bool(handback(nodes))
+    if has_handback:
+        run_steps = [step.removeprefix("Nothing. ") for step in run_steps]
+
+    entries = []
+    if run_steps:
+        entries.append(_general_entry(run_steps))
+    if warning:
+        entries.append(_general_entry([warning]))
+    node_entries = _node_entries(run, plan, nodes)
+    entries += node_entries
+    if not has_handback:
+        return entries
+
+    reminder = _general_entry([f"{TITLE}, as listed at the end of this report."])
+    if node_entries:
+        return [*entries, reminder]
+    return [reminder, *entries]
 
 
 def disk_warning(nodes: Sequence[NodeReport]) -> str:
     """Return the warning for changed nodes whose snapshot can fill their disk, or ""."""
-    tight = [
-        node["name"]
-        for node in nodes
-        if status.was_changed(node) and any(one["id"] == "snapshot-space" for one in node["findings"])
-    ]
-    if not tight:
+    at_risk = [node["name"] for node in nodes if status.was_changed(node) and _lacks_snapshot_space(node)]
+    if not at_risk:
         return ""
-    return f"The snapshot can fill the disk of {fmt.names(tight)}. Run dbfleet.upgrade.cleanup as soon as you no longer need a rollback."
+    return (
+        f"The snapshot can fill the disk of {fmt.names(at_risk)}. "
+        "Run dbfleet.upgrade.cleanup as soon as you no longer need a rollback."
+    )
+
+
+def _lacks_snapshot_space(node: NodeReport) -> bool:
+    return any(finding["id"] == "snapshot-space" for finding in node["findings"])
+
+
+def _general_entry(steps: list[str]) -> Facts:
+    return {"nodes": [], "status": None, "steps": steps}
+
+
+def _run_steps(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> list[str]:
+    """Return the next steps that belong to no single node."""
+    if plan is None:
+        if any(node["status"] == "unknown" for node in nodes):
+            return []
+        return ["Fix the planning error shown below or in the playbook's output.", AGAIN]
+    if status.is_refused(plan):
+        return ["Fix the errors and blockers.", *_remedies(plan["findings"]), AGAIN]
+    if not nodes:
+        return ["Check the inventory, --limit and fleet_hosts: no host was selected."]
+    if status.is_dry(run) and any(node["status"] == "planned" for node in nodes):
+        return ["Read the plan below. To apply it, run the playbook without --check and without fleet_plan_only."]
+    if not all(node["status"] in status.GOOD for node in nodes):
+        return []
+    if any(node["moves"] for node in nodes):
+        return [_AFTER_MIGRATION]
+    if status.is_rollback(plan):
+        return [_AFTER_ROLLBACK]
+    return [_AFTER_UPGRADE]
+
+
+def _node_entries(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> list[Facts]:
+    """Return the steps of single nodes. Nodes with the same status and steps share an entry."""
+    context = _Context(nodes, status.is_rollback(plan))
+    entries: dict[tuple[str, ...], Facts] = {}
+    for node in nodes:
+        steps_for = _STEPS_BY_STATUS.get(node["status"])
+        if steps_for is None or _is_covered(node, run, plan):
+            continue
+        steps = steps_for(node, context)
+        key = (node["status"], *steps)
+        if key not in entries:
+            entries[key] = {"nodes": [], "status": node["status"], "steps": steps}
+        entries[key]["nodes"].append(node["name"])
+    return list(entries.values())
 
 
 def _is_covered(node: NodeReport, run: Facts, plan: Facts | None) -> bool:
     """Return whether the advice for the whole run already covers a node."""
-    if plan is None or plan["verdict"] == "refused":
-        return node["status"] in ("held", "later") or bool(node["status"] == "refused" and _remedies(node["findings"]))
+    if plan is None or status.is_refused(plan):
+        if node["status"] == "refused":
+            return any(status.stops(finding) for finding in node["findings"])
+        return node["status"] in ("held", "later")
     return status.is_dry(run) and node["status"] == "later"
-
-
-def _run_advice(run: Facts, plan: Facts | None, nodes: Sequence[NodeReport]) -> list[Facts]:
-    """Return the next steps that belong to no single node."""
-    if not nodes and plan is not None and plan["verdict"] != "refused":
-        return [_general("Check the inventory, --limit and fleet_hosts: no host was selected.")]
-    if plan is None and any(node["status"] == "unknown" for node in nodes):
-        return []
-    if plan is None:
-        return [_general("Fix the planning error shown below or in the playbook's output.", AGAIN)]
-    if plan["verdict"] == "refused":
-        return [_general("Fix the errors and blockers.", *_remedies(plan["findings"]), AGAIN)]
-    if status.is_dry(run) and any(node["status"] == "planned" for node in nodes):
-        return [
-            _general("Read the plan below. To apply it, run the playbook without --check and without fleet_plan_only.")
-        ]
-    if all(node["status"] in status.GOOD for node in nodes):
-        if any(node["moves"] for node in nodes):
-            return [_general(_MOVED)]
-        return [_general(_NOTHING_LEFT[status.is_rollback(plan)])]
-    return []
-
-
-def _general(*steps: str) -> Facts:
-    return {"nodes": [], "status": None, "steps": list(steps)}
 
 
 def _remedies(findings: Sequence[Facts]) -> list[str]:
     """Return a step for each finding that stops a run."""
-    steps = []
-    for finding in findings:
-        if status.stops(finding):
-            where = f"{finding['node']}, " if finding.get("node") else ""
-            remedy = fmt.clause(finding["remedy"] or finding["message"])
-            may_accept = finding["severity"] == "blocker" and "fleet_accept" not in remedy
-            accept = f" Or accept it: add {finding['id']} to fleet_accept." if may_accept else ""
-            steps.append(f"{where}{finding['id']}: {remedy}.{accept}")
-    return steps
+    return [_remedy(finding) for finding in findings if status.stops(finding)]
+
+
+def _remedy(finding: Facts) -> str:
+    remedy = fmt.clause(finding["remedy"] or finding["message"])
+    step = f"{finding['id']}: {remedy}."
+    if finding.get("node"):
+        step = f"{finding['node']}, {step}"
+    if finding["severity"] == "blocker" and "fleet_accept" not in remedy:
+        step += f" Or accept it: add {finding['id']} to fleet_accept."
+    return step
 
 
 def _command(playbook: str, nodes: Sequence[NodeReport]) -> str:
@@ -138,16 +176,21 @@ def _command(playbook: str, nodes: Sequence[NodeReport]) -> str:
 def _backup_location(node: NodeReport, context: _Context) -> str:
     """Describe where a node's backup and old package are."""
     kept = []
-    backup, package = node["backup"] or {}, node["rollback_package"] or {}
-    if backup.get("path"):
-        kept.append(f"the backup in {backup['path']}" + ("" if backup["verified"] else " (not verified)"))
-    if package.get("path"):
+    backup = node["backup"]
+    if backup and backup.get("path"):
+        caveat = "" if backup["verified"] else " (not verified)"
+        kept.append(f"the backup in {backup['path']}{caveat}")
+    package = node["rollback_package"]
+    if package and package.get("path"):
         kept.append(f"the {fmt.staged_kind(package)} of {package['version'] or 'the old version'} in {package['path']}")
     if kept:
         return f"Kept on the node: {' and '.join(kept)}."
-    if context.back:
+    if context.is_rollback:
         return "The node's state directory holds the backup in backup/ and the old package in stage/."
     return "This run recorded no backup."
+
+
+# The steps for each status.
 
 
 def _failed(node: NodeReport, context: _Context) -> list[str]:
@@ -159,13 +202,14 @@ def _failed(node: NodeReport, context: _Context) -> list[str]:
         ]
     if not status.was_changed(node):
         return ["Not changed. Fix the cause.", AGAIN]
-    return [_not_rolled_back(node, context), _backup_location(node, context), f"Fix the cause. {AGAIN}"]
 
-
-def _not_rolled_back(node: NodeReport, context: _Context) -> str:
     if node["one_way"]:
-        return "Not rolled back, because the change is one-way."
-    return _CHECK_FIRST if context.back else context.rollback
+        first_step = "Not rolled back, because the change is one-way."
+    elif context.is_rollback:
+        first_step = _CHECK_FIRST
+    else:
+        first_step = context.rollback_step
+    return [first_step, _backup_location(node, context), f"Fix the cause. {AGAIN}"]
 
 
 def _rolled_back(node: NodeReport, context: _Context) -> list[str]:
@@ -191,7 +235,7 @@ def _unverified(node: NodeReport, context: _Context) -> list[str]:
 
 
 def _rollback_failed(node: NodeReport, context: _Context) -> list[str]:
-    if status.is_restored(node, context.back):
+    if status.is_restored(node, context.is_rollback):
         return [
             "The old version was restored and started, but a later step failed. Check first whether the node serves clients.",
             _backup_location(node, context),
@@ -201,29 +245,35 @@ def _rollback_failed(node: NodeReport, context: _Context) -> list[str]:
         "Fix this node first: assume that it is down. Read swap.log in the state directory on the node.",
         _backup_location(node, context),
         "Do not modify the backup. Restore the missing files manually and start the service.",
-        f"When the node serves again, {AGAIN[0].lower()}{AGAIN[1:]}",
+        f"When the node serves again, run {_RUN_AGAIN}",
     ]
 
 
 def _lost(node: NodeReport, context: _Context) -> list[str]:
-    kept = [_backup_location(node, context)] if status.was_changed(node) else []
-    steps = ["Restore the connection to the node.", *kept, AGAIN]
-    if context.back or node["one_way"]:
-        return steps
-    return [*steps, context.recover]
+    steps = ["Restore the connection to the node."]
+    if status.was_changed(node):
+        steps.append(_backup_location(node, context))
+    steps.append(AGAIN)
+    if not context.is_rollback and not node["one_way"]:
+        steps.append(context.recover_step)
+    return steps
 
 
 def _held(node: NodeReport, context: _Context) -> list[str]:
-    everyone = context.causes[None]
-    own = context.causes.get(node["cluster"]) if node["cluster"] else None
-    causes = fmt.names(own or everyone or ["-"])
-    if own:
-        return [f"Not changed: {causes} stopped the cluster {node['cluster']}. Fix that first.", AGAIN]
-    return [f"Not changed. Fix {causes} first." if everyone else "Not changed.", AGAIN]
+    cluster = node["cluster"]
+    if cluster in context.failures_by_cluster:
+        failures = fmt.names(context.failures_by_cluster[cluster])
+        return [f"Not changed: {failures} stopped the cluster {cluster}. Fix that first.", AGAIN]
+    if context.failures:
+        return [f"Not changed. Fix {fmt.names(context.failures)} first.", AGAIN]
+    return ["Not changed.", AGAIN]
 
 
 def _refused(node: NodeReport, context: _Context) -> list[str]:
-    return [*(_remedies(node["findings"]) or ["Not changed. Fix the cause."]), AGAIN]
+    remedies = _remedies(node["findings"])
+    if remedies:
+        return [*remedies, AGAIN]
+    return ["Not changed. Fix the cause.", AGAIN]
 
 
 def _later(node: NodeReport, context: _Context) -> list[str]:
@@ -236,7 +286,7 @@ def _waiting(node: NodeReport, context: _Context) -> list[str]:
     return [f"{fmt.clause(node['reason'])}.", AGAIN]
 
 
-_STEPS: dict[str, Callable[[NodeReport, _Context], list[str]]] = {
+_STEPS_BY_STATUS: dict[str, Callable[[NodeReport, _Context], list[str]]] = {
     "rollback_failed": _rollback_failed,
     "failed": _failed,
     "unreachable": _lost,

@@ -4,8 +4,8 @@
 
 """Packs a job's plan and report for set_stats, and reads them back.
 
-AWX passes artifacts to later jobs as extra variables, which Ansible templates. Plans and reports contain names from the
-user's data, so they travel as compressed JSON in Base64.
+AWX passes artifacts to later jobs as extra variables, which Ansible templates. Plans and reports contain names from
+the user's data, so they travel as compressed JSON in Base64.
 """
 
 from __future__ import annotations
@@ -21,28 +21,33 @@ from ...module_utils import _limits
 from ...module_utils._errors import FleetError
 
 PREFIX = "fleet_artifact_"
+_NAME_DIGITS = 12
 
 
 def job_name(path: str, direction: str, hosts: Sequence[str]) -> str:
     """Return an artifact's variable name: the same for the plan job and the upgrade job of the same hosts."""
-    return PREFIX + hashlib.sha256(json.dumps([path, direction, sorted(hosts)]).encode()).hexdigest()[:12]
+    identity = json.dumps([path, direction, sorted(hosts)])
+    return PREFIX + hashlib.sha256(identity.encode()).hexdigest()[:_NAME_DIGITS]
 
 
 def artifact(report: Mapping[str, Any], plan: Any) -> dict[str, Any]:
     """Return the artifact of a job."""
+    # The verdict stays readable, so it must not look like a template.
     verdict = report["verdict"].replace("{", "(").replace("}", ")")
     return {"ok": report["ok"], "verdict": verdict, "plan": _pack(plan), "report": _pack(report)}
 
 
 def _pack(value: Any) -> str:
-    return base64.b64encode(zlib.compress(json.dumps(value).encode())).decode()
+    compressed = zlib.compress(json.dumps(value).encode())
+    return base64.b64encode(compressed).decode()
 
 
 def unpack(packed: Any, part: str) -> str:
     """Return the JSON text of an artifact's "plan" or "report"."""
     stream = zlib.decompressobj()
     try:
-        text = stream.decompress(base64.b64decode(packed[part]), _limits.DOCUMENT.maximum).decode()
+        compressed = base64.b64decode(packed[part])
+        text = stream.decompress(compressed, _limits.DOCUMENT.maximum).decode()
     except (KeyError, TypeError, ValueError, zlib.error) as error:
         raise FleetError(
             f"No job artifact holds a readable {part} for these hosts",

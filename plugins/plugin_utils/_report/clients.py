@@ -15,8 +15,10 @@ LEAD = "No node is rolled back for this. The report's findings have their new se
 
 def problems(nodes: Sequence[NodeReport]) -> list[Facts]:
     """Return each problem with the nodes that have it."""
-    found: dict[str, list[str]] = {}
+    names_by_problem: dict[str, list[str]] = {}
     for node in nodes:
-        for text in (node["clients"] or {}).get("problems", ()):
-            found.setdefault(text, []).append(node["name"])
-    return [{"nodes": names, "problem": text} for text, names in found.items()]
+        if not node["clients"]:
+            continue
+        for problem in node["clients"].get("problems", ()):
+            names_by_problem.setdefault(problem, []).append(node["name"])
+    return [{"nodes": names, "problem": problem} for problem, names in names_by_problem.items()]

@@ -15,26 +15,56 @@ from .status import is_dry, stops
 
 
 def decisions(report: Report, accept: Sequence[str]) -> Iterator[str]:
-    """Yield the lines. accept holds the ids in any node's fleet_accept, which must be repeated because -e replaces them."""
-    stopping: dict[str, dict[str, list[str]]] = {"error": {}, "blocker": {}}
-    accepted = set(accept)
-    for node in report["nodes"]:
-        accepted.update(one["id"] for one in node["findings"] if one["id"] and one["accepted"])
-        for one in node["findings"]:
-            if one["id"] and stops(one) and node["status"] != "done":
-                stopping[one["severity"]].setdefault(one["id"], []).append(node["name"])
-    errors, blockers = stopping["error"], stopping["blocker"]
+    """Yield the lines. accept holds the ids in any node's fleet_accept."""
+    errors = _stopping_findings(report, "error")
+    blockers = _stopping_findings(report, "blocker")
+    accepted = _accepted_ids(report).union(accept)
     if errors:
-        yield from ("", f"Cannot be accepted, and must be fixed: {_with_nodes(errors)}.")
+        yield ""
+        yield f"Cannot be accepted, and must be fixed: {_with_nodes(errors)}."
     if blockers:
-        yield from ("", f"Fix or accept: {_with_nodes(blockers)}.")
-        yield f"To accept {'these and what is already accepted' if accepted else 'these'} on every node, add:"
+        subject = "these and what is already accepted" if accepted else "these"
+        yield ""
+        yield f"Fix or accept: {_with_nodes(blockers)}."
+        yield f"To accept {subject} on every node, add:"
+        # What is accepted must be repeated, because -e replaces it.
+        yield _accept_option(accepted.union(blockers))
     elif accepted and is_dry(report["run"]):
-        yield from ("", "Already accepted:")
-    else:
-        return
-    yield f"  -e {shlex.quote('fleet_accept=' + ','.join(sorted({*accepted, *blockers})))}"
+        yield ""
+        yield "Already accepted:"
+        yield _accept_option(accepted)
 
 
-def _with_nodes(found: dict[str, list[str]]) -> str:
-    return ", ".join(f"{name} ({fmt.names(list(dict.fromkeys(found[name])))})" for name in sorted(found))
+def _stopping_findings(report: Report, severity: str) -> dict[str, list[str]]:
+    """Return the ids of the findings of a severity that stop the run, each with its nodes."""
+    nodes_by_id: dict[str, list[str]] = {}
+    for node in report["nodes"]:
+        if node["status"] == "done":
+            continue
+        for finding in node["findings"]:
+            if finding["id"] and finding["severity"] == severity and stops(finding):
+                nodes_by_id.setdefault(finding["id"], []).append(node["name"])
+    return nodes_by_id
+
+
+def _accepted_ids(report: Report) -> set[str]:
+    ids = set()
+    for node in report["nodes"]:
+        for finding in node["findings"]:
+            if finding["id"] and finding["accepted"]:
+                ids.add(finding["id"])
+    return ids
+
+
+def _with_nodes(nodes_by_id: dict[str, list[str]]) -> str:
+    """Return a list such as "disk-space (a and b), one-way (c)"."""
+    parts = []
+    for finding_id in sorted(nodes_by_id):
+        distinct_nodes = list(dict.fromkeys(nodes_by_id[finding_id]))
+        parts.append(f"{finding_id} ({fmt.names(distinct_nodes)})")
+    return ", ".join(parts)
+
+
+def _accept_option(ids: set[str]) -> str:
+    assignment = "fleet_accept=" + ",".join(sorted(ids))
+    return f"  -e {shlex.quote(assignment)}"

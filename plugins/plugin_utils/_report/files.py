@@ -20,7 +20,10 @@ from .junit import junit
 from .markdown import markdown
 from .records import Report
 
-JSON, HTML, MARKDOWN, JUNIT = "report.json", "report.html", "report.md", "junit.xml"
+JSON = "report.json"
+HTML = "report.html"
+MARKDOWN = "report.md"
+JUNIT = "junit.xml"
 
 
 def rendered(report: Report) -> dict[str, str]:

@@ -22,33 +22,48 @@ _FILE_ACTIONS = {"created": "Keep the new file", "edited": "Adopt the changes to
 
 def handback(nodes: Sequence[NodeReport]) -> list[Facts]:
     """Return entries of nodes, owners and steps. Each step appears once, under the nodes that need it."""
-    records = {node["name"]: node["handback"] for node in nodes if node["handback"] and _is_due(node, node["handback"])}
-    needs: dict[str, list[str]] = {}
-    for name, record in records.items():
+    records: dict[str, Facts] = {}
+    for node in nodes:
+        record = node["handback"]
+        if record and _is_due(node, record):
+            records[node["name"]] = record
+
+    hosts_by_step: dict[str, list[str]] = {}
+    for host, record in records.items():
         for step in _steps(record):
-            needs.setdefault(step, []).append(name)
-    groups: dict[tuple[str, ...], list[str]] = {}
-    for step, hosts in needs.items():
-        groups.setdefault(tuple(hosts), []).append(step)
-    return [
-        {
-            "nodes": list(names),
-            "owners": sorted({one for name in names for one in records[name]["owners"]}),
-            "steps": steps,
-        }
-        for names, steps in groups.items()
-    ]
+            hosts_by_step.setdefault(step, []).append(host)
+    steps_by_hosts: dict[tuple[str, ...], list[str]] = {}
+    for step, hosts in hosts_by_step.items():
+        steps_by_hosts.setdefault(tuple(hosts), []).append(step)
+
+    entries: list[Facts] = []
+    for group, steps in steps_by_hosts.items():
+        owners: set[str] = set()
+        for host in group:
+            owners.update(records[host]["owners"])
+        entries.append({"nodes": list(group), "owners": sorted(owners), "steps": steps})
+    return entries
 
 
 def heading(entry: Facts) -> str:
-    return fmt.names(entry["nodes"], 10) + (f" (found: {', '.join(entry['owners'])})" if entry["owners"] else "")
+    """Return the nodes of an entry, and the tools that were found to manage them."""
+    nodes = fmt.names(entry["nodes"], fmt.MANY)
+    if not entry["owners"]:
+        return nodes
+    return f"{nodes} (found: {', '.join(entry['owners'])})"
 
 
 def _is_due(node: NodeReport, record: Facts) -> bool:
-    """A node that is back where it began needs nothing, and one that is down must be repaired first."""
+    """Return whether the operator should act on a node's record now."""
+    if node["status"] == "rollback_failed":
+        # A node that is down must be repaired first.
+        return False
     if node["status"] == "rolled_back":
+        # A node that is back where it began needs nothing.
         return bool(record["files"] or record["pins"] or record["held"])
-    return was_changed(node) if node["status"] == "failed" else node["status"] != "rollback_failed"
+    if node["status"] == "failed":
+        return was_changed(node)
+    return True
 
 
 def _steps(record: Facts) -> Iterator[str]:
@@ -61,12 +76,19 @@ def _steps(record: Facts) -> Iterator[str]:
         yield f"Let the data directories belong to {record['data_owner']}, the user of that image."
     if record["held"]:
         yield "The package is held against system updates. Configuration management can override a hold."
-    yield from (f"Change the pin: {pin}." for pin in record["pins"])
+    for pin in record["pins"]:
+        yield f"Change the pin: {pin}."
     for file in record["files"]:
-        parts = [f"{verb} {name_list(file[verb], _SETTINGS_SHOWN)}" for verb in ("set", "unset") if file[verb]]
-        detail = f" ({'; '.join(parts)})" if parts else ""
-        yield f"{_FILE_ACTIONS.get(file['change'], 'Review')} {file['path']}{detail}."
+        yield _file_step(file)
     if record["retired"]:
         yield f"Keep the service {record['retired']} stopped and disabled."
     if record["error"]:
         yield f"Check the package and its settings on the host. They could not be read: {fmt.clause(record['error'])}."
+
+
+def _file_step(file: Facts) -> str:
+    action = _FILE_ACTIONS.get(file["change"], "Review")
+    edits = [f"{verb} {name_list(file[verb], _SETTINGS_SHOWN)}" for verb in ("set", "unset") if file[verb]]
+    if not edits:
+        return f"{action} {file['path']}."
+    return f"{action} {file['path']} ({'; '.join(edits)})."

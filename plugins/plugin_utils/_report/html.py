@@ -2,42 +2,42 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Renders report.html, a self-contained page."""
+"""Renders report.html, a self-contained page, from the template in the role fleet."""
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import cache
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple, TypedDict
 
 import jinja2
 from markupsafe import Markup
 
 from ...module_utils._text import plural
 from .._records import Facts
-from . import clients, handback, not_checked, scheduled_work
+from . import clients, comparisons, handback, not_checked, scheduled_work
 from . import formatting as fmt
 from .normalize import PHASES
 from .records import NodeReport, Report
 from .status import (
-    BAD,
+    FAILURES,
     GOOD,
-    is_fully_verified,
+    is_dry,
     is_provisional,
+    is_refused,
     is_rollback,
     missed_deadline,
-    stops,
-    was_changed,
 )
+from .swap_chart import swap_steps
+from .tiles import tiles
 from .timeline import (
     NARROW,
     WIDE,
     outages,
     start_time,
     style,
-    timed,
+    timed_phases,
     timeline,
 )
 
@@ -46,7 +46,6 @@ TEMPLATES = Path(__file__).resolve().parents[3] / "roles/fleet/templates"
 _SEVERITY_TONES = {"error": "bad", "blocker": "bad", "warning": "warn"}
 _PHASE_TONES = {"ok": "good", "failed": "bad", "skipped": "wait", "unfinished": "bad"}
 _MAIN_COUNTS = ("databases", "measurements", "series", "values", "documents")
-_STEP_TONES = {"ok": "good", "done": "good", "skipped": "wait", None: "good"}
 _SOURCES = {
     "given": "fleet_rollback_package",
     "cache": "found in the node's package cache",
@@ -57,6 +56,26 @@ _ACTIONS = {"nothing": "verify only", "refused": "refused", "later": "postponed"
 
 # The maximum number of failed nodes whose details start expanded.
 _MAX_EXPANDED = 5
+
+
+class Banner(TypedDict):
+    """The overall result."""
+
+    word: str
+    tone: str  # the color class
+    icon: str
+
+
+class _Mark(NamedTuple):
+    """A marker in the timeline's legend."""
+
+    style: str
+    label: str
+
+
+class _DiffLine(NamedTuple):
+    css_class: str
+    text: str
 
 
 @cache
@@ -76,209 +95,193 @@ def _template() -> jinja2.Template:
 def page(report: Report) -> str:
     """Return report.html."""
     plan = report["plan"]
-    styles = {style(entry["phase"]) for node in report["nodes"] for entry in node["timeline"]}
+    nodes = report["nodes"]
     return _template().render(
         report=report,
         banner=banner(report),
         title=fmt.title(plan),
         eyebrow=_eyebrow(report),
-        tiles=_tiles(report),
+        tiles=tiles(report),
         drawings=[timeline(report, WIDE), timeline(report, NARROW)],
-        phases=[phase for phase in (*PHASES, "hook") if phase in styles],
-        provisional=is_provisional(plan, report["nodes"]),
-        beginning=fmt.timestamp(min(_start_times(report), default=None)),
-        marks=_marks(report["nodes"]),
-        expanded=_expanded(report["nodes"]),
+        phases=_legend_phases(nodes),
+        provisional=is_provisional(plan, nodes),
+        beginning=fmt.timestamp(_first_start(nodes)),
+        marks=_legend_marks(nodes),
+        expanded=_expanded_positions(nodes),
         plan=plan,
         clients=clients,
         lists=[
-            ("scheduled", scheduled_work.TITLE, scheduled_work.entries(report["nodes"])),
+            ("scheduled", scheduled_work.TITLE, scheduled_work.entries(nodes)),
             ("not-checked", not_checked.TITLE, report["not_checked"]),
         ],
         footprint=fmt.footprint(plan),
         handback=handback,
-        plan_findings=_plan_findings(report),
-        accepted=_accepted(report),
-        queue=_queue(report),
+        plan_findings=_plan_findings(plan, nodes),
+        accepted=_accepted_findings(nodes),
+        queue=_in_wave_order(plan),
         config_terms=fmt.CONFIG_TERMS.items(),
         step_groups=_step_groups(plan),
     )
 
 
-def banner(report: Report) -> Facts:
+# The template's variables.
+
+
+def banner(report: Report) -> Banner:
     """Return the label, color class and icon of the overall result."""
-    status, run, plan = report["totals"]["status"], report["run"], report["plan"]
-    if report["ok"] and (run["check"] or run["plan_only"]):
-        return {"word": "Check mode" if run["check"] else "Plan only", "tone": "wait", "icon": "wait"}
-    if report["ok"] and report["clients"]:
-        return {"word": clients.TITLE, "tone": "warn", "icon": "ask"}
-    if report["ok"] and status.get("waiting"):
-        return {"word": "Action required", "tone": "wait", "icon": "wait"}
-    if report["ok"] and any(map(missed_deadline, report["nodes"])):
-        return {"word": "Deadline reached", "tone": "wait", "icon": "wait"}
-    if is_provisional(plan, report["nodes"]):
-        return {"word": "No result yet", "tone": "warn", "icon": "ask"}
     if report["ok"]:
-        return {"word": "Paused" if status.get("later") else "Succeeded", "tone": "good", "icon": "ok"}
-    if plan is not None and plan["verdict"] == "refused":
-        return {"word": "Refused", "tone": "warn", "icon": "stop"}
+        return _banner_of_success(report)
+    if is_provisional(report["plan"], report["nodes"]):
+        return Banner(word="No result yet", tone="warn", icon="ask")
+    if is_refused(report["plan"]):
+        return Banner(word="Refused", tone="warn", icon="stop")
     if not report["nodes"]:
-        return {"word": "Nothing was done", "tone": "bad", "icon": "bad"}
-    severe = any(fmt.tone(name) == "bad" for name in status)
-    return {"word": "Needs attention", "tone": "bad" if severe else "warn", "icon": "bad" if severe else "held"}
+        return Banner(word="Nothing was done", tone="bad", icon="bad")
+    if any(fmt.tone(status) == "bad" for status in report["totals"]["status"]):
+        return Banner(word="Needs attention", tone="bad", icon="bad")
+    return Banner(word="Needs attention", tone="warn", icon="held")
 
 
-def _start_times(report: Report) -> list[float]:
-    return [start_time(entry) for node in report["nodes"] for entry in timed(node)]
+def _banner_of_success(report: Report) -> Banner:
+    counts = report["totals"]["status"]
+    if is_dry(report["run"]):
+        word = "Check mode" if report["run"]["check"] else "Plan only"
+        return Banner(word=word, tone="wait", icon="wait")
+    if report["clients"]:
+        return Banner(word=clients.TITLE, tone="warn", icon="ask")
+    if counts.get("waiting"):
+        return Banner(word="Action required", tone="wait", icon="wait")
+    if any(missed_deadline(node) for node in report["nodes"]):
+        return Banner(word="Deadline reached", tone="wait", icon="wait")
+    if counts.get("later"):
+        return Banner(word="Paused", tone="good", icon="ok")
+    return Banner(word="Succeeded", tone="good", icon="ok")
 
 
 def _eyebrow(report: Report) -> list[str]:
-    run, plan = report["run"], report["plan"]
-    began = fmt.timestamp(run["started"]) if run["started"] is not None else None
-    return [part for part in (fmt.targets(plan) or fmt.product(run["path"]), began, run["id"]) if part]
+    """Return the parts of the line above the banner: the target, the start time and the run's id."""
+    run = report["run"]
+    parts = []
+    target = fmt.targets(report["plan"]) or fmt.product(run["path"])
+    if target:
+        parts.append(target)
+    if run["started"] is not None:
+        parts.append(fmt.timestamp(run["started"]))
+    if run["id"]:
+        parts.append(run["id"])
+    return parts
 
 
-def _tiles(report: Report) -> list[Facts]:
-    """Return the four headline figures."""
-    run, status = report["run"], report["totals"]["status"]
-    changed = (
-        status.get("done") or report["totals"]["longest_downtime"] is not None or any(map(was_changed, report["nodes"]))
-    )
-    took = {
-        "term": "Duration",
-        "value": fmt.seconds(run["seconds"]),
-        "note": f"{fmt.clock(run['started'])} to {fmt.clock(run['ended'])} UTC" if run["seconds"] is not None else "",
-    }
-    return [*(_tiles_of_plan(report["plan"]) if report["plan"] and not changed else _tiles_of_upgrade(report)), took]
+def _first_start(nodes: Sequence[NodeReport]) -> float | None:
+    starts = []
+    for node in nodes:
+        starts += [start_time(entry) for entry in timed_phases(node)]
+    return min(starts, default=None)
 
 
-def _tiles_of_plan(plan: Facts) -> list[Facts]:
-    """Return the figures of a plan that was not applied."""
-    upgraded = [node for node in plan["nodes"] if node["state"] == "upgrade"]
-    largest = max(upgraded, key=lambda node: node["disk_needed"] or 0, default=None)
-    severe = sum(map(stops, plan["findings"]))
-    return [
-        {
-            "term": "To roll back" if is_rollback(plan) else "To upgrade",
-            "value": f"{len(upgraded)} of {len(plan['nodes'])}",
-            "note": f"in {plural(len(plan['waves']), 'wave')}",
-        },
-        {
-            "term": "Findings",
-            "value": str(len(plan["findings"])),
-            "note": f"{severe} blocking" if severe else "none blocking",
-        },
-        {
-            "term": "Disk needed",
-            "value": fmt.size(largest["disk_needed"]) if largest else "–",
-            "note": f"maximum, on {largest['name']}" if largest else "",
-        },
-    ]
+def _legend_phases(nodes: Sequence[NodeReport]) -> list[str]:
+    """Return the phase colors that occur in the timeline."""
+    used: set[str] = set()
+    for node in nodes:
+        used.update(style(entry["phase"]) for entry in node["timeline"])
+    return [phase for phase in (*PHASES, "hook") if phase in used]
 
 
-def _tiles_of_upgrade(report: Report) -> list[Facts]:
-    totals, action = report["totals"], "rolled back" if is_rollback(report["plan"]) else "upgraded"
-    unverified = "rollback_unverified" if is_rollback(report["plan"]) else "unverified"
-    done = [node for node in report["nodes"] if node["status"] == "done"]
-    changed = [node for node in report["nodes"] if node["status"] in ("done", unverified)]
-    down = [node for node in report["nodes"] if node["downtime"] is not None]
-    longest = max(down, key=lambda node: node["downtime"] or 0, default=None)
-    waves = len(report["plan"]["waves"]) if report["plan"] else 0
-    return [
-        {
-            "term": action.capitalize(),
-            "value": f"{len(done)} of {totals['nodes']}",
-            "note": f"in {plural(waves, 'wave')}" if waves else "",
-        },
-        {
-            "term": "Longest downtime",
-            "value": fmt.downtime(longest) if longest else fmt.seconds(None),
-            "note": longest["name"] if longest else "none recorded",
-        },
-        {
-            "term": "Data fully verified",
-            "value": f"{sum(map(is_fully_verified, done))} of {len(changed)}" if changed else "–",
-            "note": _data_note(changed, action),
-        },
-    ]
+def _legend_marks(nodes: Sequence[NodeReport]) -> list[_Mark]:
+    """Return the markers that occur in the timeline."""
+    phase_statuses: set[str] = set()
+    for node in nodes:
+        phase_statuses.update(entry["status"] for entry in node["timeline"])
+    marks = []
+    if any(outages(node) for node in nodes):
+        marks.append(_Mark("down", "downtime"))
+    if "failed" in phase_statuses:
+        marks.append(_Mark("failed", "failed"))
+    if "unfinished" in phase_statuses:
+        marks.append(_Mark("open", "unfinished"))
+    return marks
 
 
-def _data_note(done: Sequence[NodeReport], action: str) -> str:
-    results = Counter(fmt.data(node) for node in done if not is_fully_verified(node))
-    parts = [f"{plural(number, 'node')}: {result}" for result, number in results.items()]
-    return "; ".join(parts) or (f"nodes {action}" if done else f"no node was {action}")
-
-
-def _marks(nodes: Sequence[NodeReport]) -> list[tuple[str, str]]:
-    """Return the style and label of each marker that occurs in the timeline."""
-    states = {entry["status"] for node in nodes for entry in node["timeline"]}
-    marks = [
-        ("down", "downtime", any(outages(node) for node in nodes)),
-        ("failed", "failed", "failed" in states),
-        ("open", "unfinished", "unfinished" in states),
-    ]
-    return [(style, label) for style, label, seen in marks if seen]
-
-
-def _expanded(nodes: Sequence[NodeReport]) -> list[int]:
+def _expanded_positions(nodes: Sequence[NodeReport]) -> list[int]:
     """Return the 1-based positions of the nodes whose details start expanded."""
-    failed = [index for index, node in enumerate(nodes, 1) if node["status"] in BAD and node["status"] != "held"]
+    failed = [position for position, node in enumerate(nodes, 1) if node["status"] in FAILURES]
     return failed[:_MAX_EXPANDED]
 
 
-def _queue(report: Report) -> list[Facts]:
+def _in_wave_order(plan: Facts | None) -> list[Facts]:
     """Return the plan's nodes in wave order, those without a wave last."""
-    nodes: list[Facts] = report["plan"]["nodes"] if report["plan"] else []
-    return sorted(nodes, key=lambda node: (node["wave"] is None, node["wave"] or 0))
+    if not plan:
+        return []
+    with_wave = [node for node in plan["nodes"] if node["wave"] is not None]
+    without_wave = [node for node in plan["nodes"] if node["wave"] is None]
+    return sorted(with_wave, key=lambda node: node["wave"]) + without_wave
 
 
-def _plan_findings(report: Report) -> list[Facts]:
+def _plan_findings(plan: Facts | None, nodes: Sequence[NodeReport]) -> list[Facts]:
     """Return the plan's findings that no node's details show."""
-    names = {node["name"] for node in report["nodes"]}
-    return [finding for finding in (report["plan"] or {"findings": []})["findings"] if finding["node"] not in names]
+    if not plan:
+        return []
+    names = {node["name"] for node in nodes}
+    return [finding for finding in plan["findings"] if finding["node"] not in names]
 
 
-def _accepted(report: Report) -> list[Facts]:
+def _accepted_findings(nodes: Sequence[NodeReport]) -> list[Facts]:
     """Return the accepted findings by id, each with the nodes it was accepted for."""
-    found: dict[str, list[str]] = {}
-    for node in report["nodes"]:
+    names_by_id: dict[str, list[str]] = {}
+    for node in nodes:
         for finding in node["findings"]:
             if finding["accepted"]:
-                found.setdefault(finding["id"], []).append(node["name"])
-    return [{"id": name, "names": fmt.names(nodes)} for name, nodes in found.items()]
+                names_by_id.setdefault(finding["id"], []).append(node["name"])
+    return [{"id": finding_id, "names": fmt.names(names)} for finding_id, names in names_by_id.items()]
 
 
 def _step_groups(plan: Facts | None) -> list[Facts]:
     """Group the plan's nodes by their steps."""
-    groups: dict[str, Facts] = {}
-    for node in plan["nodes"] if plan else []:
+    if not plan:
+        return []
+    nodes_by_steps: dict[str, list[Facts]] = {}
+    for node in plan["nodes"]:
         if node["steps"]:
-            groups.setdefault(repr(node["steps"]), {"steps": node["steps"], "nodes": []})["nodes"].append(node["name"])
-    return [{"steps": group["steps"], "names": fmt.names(group["nodes"])} for group in groups.values()]
+            nodes_by_steps.setdefault(repr(node["steps"]), []).append(node)
+    groups: list[Facts] = []
+    for nodes in nodes_by_steps.values():
+        names = [node["name"] for node in nodes]
+        groups.append({"steps": nodes[0]["steps"], "names": fmt.names(names)})
+    return groups
+
+
+# The template's filters.
 
 
 def _version_change(node: Facts) -> str:
     """Format a node's version change, or its unchanged version."""
     before, after = fmt.versions(node)
-    return after if after and before == after else f"{before or '?'} → {after or '?'}"
+    if after and before == after:
+        return after
+    return f"{before or '?'} → {after or '?'}"
 
 
 def _summary(node: NodeReport) -> str:
     """Return the summary line of a node's details."""
-    parts = [node["cluster"], _version_change(node) if node["from"] or node["to"] else None]
+    parts = []
+    if node["cluster"]:
+        parts.append(node["cluster"])
+    if node["from"] or node["to"]:
+        parts.append(_version_change(node))
     if node["downtime"] is not None:
         parts.append(f"{fmt.downtime(node)} down")
     if node["data"] != "not_compared":
-        parts.append(f"data {fmt.data(node)}")
-    return " · ".join(part for part in parts if part)
+        parts.append(f"data {comparisons.data(node)}")
+    return " · ".join(parts)
 
 
 def _action(node: Facts, plan: Facts) -> str:
     """Return a node's planned action."""
-    if node["state"] == "upgrade":
-        back = "finish" if node["one_way"] else "roll back"
-        return back if is_rollback(plan) else "move" if node["moves"] else "upgrade"
-    return _ACTIONS.get(node["state"], node["state"] or "–")
+    if node["state"] != "upgrade":
+        return _ACTIONS.get(node["state"], node["state"] or "–")
+    if is_rollback(plan):
+        return "finish" if node["one_way"] else "roll back"
+    return "move" if node["moves"] else "upgrade"
 
 
 def _breakable(name: str) -> Markup:
@@ -288,99 +291,91 @@ def _breakable(name: str) -> Markup:
 
 def _main_counts(node: NodeReport) -> str:
     """Return a node's main counts: those that changed, otherwise the last two."""
-    rows = [row for row in fmt.compared(node) if row[0] in _MAIN_COUNTS]
-    shown = [row for row in rows if not row[3]] or rows[-2:]
-    return ", ".join(("" if equal else f"{before} → ") + _counted(after, what) for what, before, after, equal in shown)
+    rows = [row for row in comparisons.count_rows(node) if row.what in _MAIN_COUNTS]
+    changed = [row for row in rows if not row.is_equal]
+    if changed:
+        return ", ".join(f"{row.before} → {_counted(row.after, row.what)}" for row in changed)
+    return ", ".join(_counted(row.after, row.what) for row in rows[-2:])
 
 
 def _counted(count: str, what: str) -> str:
-    return f"{count} {what.removesuffix('s') if count == '1' and what != 'series' else what}"
+    """Return "2 values", "1 value" or "1 series"."""
+    if count == "1" and what != "series":
+        return f"{count} {what.removesuffix('s')}"
+    return f"{count} {what}"
 
 
 def _backup_size(backup: Facts) -> str:
-    parts = [fmt.size(backup["bytes"]) if backup["bytes"] is not None else None]
-    parts.append(plural(backup["files"], "file") if backup["files"] is not None else None)
-    return ", ".join(part for part in parts if part)
+    parts = []
+    if backup["bytes"] is not None:
+        parts.append(fmt.size(backup["bytes"]))
+    if backup["files"] is not None:
+        parts.append(plural(backup["files"], "file"))
+    return ", ".join(parts)
 
 
-def _diff_lines(text: str) -> list[tuple[str, str]]:
+def _diff_lines(text: str) -> list[_DiffLine]:
     """Return the lines of a unified diff with the class of each."""
-    kinds = {"+": "add", "-": "del", "@": "at"}
-    return [("at" if line.startswith(("+++", "---")) else kinds.get(line[:1], ""), line) for line in text.splitlines()]
+    return [_DiffLine(_diff_class(line), line) for line in text.splitlines()]
 
 
-def _swap_steps(node: NodeReport) -> list[Facts]:
-    """Return the steps of a node's swap, each with its bar on their common axis."""
-    steps = node["swap"]["steps"] if node["swap"] else []
-    begun = [step for step in steps if step["started"] is not None]
-    start = min((step["started"] for step in begun), default=0.0)
-    end = max((step["started"] + (step["seconds"] or 0) for step in begun), default=0.0)
-    total = max(end - start, 0.001)
-    shades = Markup("").join(_box("window", since - start, took, total) for since, took in outages(node))
-    return [_swap_step(step, start, total, shades) for step in steps]
+def _diff_class(line: str) -> str:
+    if line.startswith(("+++", "---", "@")):
+        return "at"
+    if line.startswith("+"):
+        return "add"
+    if line.startswith("-"):
+        return "del"
+    return ""
 
 
-def _swap_step(step: Facts, start: float, total: float, shades: Markup) -> Facts:
-    state = _STEP_TONES.get(step["status"], "bad")
-    shown = {
-        "name": fmt.swap_step(step["name"]),
-        "status": step["status"],
-        "tone": state,
-        "seconds": step["seconds"],
-    }
-    if step["started"] is None:
-        return {**shown, "at": "–", "drawing": ""}
-    box = _box("bar bad" if state == "bad" else "bar", step["started"] - start, step["seconds"] or 0, total)
-    drawing = Markup('<svg class="fall" viewBox="0 0 100 12" preserveAspectRatio="none" aria-hidden="true">{}{}</svg>')
-    return {**shown, "at": f"+{step['started'] - start:.2f} s", "drawing": drawing.format(shades, box)}
+def _is_in_reason(text: str | None, node: NodeReport) -> bool:
+    """Return whether the node's reason, which the page shows anyway, contains a text."""
+    if not text:
+        return False
+    return fmt.clause(text) in (node["reason"] or "")
 
 
-def _box(name: str, at: float, took: float, total: float) -> Markup:
-    """Return a bar of visible width on a scale of 100. A downtime window fills the row's height."""
-    width = max(100 * took / total, 0.8)
-    x = min(max(100 * at / total, 0.0), 99.2)
-    y, height = (0, 12) if name == "window" else (2, 8)
-    return Markup('<rect class="{}" x="{:.2f}" y="{}" width="{:.2f}" height="{}"/>').format(
-        name, x, y, min(width, 100 - x), height
-    )
+def _has_problem(node: NodeReport) -> bool:
+    return bool(node["reason"]) and node["status"] not in GOOD
 
 
-_FILTERS: dict[str, Any] = {
-    "plural": plural,
+_FILTERS: dict[str, Callable[..., Any]] = {
+    "action": _action,
     "backup_size": _backup_size,
     "breakable": _breakable,
-    "main_counts": _main_counts,
     "clock": fmt.clock,
-    "compared": fmt.compared,
-    "comparison": fmt.comparison,
-    "data": fmt.data,
-    "service": fmt.service_details,
-    "service_summary": fmt.service,
+    "compared": comparisons.count_rows,
+    "comparison": comparisons.data_details,
+    "data": comparisons.data,
     "diff_lines": _diff_lines,
+    "downtime": fmt.downtime,
+    "has_problem": _has_problem,
     "has_window": lambda node: bool(outages(node)),
     "icon": fmt.STATUS_ICONS.get,
-    "timestamp": fmt.timestamp,
-    "is_in_reason": lambda text, node: text and fmt.clause(text) in (node["reason"] or ""),
+    "is_in_reason": _is_in_reason,
+    "main_counts": _main_counts,
     "names": fmt.names,
     "packages": fmt.packages,
-    "staged_kind": fmt.staged_kind,
     "phase": fmt.phase,
+    "phase_duration": fmt.phase_duration,
     "phase_tone": _PHASE_TONES.get,
     "planned_snapshots": fmt.planned_snapshots,
-    "version_change": _version_change,
+    "plural": plural,
     "seconds": fmt.seconds,
-    "downtime": fmt.downtime,
+    "service": comparisons.service_details,
+    "service_summary": comparisons.service,
     "severity_tone": lambda severity: _SEVERITY_TONES.get(severity, "wait"),
     "size": fmt.size,
     "snapshot": fmt.snapshot,
     "source": lambda source: _SOURCES.get(source, source),
     "spaced": lambda name: name.replace("_", " "),
+    "staged_kind": fmt.staged_kind,
     "status": fmt.STATUS_LABELS.get,
     "summary": _summary,
-    "swap_steps": _swap_steps,
+    "swap_steps": swap_steps,
     "targets": fmt.targets,
-    "action": _action,
+    "timestamp": fmt.timestamp,
     "tone": fmt.tone,
-    "phase_duration": fmt.phase_duration,
-    "has_problem": lambda node: node["reason"] and node["status"] not in GOOD,
+    "version_change": _version_change,
 }

@@ -17,76 +17,91 @@ from . import formatting as fmt
 from .records import NodeReport, Report
 from .status import GOOD, WAITING
 
-_SKIPPED = (*WAITING, "held")
+_DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n'
+_SKIPPED_STATUSES = (*WAITING, "held")
 
 
 def junit(report: Report) -> str:
     """Return junit.xml. Characters that XML forbids were removed when the report was built."""
-    clusters: dict[str, list[NodeReport]] = {}
+    cases_by_cluster: dict[str, list[ET.Element]] = {}
     for node in report["nodes"]:
-        clusters.setdefault(node["cluster"] or node["name"], []).append(node)
+        cluster = node["cluster"] or node["name"]
+        cases_by_cluster.setdefault(cluster, []).extend(_node_cases(node, cluster))
+
     root = ET.Element("testsuites", name="dbfleet.upgrade")
-    for cluster, nodes in clusters.items():
-        _suite(root, cluster, [case for node in nodes for case in _cases(node, cluster)])
-    _suite(root, "fleet", [_verdict(report)])
-    _count(root, list(root.iter("testcase")))
+    for cluster, cases in cases_by_cluster.items():
+        _add_suite(root, cluster, cases)
+    _add_suite(root, "fleet", [_verdict_case(report)])
+    _set_totals(root, list(root.iter("testcase")))
     ET.indent(root)
-    return ET.tostring(root, encoding="unicode", xml_declaration=False).join(
-        ('<?xml version="1.0" encoding="UTF-8"?>\n', "\n")
-    )
+    return _DECLARATION + ET.tostring(root, encoding="unicode", xml_declaration=False) + "\n"
 
 
-def _suite(root: ET.Element, name: str, cases: Sequence[ET.Element]) -> None:
+def _add_suite(root: ET.Element, name: str, cases: Sequence[ET.Element]) -> None:
     suite = ET.SubElement(root, "testsuite", name=name)
     suite.extend(cases)
-    _count(suite, cases)
+    _set_totals(suite, cases)
 
 
-def _count(element: ET.Element, cases: Sequence[ET.Element]) -> None:
-    """Set the totals of a suite."""
+def _set_totals(element: ET.Element, cases: Sequence[ET.Element]) -> None:
+    failed = [case for case in cases if case.find("failure") is not None]
+    skipped = [case for case in cases if case.find("skipped") is not None]
+    seconds = sum(float(case.get("time", 0)) for case in cases)
     element.set("tests", str(len(cases)))
-    element.set("failures", str(sum(case.find("failure") is not None for case in cases)))
-    element.set("skipped", str(sum(case.find("skipped") is not None for case in cases)))
-    element.set("time", f"{sum(float(case.get('time', 0)) for case in cases):.3f}")
+    element.set("failures", str(len(failed)))
+    element.set("skipped", str(len(skipped)))
+    element.set("time", f"{seconds:.3f}")
 
 
-def _case(
-    classname: str, name: str, seconds: float, failure: tuple[str, str] | None = None, skipped: str | None = None
-) -> ET.Element:
-    """Return a test case. failure is its type and message."""
-    case = ET.Element("testcase", classname=classname, name=name, time=f"{max(seconds, 0.0):.3f}")
-    if failure:
-        ET.SubElement(case, "failure", type=failure[0], message=failure[1]).text = failure[1]
-    elif skipped is not None:
-        ET.SubElement(case, "skipped", message=skipped)
+def _new_case(classname: str, name: str, seconds: float) -> ET.Element:
+    """Return a test case that has passed."""
+    return ET.Element("testcase", classname=classname, name=name, time=f"{max(seconds, 0.0):.3f}")
+
+
+def _mark_failed(case: ET.Element, kind: str, message: str) -> None:
+    failure = ET.SubElement(case, "failure", type=kind, message=message)
+    failure.text = message
+
+
+def _mark_skipped(case: ET.Element, message: str) -> None:
+    ET.SubElement(case, "skipped", message=message)
+
+
+def _node_cases(node: NodeReport, cluster: str) -> list[ET.Element]:
+    classname = f"{cluster}.{node['name']}"
+    cases = [_phase_case(entry, classname) for entry in node["timeline"]]
+    cases.append(_outcome_case(node, classname))
+    return cases
+
+
+def _phase_case(entry: Facts, classname: str) -> ET.Element:
+    name = fmt.phase(entry["phase"])
+    is_timed = entry["started"] is not None and entry["ended"] is not None
+    seconds = entry["ended"] - entry["started"] if is_timed else 0.0
+    case = _new_case(classname, name, seconds)
+    if entry["status"] in ("failed", "unfinished"):
+        _mark_failed(case, entry["status"], entry["detail"] or f"{name}: {entry['status']}")
+    elif entry["status"] == "skipped":
+        _mark_skipped(case, entry["detail"] or "")
     return case
 
 
-def _cases(node: NodeReport, cluster: str) -> list[ET.Element]:
-    classname = f"{cluster}.{node['name']}"
-    return [*(_phase(entry, classname) for entry in node["timeline"]), _outcome(node, classname)]
-
-
-def _phase(entry: Facts, classname: str) -> ET.Element:
-    name, detail = fmt.phase(entry["phase"]), entry["detail"] or ""
-    timed = entry["started"] is not None and entry["ended"] is not None
-    seconds = entry["ended"] - entry["started"] if timed else 0.0
-    if entry["status"] in ("failed", "unfinished"):
-        return _case(classname, name, seconds, failure=(entry["status"], detail or f"{name}: {entry['status']}"))
-    return _case(classname, name, seconds, skipped=detail if entry["status"] == "skipped" else None)
-
-
-def _outcome(node: NodeReport, classname: str) -> ET.Element:
+def _outcome_case(node: NodeReport, classname: str) -> ET.Element:
     """Return the test case for a node's status."""
     status = node["status"]
-    message = fmt.STATUS_LABELS[status] + (f": {node['reason']}" if node["reason"] else "")
-    if status in GOOD:
-        return _case(classname, "outcome", 0.0)
-    if status in _SKIPPED:
-        return _case(classname, "outcome", 0.0, skipped=message)
-    return _case(classname, "outcome", 0.0, failure=(status, message))
+    message = fmt.STATUS_LABELS[status]
+    if node["reason"]:
+        message += f": {node['reason']}"
+    case = _new_case(classname, "outcome", 0.0)
+    if status in _SKIPPED_STATUSES:
+        _mark_skipped(case, message)
+    elif status not in GOOD:
+        _mark_failed(case, status, message)
+    return case
 
 
-def _verdict(report: Report) -> ET.Element:
-    seconds = report["run"]["seconds"] or 0.0
-    return _case("fleet", "verdict", seconds, failure=None if report["ok"] else ("verdict", report["verdict"]))
+def _verdict_case(report: Report) -> ET.Element:
+    case = _new_case("fleet", "verdict", report["run"]["seconds"] or 0.0)
+    if not report["ok"]:
+        _mark_failed(case, "verdict", report["verdict"])
+    return case

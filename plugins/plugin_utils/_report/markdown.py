@@ -2,21 +2,25 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Renders report.md, for merge requests and tickets on GitHub and GitLab."""
+"""Renders report.md, for merge requests and tickets on GitHub and GitLab.
+
+A function that renders a part returns "" if there is nothing to show, and _paragraphs() leaves that out.
+"""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Sequence
 
 from .._records import Facts
-from . import clients, handback, not_checked, scheduled_work
+from . import clients, comparisons, handback, not_checked, scheduled_work
 from . import formatting as fmt
 from .records import NodeReport, Report
 from .status import GOOD
 
 # Markup characters. Backslash escapes also work in tables.
 _MARKUP = re.compile(r"([\\`*_\[\]|~#])")
+_MIN_BLOCK_FENCE = 3
 
 
 def markdown(report: Report) -> str:
@@ -24,42 +28,78 @@ def markdown(report: Report) -> str:
     parts = [
         _head(report),
         _clients(report["clients"]),
-        _next(report["next"]),
-        _nodes(report["nodes"]),
+        _next_steps(report["next"]),
+        _node_table(report["nodes"]),
         _section(scheduled_work.TITLE, scheduled_work.entries(report["nodes"])),
         _section(not_checked.TITLE, report["not_checked"]),
-        _details(report["nodes"]),
-        _plan(report),
-        _run(report),
+        _node_details(report["nodes"]),
+        _plan(report["plan"]),
+        _run(report["run"]),
         _handback(report["handback"]),
     ]
-    return "\n\n".join(part for part in parts if part) + "\n"
+    return _paragraphs(parts) + "\n"
+
+
+# Markdown's syntax.
 
 
 def escaped(text: object) -> str:
     """Escape text for Markdown, on one line."""
-    line = " ".join(str(text).split())
-    return _MARKUP.sub(r"\\\1", line.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;"))
+    without_html = _one_line(text).replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
+    return _MARKUP.sub(r"\\\1", without_html)
 
 
 def code(text: object) -> str:
     """Format inline code that is safe in a table cell."""
-    line = " ".join(str(text).split()).replace("|", "\\|")
-    fence = "`" * (max(map(len, re.findall("`+", line)), default=0) + 1)
-    pad = " " if line.startswith("`") or line.endswith("`") else ""
-    return f"{fence}{pad}{line}{pad}{fence}"
+    line = _one_line(text).replace("|", "\\|")
+    fence = "`" * (_longest_backtick_run(line) + 1)
+    padding = " " if line.startswith("`") or line.endswith("`") else ""
+    return f"{fence}{padding}{line}{padding}{fence}"
 
 
 def block(text: str, language: str) -> str:
     """Format a code block with a fence that the text cannot close."""
-    fence = "`" * max(3, max(map(len, re.findall("`+", text)), default=0) + 1)
+    fence = "`" * max(_MIN_BLOCK_FENCE, _longest_backtick_run(text) + 1)
     return f"{fence}{language}\n{text.rstrip()}\n{fence}"
 
 
-def table(head: Sequence[str], rows: Sequence[Sequence[str]]) -> str:
-    """Format a table of already escaped cells."""
-    lines = [head, ["---"] * len(head), *rows]
-    return "\n".join(f"| {' | '.join(line)} |" for line in lines)
+def _one_line(text: object) -> str:
+    return " ".join(str(text).split())
+
+
+def _longest_backtick_run(text: str) -> int:
+    return max((len(run) for run in re.findall("`+", text)), default=0)
+
+
+def _table(head: Sequence[str], rows: Iterable[Sequence[object]]) -> str:
+    """Format a table, escaping the cells of its rows."""
+    lines = [_table_line(head), _table_line(["---"] * len(head))]
+    for row in rows:
+        lines.append(_table_line([escaped(cell) for cell in row]))
+    return "\n".join(lines)
+
+
+def _table_line(cells: Sequence[str]) -> str:
+    return f"| {' | '.join(cells)} |"
+
+
+def _bullets(entries: Iterable[str]) -> str:
+    """Format a list, escaping its entries."""
+    return "\n".join(f"- {escaped(entry)}" for entry in entries)
+
+
+def _titled_list(title: str, entries: Sequence[str]) -> str:
+    if not entries:
+        return ""
+    return f"{title}:\n\n{_bullets(entries)}"
+
+
+def _paragraphs(parts: Iterable[str]) -> str:
+    """Join the parts that are not empty."""
+    return "\n\n".join(part for part in parts if part)
+
+
+# The sections of the report.
 
 
 def _head(report: Report) -> str:
@@ -67,171 +107,201 @@ def _head(report: Report) -> str:
     return f"# {fmt.title(report['plan'])}\n\n{mark} **{escaped(report['verdict'])}**"
 
 
-def _clients(entries: Sequence[Facts]) -> str:
-    lines = "\n".join(f"- {escaped(fmt.client_problem(entry))}" for entry in entries)
-    return f"## ⚠️ {clients.TITLE}\n\n{lines}\n\n{clients.LEAD}" if entries else ""
+def _clients(problems: Sequence[Facts]) -> str:
+    if not problems:
+        return ""
+    lines = _bullets(fmt.client_problem(entry) for entry in problems)
+    return _paragraphs([f"## ⚠️ {clients.TITLE}", lines, clients.LEAD])
 
 
 def _section(title: str, entries: Sequence[Facts]) -> str:
     if not entries:
         return ""
-    lines = [f"- {escaped(fmt.node_line(entry))}" for entry in entries]
-    return "\n".join([f"## {title}", "", *lines])
+    lines = _bullets(fmt.node_line(entry) for entry in entries)
+    return _paragraphs([f"## {title}", lines])
 
 
-def _next(entries: Sequence[Facts]) -> str:
+def _next_steps(entries: Sequence[Facts]) -> str:
     if not entries:
         return ""
     lines = ["## What to do next", ""]
     for entry in entries:
-        who = (
-            f"**{escaped(fmt.names(entry['nodes'], 10))}** ({fmt.STATUS_LABELS[entry['status']]}): "
-            if entry["nodes"]
-            else ""
-        )
-        lines.append(f"- {who}{escaped(' '.join(entry['steps']))}")
+        steps = escaped(" ".join(entry["steps"]))
+        if entry["nodes"]:
+            nodes = escaped(fmt.names(entry["nodes"], fmt.MANY))
+            lines.append(f"- **{nodes}** ({fmt.STATUS_LABELS[entry['status']]}): {steps}")
+        else:
+            lines.append(f"- {steps}")
     return "\n".join(lines)
 
 
 def _handback(entries: Sequence[Facts]) -> str:
-    lists = [_list(escaped(handback.heading(entry)), entry["steps"]) for entry in entries]
-    return "\n\n".join([f"## {handback.TITLE}", handback.LEAD, *lists]) if lists else ""
+    if not entries:
+        return ""
+    lists = [_titled_list(escaped(handback.heading(entry)), entry["steps"]) for entry in entries]
+    return _paragraphs([f"## {handback.TITLE}", handback.LEAD, *lists])
 
 
-def _nodes(nodes: Sequence[NodeReport]) -> str:
+def _node_table(nodes: Sequence[NodeReport]) -> str:
     if not nodes:
         return ""
     head = ["Node", "Cluster", "Wave", "From", "To", "Status", "Downtime", "Data", "Service"]
-    return "## Nodes\n\n" + table(head, [_row(node) for node in nodes])
+    return "## Nodes\n\n" + _table(head, [_node_row(node) for node in nodes])
 
 
-def _row(node: NodeReport) -> list[str]:
-    reason = f": {fmt.clause(node['reason'])}" if node["reason"] and node["status"] not in GOOD else ""
+def _node_row(node: NodeReport) -> list[object]:
+    status = fmt.STATUS_LABELS[node["status"]]
+    if node["reason"] and node["status"] not in GOOD:
+        status += f": {fmt.clause(node['reason'])}"
     cells = [
         node["name"],
         node["cluster"],
         node["wave"],
         *fmt.versions(node),
-        f"{fmt.STATUS_LABELS[node['status']]}{reason}",
+        status,
         fmt.downtime(node),
-        fmt.data(node),
-        fmt.service(node),
+        comparisons.data(node),
+        comparisons.service(node),
     ]
-    return ["–" if cell is None else escaped(cell) for cell in cells]
+    return ["–" if cell is None else cell for cell in cells]
 
 
-def _details(nodes: Sequence[NodeReport]) -> str:
-    """Return a collapsed section for each node."""
+def _node_details(nodes: Sequence[NodeReport]) -> str:
+    """Return a collapsed section for each node that has evidence."""
     sections = []
     for node in nodes:
-        parts = list(_evidence(node))
-        if parts:
+        evidence = _evidence(node)
+        if evidence:
             title = escaped(f"{node['name']}: {fmt.STATUS_LABELS[node['status']]}")
-            sections.append(f"<details><summary>{title}</summary>\n\n" + "\n\n".join(parts) + "\n\n</details>")
-    return "\n\n".join(["## Node details", *sections]) if sections else ""
+            sections.append(f"<details><summary>{title}</summary>\n\n{evidence}\n\n</details>")
+    if not sections:
+        return ""
+    return _paragraphs(["## Node details", *sections])
 
 
-def _evidence(node: NodeReport) -> Iterator[str]:
-    """Yield the parts of a node's details."""
-    if fmt.compared(node):
-        rows = [[escaped(what), escaped(before), escaped(after)] for what, before, after, _equal in fmt.compared(node)]
-        yield table(["Data", "Before", "After"], rows)
-    yield from (_list(title, lines) for title, lines in fmt.comparison(node))
-    yield from filter(None, [_list("Clients after the change", fmt.clients(node))])
-    if node["timeline"]:
-        phases = [
-            (fmt.phase(entry["phase"]), entry["status"], fmt.phase_duration(entry), entry["detail"] or "")
-            for entry in node["timeline"]
-        ]
-        yield table(["Phase", "Status", "Duration", "Detail"], [[escaped(cell) for cell in phase] for phase in phases])
-    yield from filter(None, (_swap(node), _backup(node), _config(node), _list("Findings", _findings(node["findings"]))))
+def _evidence(node: NodeReport) -> str:
+    parts = [_count_table(node)]
+    for section in [*comparisons.data_details(node), comparisons.client_details(node)]:
+        parts.append(_titled_list(section.heading, section.lines))
+    parts += [_phase_table(node), _swap(node), _backup(node), _config(node), _findings(node["findings"])]
+    return _paragraphs(parts)
 
 
-def _list(title: str, entries: Sequence[str]) -> str:
-    return "\n".join([f"{title}:", "", *(f"- {escaped(entry)}" for entry in entries)]) if entries else ""
+def _count_table(node: NodeReport) -> str:
+    rows = [(row.what, row.before, row.after) for row in comparisons.count_rows(node)]
+    if not rows:
+        return ""
+    return _table(["Data", "Before", "After"], rows)
 
 
-def _findings(findings: Sequence[Facts]) -> list[str]:
-    return [fmt.finding(entry) for entry in findings]
+def _phase_table(node: NodeReport) -> str:
+    rows = []
+    for entry in node["timeline"]:
+        rows.append((fmt.phase(entry["phase"]), entry["status"], fmt.phase_duration(entry), entry["detail"] or ""))
+    if not rows:
+        return ""
+    return _table(["Phase", "Status", "Duration", "Detail"], rows)
+
+
+def _findings(findings: Sequence[Facts]) -> str:
+    return _titled_list("Findings", [fmt.finding(finding) for finding in findings])
 
 
 def _swap(node: NodeReport) -> str:
     swap = node["swap"]
     if not swap or not swap["steps"]:
         return ""
-    steps = [
-        f"{fmt.swap_step(step['name'])} {fmt.seconds(step['seconds'])}"
-        + ("" if step["status"] in ("ok", None) else f" ({step['status']})")
-        for step in swap["steps"]
-    ]
-    text = f"Swap, {fmt.seconds(swap['downtime'])} of downtime: {', '.join(steps)}."
-    paragraph = escaped(f"{text} {swap['error']}" if swap["error"] else text)
-    return "\n\n".join(filter(None, [paragraph, _list("Notes", swap["notes"])]))
+    steps = ", ".join(_swap_step(step) for step in swap["steps"])
+    text = f"Swap, {fmt.seconds(swap['downtime'])} of downtime: {steps}."
+    if swap["error"]:
+        text += f" {swap['error']}"
+    return _paragraphs([escaped(text), _titled_list("Notes", swap["notes"])])
+
+
+def _swap_step(step: Facts) -> str:
+    text = f"{fmt.swap_step(step['name'])} {fmt.seconds(step['seconds'])}"
+    if step["status"] not in ("ok", None):
+        text += f" ({step['status']})"
+    return text
 
 
 def _backup(node: NodeReport) -> str:
     """Describe a node's backup, snapshot and old package."""
-    backup, package = node["backup"], node["rollback_package"]
-    parts = []
+    sentences = []
+    backup = node["backup"]
     if backup:
         checks = "; ".join(backup["verified"]) or "NOT verified"
-        parts.append(f"Backup: {code(backup['path'] or '?')}, {fmt.size(backup['bytes'])}, {escaped(checks)}.")
-    if backup and backup["snapshot"]:
-        parts.append(f"Snapshot: {code(backup['snapshot']['path'] or '?')}, {fmt.snapshot(backup['snapshot'])}.")
+        sentences.append(f"Backup: {code(backup['path'] or '?')}, {fmt.size(backup['bytes'])}, {escaped(checks)}.")
+        snapshot = backup["snapshot"]
+        if snapshot:
+            sentences.append(f"Snapshot: {code(snapshot['path'] or '?')}, {fmt.snapshot(snapshot)}.")
+    package = node["rollback_package"]
     if package:
-        parts.append(f"Old {fmt.staged_kind(package)}: {code(package['path'] or '?')}.")
+        sentences.append(f"Old {fmt.staged_kind(package)}: {code(package['path'] or '?')}.")
     if node["one_way"]:
-        parts.append("The upgrade is one-way.")
-    return " ".join(parts)
+        sentences.append("The upgrade is one-way.")
+    return " ".join(sentences)
 
 
 def _config(node: NodeReport) -> str:
     config = node["config"]
     if not config:
         return ""
-    parts = [_list(f"Configuration: {label.lower()}", config[term]) for term, label in fmt.CONFIG_TERMS.items()]
-    parts.append(block(config["diff"], "diff") if config["diff"] else "")
-    return "\n\n".join(part for part in parts if part)
+    parts = [_titled_list(f"Configuration: {label.lower()}", config[term]) for term, label in fmt.CONFIG_TERMS.items()]
+    if config["diff"]:
+        parts.append(block(config["diff"], "diff"))
+    return _paragraphs(parts)
 
 
-def _plan(report: Report) -> str:
-    plan = report["plan"]
+def _plan(plan: Facts | None) -> str:
     if not plan:
         return ""
-    lines = [f"{number}. {escaped(', '.join(wave))}" for number, wave in enumerate(plan["waves"], 1)]
-    text = f"Verdict: {escaped(plan['verdict'] or 'none')}" + (
-        f" ({escaped(fmt.clause(plan['verdict_reason']))})" if plan["verdict_reason"] else ""
-    )
-    general = [finding for finding in plan["findings"] if not finding["node"]]
+    verdict = f"Verdict: {escaped(plan['verdict'] or 'none')}"
+    if plan["verdict_reason"]:
+        verdict += f" ({escaped(fmt.clause(plan['verdict_reason']))})"
+    # The others are in the details of their nodes.
+    general_findings = [finding for finding in plan["findings"] if not finding["node"]]
     parts = [
         "## Plan",
-        text + ".",
-        _target(plan),
-        "Waves:\n\n" + "\n".join(lines) if lines else "",
-        _list("Side effects", fmt.footprint(plan)),
-        _list("Notes", plan["notes"]),
+        f"{verdict}.",
+        _targets(plan),
+        _waves(plan["waves"]),
+        _titled_list("Side effects", fmt.footprint(plan)),
+        _titled_list("Notes", plan["notes"]),
+        _findings(general_findings),
     ]
-    return "\n\n".join(part for part in [*parts, _list("Findings", _findings(general))] if part)
+    return _paragraphs(parts)
 
 
-def _target(plan: Facts) -> str:
+def _targets(plan: Facts) -> str:
     """List the plan's targets, packages and snapshot space."""
-    facts = [f"Target: {escaped(fmt.targets(plan))}"] if fmt.targets(plan) else []
+    lines = []
+    targets = fmt.targets(plan)
+    if targets:
+        lines.append(f"- Target: {escaped(targets)}")
     for package in fmt.packages(plan):
-        facts.append(f"{package['kind']}: {escaped(package['label'])} for {escaped(fmt.names(package['nodes']))}")
-    if fmt.planned_snapshots(plan):
-        facts.append(f"Snapshot space: {escaped(fmt.planned_snapshots(plan))}")
-    return "\n".join(f"- {fact}" for fact in facts)
+        lines.append(f"- {package['kind']}: {escaped(package['label'])} for {escaped(fmt.names(package['nodes']))}")
+    snapshots = fmt.planned_snapshots(plan)
+    if snapshots:
+        lines.append(f"- Snapshot space: {escaped(snapshots)}")
+    return "\n".join(lines)
 
 
-def _run(report: Report) -> str:
-    run = report["run"]
-    facts = [
-        ("Run", run["id"]),
-        ("Started", fmt.timestamp(run["started"])),
-        ("Duration", fmt.seconds(run["seconds"])),
-        ("Controller", run["controller"]),
-        ("User", run["user"]),
-        ("Collection", run["collection_version"]),
-    ]
-    return "## Run\n\n" + "\n".join(f"- {name}: {escaped(value)}" for name, value in facts if value)
+def _waves(waves: Sequence[Sequence[str]]) -> str:
+    if not waves:
+        return ""
+    lines = [f"{number}. {escaped(', '.join(wave))}" for number, wave in enumerate(waves, 1)]
+    return "Waves:\n\n" + "\n".join(lines)
+
+
+def _run(run: Facts) -> str:
+    facts = {
+        "Run": run["id"],
+        "Started": fmt.timestamp(run["started"]),
+        "Duration": fmt.seconds(run["seconds"]),
+        "Controller": run["controller"],
+        "User": run["user"],
+        "Collection": run["collection_version"],
+    }
+    lines = [f"- {name}: {escaped(value)}" for name, value in facts.items() if value]
+    return "## Run\n\n" + "\n".join(lines)

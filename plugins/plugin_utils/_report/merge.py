@@ -2,7 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Merges the reports of several jobs into one."""
+"""Merges the reports of several jobs into one.
+
+A node that is in several reports gets its result from the run that ended last, but a dry run never replaces a real one.
+If any node has a real result, those that were only planned become "unknown": no job reported their upgrade. Statuses,
+verdict and advice are then derived anew.
+
+The merge is refused if a slice is missing, if a report has no nodes, or if the remaining plans differ in direction.
+It cannot notice a missing job that was not a slice.
+"""
 
 from __future__ import annotations
 
@@ -15,63 +23,100 @@ from .model import build
 from .records import Report
 from .status import is_dry
 
+# A slice is named NUMBER/COUNT. A longer count is ignored.
+_MAX_COUNT_DIGITS = 4
+
 
 def merge(reports: Sequence[Report]) -> Report:
-    """Return one report. A node in several reports gets its latest result; a dry run never replaces a real one."""
+    """Return one report with each node's latest result."""
     _require_all_slices(reports)
-    ordered = sorted(reports, key=lambda report: (not is_dry(report["run"]), report["run"]["ended"] or 0))
-    latest = {node["name"]: report for report in ordered for node in report["nodes"]}
+    ordered = sorted(reports, key=_precedence)
+    report_of_node = {}
     for report in ordered:
         if not report["nodes"]:
             raise FleetError(f"Run {report['run']['id']} has no nodes to merge: {report['verdict']}")
-    parts = [
-        _part(report, {node["name"] for node in report["nodes"] if latest[node["name"]] is report})
-        for report in ordered
-    ]
-    parts = [part for part in parts if part["nodes"]]
-    run = _run([part["run"] for part in parts])
-    nodes = [_node(node, run["plan_only"]) for part in parts for node in part["nodes"]]
-    return build(run, _plan([part["plan"] for part in parts if part["plan"]]), nodes)
+        for node in report["nodes"]:
+            report_of_node[node["name"]] = report
+
+    parts = []
+    for report in ordered:
+        names = {node["name"] for node in report["nodes"] if report_of_node[node["name"]] is report}
+        if names:
+            parts.append(_reduced_to(names, report))
+
+    run = _merged_run([part["run"] for part in parts])
+    nodes = []
+    for part in parts:
+        nodes += [_with_outcome(node, run["plan_only"]) for node in part["nodes"]]
+    plan = _merged_plan([part["plan"] for part in parts if part["plan"]])
+    return build(run, plan, nodes)
+
+
+def _precedence(report: Report) -> tuple[bool, float]:
+    """Return the sort key with which the report that wins comes last."""
+    is_real = not is_dry(report["run"])
+    return is_real, report["run"]["ended"] or 0
 
 
 def _require_all_slices(reports: Sequence[Facts]) -> None:
-    found = {report["run"]["slice"] for report in reports if report["run"]["slice"]}
-    counts = {
-        int(count) for count in (name.partition("/")[2] for name in found) if count.isdecimal() and len(count) < 5
-    }
-    missing = sorted({f"{number}/{count}" for count in counts for number in range(1, count + 1)} - found)
+    present = {report["run"]["slice"] for report in reports if report["run"]["slice"]}
+    counts = set()
+    for name in present:
+        _number, _slash, count = name.partition("/")
+        if count.isdecimal() and len(count) <= _MAX_COUNT_DIGITS:
+            counts.add(int(count))
+    expected: set[str] = set()
+    for total in counts:
+        expected.update(f"{number}/{total}" for number in range(1, total + 1))
+    missing = sorted(expected - present)
     if missing:
         raise FleetError(f"There is no report of slice {', '.join(missing)}", "a report of every slice")
 
 
-def _part(report: Facts, names: set[str]) -> Facts:
-    """Return a report reduced to the named nodes."""
-    plan = report["plan"] and {
-        **report["plan"],
-        "nodes": [row for row in report["plan"]["nodes"] if row["name"] in names],
-        "waves": [[name for name in wave if name in names] for wave in report["plan"]["waves"]],
-        "findings": [one for one in report["plan"]["findings"] if not one["node"] or one["node"] in names],
-    }
-    return {**report, "plan": plan, "nodes": [node for node in report["nodes"] if node["name"] in names]}
+def _reduced_to(names: set[str], report: Facts) -> Facts:
+    """Return a report with only the named nodes."""
+    plan = report["plan"]
+    if plan:
+        plan = _plan_reduced_to(names, plan)
+    nodes = [node for node in report["nodes"] if node["name"] in names]
+    return {**report, "plan": plan, "nodes": nodes}
 
 
-def _node(node: Facts, dry: bool) -> Facts:
-    """Keep a status that followed from the job's own plan."""
-    if node["status"] == "planned" and not dry:
+def _plan_reduced_to(names: set[str], plan: Facts) -> Facts:
+    entries = [entry for entry in plan["nodes"] if entry["name"] in names]
+    waves = []
+    for wave in plan["waves"]:
+        waves.append([name for name in wave if name in names])
+    # A finding without a node concerns the whole run.
+    findings = [finding for finding in plan["findings"] if not finding["node"] or finding["node"] in names]
+    return {**plan, "nodes": entries, "waves": waves, "findings": findings}
+
+
+def _with_outcome(node: Facts, is_merge_dry: bool) -> Facts:
+    """Return a node with an outcome, so that the merged report keeps a status that followed from the job's own plan."""
+    if node["status"] == "planned" and not is_merge_dry:
         return {**node, "outcome": {"status": "unknown", "reason": "It was planned, but no job reported its upgrade"}}
-    return {**node, "outcome": node["outcome"] or {key: node[key] for key in ("status", "phase", "reason")}}
+    if node["outcome"]:
+        return node
+    return {**node, "outcome": {"status": node["status"], "phase": node["phase"], "reason": node["reason"]}}
 
 
-def _run(runs: Sequence[Facts]) -> Facts:
+def _merged_run(runs: Sequence[Facts]) -> Facts:
+    starts = [run["started"] for run in runs if run["started"]]
+    ends = [run["ended"] for run in runs if run["ended"]]
     return {
-        **{key: _joined(runs, key) for key in ("id", "controller", "user", "collection_version", "path")},
-        "started": min((run["started"] for run in runs if run["started"]), default=None),
-        "ended": max((run["ended"] for run in runs if run["ended"]), default=None),
-        "plan_only": all(map(is_dry, runs)),
+        "id": _joined(runs, "id"),
+        "controller": _joined(runs, "controller"),
+        "user": _joined(runs, "user"),
+        "collection_version": _joined(runs, "collection_version"),
+        "path": _joined(runs, "path"),
+        "started": min(starts, default=None),
+        "ended": max(ends, default=None),
+        "plan_only": all(is_dry(run) for run in runs),
     }
 
 
-def _plan(plans: Sequence[Facts]) -> Facts | None:
+def _merged_plan(plans: Sequence[Facts]) -> Facts | None:
     if not plans:
         return None
     if len({plan["direction"] for plan in plans}) > 1:
@@ -79,18 +124,47 @@ def _plan(plans: Sequence[Facts]) -> Facts | None:
             f"The reports are of different operations: {_joined(plans, 'direction')}",
             remedy="merge each kind separately",
         )
-    verdicts = {plan["verdict"] for plan in plans}
-    waves = zip_longest(*(plan["waves"] for plan in plans), fillvalue=())
+    entries = []
+    findings = []
+    notes = []
+    for plan in plans:
+        entries += plan["nodes"]
+        findings += plan["findings"]
+        notes += plan["notes"]
     return {
         **plans[0],
-        **{key: [entry for plan in plans for entry in plan[key]] for key in ("nodes", "findings")},
+        "nodes": entries,
+        "findings": findings,
         "path": _joined(plans, "path"),
-        "waves": [[name for wave in parallel for name in wave] for parallel in waves],
-        "notes": list(dict.fromkeys(note for plan in plans for note in plan["notes"])),
-        "verdict": next((verdict for verdict in ("go", "refused", "nothing") if verdict in verdicts), None),
+        "waves": _merged_waves(plans),
+        "notes": list(dict.fromkeys(notes)),
+        "verdict": _merged_verdict(plans),
         "verdict_reason": " ".join(plan["verdict_reason"] or "" for plan in plans),
     }
 
 
+def _merged_waves(plans: Sequence[Facts]) -> list[list[str]]:
+    """Join the plans' first waves, their second waves, and so on."""
+    merged = []
+    waves_of_plans = [plan["waves"] for plan in plans]
+    for parallel_waves in zip_longest(*waves_of_plans, fillvalue=()):
+        names: list[str] = []
+        for wave in parallel_waves:
+            names += wave
+        merged.append(names)
+    return merged
+
+
+def _merged_verdict(plans: Sequence[Facts]) -> str | None:
+    """Return the first of go, refused and nothing that any plan has."""
+    verdicts = {plan["verdict"] for plan in plans}
+    for verdict in ("go", "refused", "nothing"):
+        if verdict in verdicts:
+            return verdict
+    return None
+
+
 def _joined(records: Sequence[Facts], key: str) -> str:
-    return ", ".join(dict.fromkeys(record[key] for record in records if record[key]))
+    """List the distinct values of a key."""
+    values = [record[key] for record in records if record[key]]
+    return ", ".join(dict.fromkeys(values))

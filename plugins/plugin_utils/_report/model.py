@@ -2,13 +2,19 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Builds the content of report.json, from which the other formats are rendered."""
+"""Builds the content of report.json, from which the other formats are rendered.
+
+The input is cleaned and masked (sanitize.py) and brought into shape (normalize.py). Every node that the plan or the
+results name gets one entry, with a status that is derived from its evidence (status.py). Nodes are sorted worst first.
+
+A saved report is loaded by building it again, so its statuses, verdict and advice are derived anew and not copied.
+"""
 
 from __future__ import annotations
 
 import json
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ...module_utils._errors import FleetError
@@ -25,6 +31,7 @@ from .status import (
     STATUSES,
     derive_status,
     is_dry,
+    is_rollback,
     last_phase,
     phase_status,
 )
@@ -35,15 +42,18 @@ SCHEMA = 1
 
 def build(run: Any, plan: Any, nodes: Any) -> Report:
     """Return the report of a run, with secrets masked. Any input may be missing."""
-    given = without_secrets(to_builtin({"run": run, "plan": plan, "nodes": nodes}))
-    the_run: Facts = normalize.read_run(given["run"]) or normalize.read_run({"id": None})
-    the_plan: Facts | None = normalize.read_plan(given["plan"])
-    results = _nodes(the_run, the_plan, normalize.read_nodes(given["nodes"]))
+    inputs = without_secrets(to_builtin({"run": run, "plan": plan, "nodes": nodes}))
+    the_run: Facts | None = normalize.read_run(inputs["run"])
+    if the_run is None:
+        # A record with every key, and no values.
+        the_run = normalize.read_run({"id": None})
+    the_plan: Facts | None = normalize.read_plan(inputs["plan"])
+    results = _node_reports(the_run, the_plan, normalize.read_nodes(inputs["nodes"]))
     return {
         "schema": SCHEMA,
         "ok": is_ok(the_plan, results),
         "verdict": verdict(the_run, the_plan, results),
-        "run": {**the_run, "seconds": _between(the_run["started"], the_run["ended"])},
+        "run": {**the_run, "seconds": _duration(the_run)},
         "totals": _totals(results),
         "clients": client_problems(results),
         "not_checked": not_checked.entries(results),
@@ -62,67 +72,109 @@ def load(text: str, origin: str) -> Report:
         raise FleetError(
             f"{origin} is not JSON: {error}", "a report.json", "give the report.json of an earlier run"
         ) from error
-    if not isinstance(saved, dict) or saved.get("schema") != SCHEMA:
-        found = saved.get("schema") if isinstance(saved, dict) else type(saved).__name__
-        raise FleetError(
-            f"{origin} is not a report of schema {SCHEMA} (found: {found})",
-            "a report.json of this version of the collection",
-            "render it with the version of the collection that wrote it",
-        )
+    if not isinstance(saved, dict):
+        raise _not_a_report(origin, type(saved).__name__)
+    if saved.get("schema") != SCHEMA:
+        raise _not_a_report(origin, saved.get("schema"))
     return build(saved.get("run"), saved.get("plan"), saved.get("nodes"))
 
 
-def _between(started: float | None, ended: float | None) -> float | None:
-    return None if started is None or ended is None else max(0.0, ended - started)
+def _not_a_report(origin: str, found: object) -> FleetError:
+    return FleetError(
+        f"{origin} is not a report of schema {SCHEMA} (found: {found})",
+        "a report.json of this version of the collection",
+        "render it with the version of the collection that wrote it",
+    )
 
 
-def _nodes(run: Facts, plan: Facts | None, found: Sequence[dict[str, Any]]) -> list[NodeReport]:
+def _duration(run: Facts) -> float | None:
+    if run["started"] is None or run["ended"] is None:
+        return None
+    return max(0.0, run["ended"] - run["started"])
+
+
+class _PlanIndex:
+    """A plan's parts by node. Each node sees only its own findings and cluster, which keeps the cost linear."""
+
+    def __init__(self, plan: Facts | None, evidence: Mapping[str, Facts]) -> None:
+        self._plan = plan
+        self._entries: dict[str, Facts] = {}
+        self._waves: dict[str, int] = {}
+        self._findings: dict[str, list[Facts]] = {}
+        self._clusters: dict[str | None, list[Facts]] = {}
+        if plan is None:
+            return
+
+        self._entries = {entry["name"]: entry for entry in plan["nodes"]}
+        for number, wave in enumerate(plan["waves"], 1):
+            for name in wave:
+                self._waves[name] = number
+        for finding in plan["findings"]:
+            self._findings.setdefault(finding["node"], []).append(finding)
+        for name, entry in self._entries.items():
+            # The run can postpone a node that the plan did not.
+            if name and _was_postponed(evidence[name]):
+                entry = {**entry, "state": "later"}
+            self._clusters.setdefault(entry["cluster"], []).append(entry)
+
+    def entry_of(self, name: str) -> Facts:
+        """Return a node's plan entry. That of a node outside the plan has only the key wave."""
+        return {**self._entries.get(name, {}), "wave": self._waves.get(name)}
+
+    def plan_for(self, name: str) -> Facts | None:
+        """Return the plan with only the findings of a node and the entries of its cluster."""
+        if self._plan is None:
+            return None
+        cluster = self._entries.get(name, {}).get("cluster")
+        return {**self._plan, "findings": self._findings.get(name, []), "nodes": self._clusters.get(cluster, [])}
+
+
+def _was_postponed(node: Facts) -> bool:
+    return bool(node["outcome"] and node["outcome"]["status"] == "later")
+
+
+def _node_reports(run: Facts, plan: Facts | None, reported: Sequence[Facts]) -> list[NodeReport]:
     """Return all planned or reported nodes, worst status first, then in plan order."""
-    rows = {row["name"]: row for row in (plan["nodes"] if plan else [])}
-    facts = {node["name"]: node for node in found if node["name"]}
-    unreported = normalize.read_nodes([{"name": name} for name in rows if name and name not in facts])
-    facts.update({node["name"]: node for node in unreported})
-    waves = {name: number for number, wave in enumerate(plan["waves"] if plan else [], 1) for name in wave}
-    names = [name for name in dict.fromkeys([*rows, *facts]) if name]
-    for node in facts.values():
-        node["timeline"] = [{**entry, "status": phase_status(entry)} for entry in node["timeline"]]
-    findings: dict[str, list[Facts]] = {}
-    for finding in plan["findings"] if plan else []:
-        findings.setdefault(finding["node"], []).append(finding)
-    clusters: dict[str | None, list[Facts]] = {}
-    for name, row in rows.items():
-        postponed = name and (facts[name]["outcome"] or {}).get("status") == "later"
-        clusters.setdefault(row["cluster"], []).append({**row, "state": "later"} if postponed else row)
-    results = []
-    for name in names:
-        row = {**rows.get(name, {}), "wave": waves.get(name)}
-        # Each node sees only its own findings and cluster, which keeps the cost linear.
-        own = plan and {**plan, "findings": findings.get(name, []), "nodes": clusters.get(row.get("cluster"), [])}
-        results.append(_node(facts[name], row, run, own))
+    evidence = _evidence_by_node(plan, reported)
+    index = _PlanIndex(plan, evidence)
+    results = [_node_report(node, index.entry_of(name), run, index.plan_for(name)) for name, node in evidence.items()]
     return sorted(results, key=lambda node: STATUSES.index(node["status"]))
 
 
-def _node(node: Facts, row: Facts, run: Facts, plan: Facts | None) -> NodeReport:
+def _evidence_by_node(plan: Facts | None, reported: Sequence[Facts]) -> dict[str, Facts]:
+    """Return what each node reported, the planned nodes first. One that reported nothing gets an empty record."""
+    planned_names = []
+    if plan:
+        planned_names = [entry["name"] for entry in plan["nodes"] if entry["name"]]
+    empty_records = normalize.read_nodes([{"name": name} for name in planned_names])
+
+    evidence: dict[str, Facts] = {record["name"]: record for record in empty_records}
+    for node in reported:
+        if node["name"]:
+            timeline = [{**entry, "status": phase_status(entry)} for entry in node["timeline"]]
+            evidence[node["name"]] = {**node, "timeline": timeline}
+    return evidence
+
+
+def _node_report(node: Facts, planned: Facts, run: Facts, plan: Facts | None) -> NodeReport:
     """Combine a node's evidence, plan entry and status."""
-    status, reason = derive_status(node, row, plan, is_dry(run))
-    outcome, swap = node["outcome"] or {}, node["swap"] or {}
-    downtime = outcome.get("downtime")
+    result = derive_status(node, planned, plan, is_dry(run))
     return {
         "name": node["name"],
-        "cluster": node["cluster"] or row.get("cluster"),
-        "from": node["from"] or row.get("from"),
-        "to": row.get("to") or node["to"],
-        "revisions": _revisions(row, plan),
-        "path": row.get("path"),
-        "product": row.get("product"),
-        "wave": row["wave"],
-        "planned": row.get("state"),
-        "one_way": row.get("one_way", False),
-        "moves": row.get("moves", False),
-        "status": status,
-        "phase": outcome.get("phase") or (last_phase(node) if status in ("failed", "unknown") else None),
-        "reason": reason,
-        "downtime": downtime if downtime is not None else swap.get("downtime"),
+        "cluster": node["cluster"] or planned.get("cluster"),
+        "from": node["from"] or planned.get("from"),
+        "to": planned.get("to") or node["to"],
+        "revisions": _revisions(planned, plan),
+        "path": planned.get("path"),
+        "product": planned.get("product"),
+        "wave": planned["wave"],
+        "planned": planned.get("state"),
+        "one_way": planned.get("one_way", False),
+        "moves": planned.get("moves", False),
+        "status": result.status,
+        "phase": _phase(node, result.status),
+        "reason": result.reason,
+        "downtime": _downtime(node),
         "data": coverage(node["fingerprint"]),
         "outcome": node["outcome"],
         "fingerprint": node["fingerprint"],
@@ -140,27 +192,61 @@ def _node(node: Facts, row: Facts, run: Facts, plan: Facts | None) -> NodeReport
     }
 
 
-def _revisions(row: Facts, plan: Facts | None) -> list[str]:
+def _phase(node: Facts, status: str) -> str | None:
+    """Return the phase that the outcome names, or else the last one of a failed or lost node."""
+    if node["outcome"] and node["outcome"]["phase"]:
+        return node["outcome"]["phase"]
+    if status in ("failed", "unknown"):
+        return last_phase(node)
+    return None
+
+
+def _downtime(node: Facts) -> float | None:
+    """Return the downtime of the outcome, or else that of the swap."""
+    if node["outcome"] and node["outcome"]["downtime"] is not None:
+        return node["outcome"]["downtime"]
+    if node["swap"]:
+        return node["swap"]["downtime"]
+    return None
+
+
+def _revisions(planned: Facts, plan: Facts | None) -> list[str]:
     """Return the package revisions before and after, if the version stays."""
-    found = list(filter(None, revisions_of(row.get("backup_id") or "")))
-    return found[::-1] if plan and plan["direction"] != "upgrade" else found
+    change_id = planned.get("backup_id") or ""
+    revisions = [revision for revision in revisions_of(change_id) if revision]
+    if is_rollback(plan):
+        revisions.reverse()
+    return revisions
 
 
 def _findings(node: Facts, plan: Facts | None) -> list[Facts]:
-    """Return a node's distinct findings. The plan's take precedence, because they record acceptance."""
-    of_plan = [finding for finding in (plan["findings"] if plan else []) if finding["node"] == node["name"]]
-    unique = {(finding["id"], finding["message"]): finding for finding in reversed([*of_plan, *node["findings"]])}
-    return [{key: entry for key, entry in finding.items() if key != "node"} for finding in reversed(unique.values())]
+    """Return a node's distinct findings, without the key node. plan has only this node's findings."""
+    findings = node["findings"]
+    if plan:
+        # The plan's come first, and so take precedence, because they record acceptance.
+        findings = [*plan["findings"], *findings]
+    distinct: dict[tuple[str, str], Facts] = {}
+    for finding in findings:
+        identity = (finding["id"], finding["message"])
+        # A repeated finding keeps its first content, and takes its last position.
+        first = distinct.pop(identity, finding)
+        distinct[identity] = first
+    return [_without_node(finding) for finding in distinct.values()]
+
+
+def _without_node(finding: Facts) -> Facts:
+    return {key: value for key, value in finding.items() if key != "node"}
 
 
 def _totals(nodes: Sequence[NodeReport]) -> Facts:
-    """Count the nodes by status, and sum their downtime."""
+    """Count the nodes by status, count those that are done by comparison result, and sum the downtime."""
     by_status = Counter(node["status"] for node in nodes)
+    by_comparison = Counter(node["data"] for node in nodes if node["status"] == "done")
     downtimes = [node["downtime"] for node in nodes if node["downtime"] is not None]
     return {
         "nodes": len(nodes),
-        "status": {name: by_status[name] for name in STATUSES if by_status[name]},
-        "data": dict(sorted(Counter(node["data"] for node in nodes if node["status"] == "done").items())),
+        "status": {status: by_status[status] for status in STATUSES if by_status[status]},
+        "data": dict(sorted(by_comparison.items())),
         "longest_downtime": max(downtimes, default=None),
         "total_downtime": sum(downtimes) if downtimes else None,
     }

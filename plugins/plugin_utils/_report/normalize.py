@@ -4,7 +4,8 @@
 
 """Normalizes a report's run, plan and nodes to the keys and types of docs/report.schema.json.
 
-Hosts fail midway and templates turn numbers into strings. An unusable value becomes None, so that a report is always written.
+Hosts fail midway and templates turn numbers into strings. An unusable value becomes None, so that a report is always
+written. A reader is a function that takes any value; record() and rows() combine readers into those of whole records.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ DIRECTIONS = ("upgrade", "recover", "rollback")
 
 def direction(value: Any) -> str:
     """Read the direction, which defaults to upgrade."""
-    return value if value in DIRECTIONS else DIRECTIONS[0]
+    return value if value in DIRECTIONS else "upgrade"
 
 
 def text(value: Any) -> str | None:
@@ -35,42 +36,65 @@ def text(value: Any) -> str | None:
         return "; ".join(texts(value)) or None
     if isinstance(value, bool):
         return "yes" if value else "no"
-    return None if value is None or value == "" else str(value)
+    if value is None or value == "":
+        return None
+    return str(value)
 
 
 def setting(value: Any) -> str | None:
     """Format a configuration setting, given as {key, value, ...} or {from, to, value, ...}."""
-    if not isinstance(value, dict) or not (value.get("key") or value.get("from")):
+    if not isinstance(value, dict):
         return text(value)
-    name = value.get("key") or f"{value['from']} → {value.get('to')}"
-    assignment = "" if value.get("value") is None else f" = {json.dumps(value['value'], ensure_ascii=False)}"
+    if value.get("key"):
+        line = f"{value['key']}"
+    elif value.get("from"):
+        line = f"{value['from']} → {value.get('to')}"
+    else:
+        return text(value)
+    if value.get("value") is not None:
+        line += f" = {_as_json(value['value'])}"
+    line += _drop_reason(value)
     # A secret is recognizable only now that its name and value are in one string.
-    return str(without_secrets(f"{name}{assignment}{_drop_reason(value)}"))
+    return str(without_secrets(line))
+
+
+def _drop_reason(value: Facts) -> str:
+    """Format why a setting was dropped, as the end of its line."""
+    notes = []
+    if value.get("release"):
+        notes.append(f"since {value['release']}")
+    if flag(value.get("default")):
+        notes.append("no effect")
+    ending = f": {value['reason']}" if value.get("reason") else ""
+    if notes:
+        ending += f" ({'; '.join(notes)})"
+    return ending
 
 
 def changed_default(value: Any) -> str | None:
     """Format a changed default, given as {key, old, new, release, consequence}."""
     if not isinstance(value, dict) or not value.get("key"):
         return text(value)
-    old, new = (json.dumps(value.get(side), ensure_ascii=False) for side in ("old", "new"))
-    since = f" since {value['release']}" if value.get("release") else ""
-    what = f"{'no limit' if value.get('old') is None else old} → {new}{since}"
-    return f"{value['key']}: {what}" + (f": {value['consequence']}" if value.get("consequence") else "")
+    old = "no limit" if value.get("old") is None else _as_json(value["old"])
+    line = f"{value['key']}: {old} → {_as_json(value.get('new'))}"
+    if value.get("release"):
+        line += f" since {value['release']}"
+    if value.get("consequence"):
+        line += f": {value['consequence']}"
+    return line
 
 
-def _drop_reason(value: Facts) -> str:
-    """Format why a setting was dropped."""
-    since = f"since {value['release']}" if value.get("release") else ""
-    notes = [note for note in (since, "no effect" if flag(value.get("default")) else "") if note]
-    return (f": {value['reason']}" if value.get("reason") else "") + (f" ({'; '.join(notes)})" if notes else "")
+def _as_json(value: Any) -> str:
+    return json.dumps(value, ensure_ascii=False)
 
 
 def texts(value: Any) -> list[str]:
-    """Read a list of strings. A dictionary becomes "key: value" items."""
+    """Read a list of strings. A dictionary becomes "key: value" items, and any other value a list of one."""
     if isinstance(value, dict):
         return [f"{key}: {text(entry)}" for key, entry in value.items() if text(entry) is not None]
-    entries = [text(entry) for entry in (value if isinstance(value, list) else [value])]
-    return [entry for entry in entries if entry is not None]
+    entries = value if isinstance(value, list) else [value]
+    strings = [text(entry) for entry in entries]
+    return [string for string in strings if string is not None]
 
 
 def number(value: Any) -> float | None:
@@ -78,37 +102,44 @@ def number(value: Any) -> float | None:
     if isinstance(value, bool) or not isinstance(value, (int, float, str)):
         return None
     try:
-        found = float(value)
+        parsed = float(value)
     except ValueError:
         return None
-    return found if math.isfinite(found) else None
+    return parsed if math.isfinite(parsed) else None
 
 
 def integer(value: Any) -> int | None:
     """Read an integer or a numeric string."""
-    found = number(value)
-    return None if found is None else int(found)
+    parsed = number(value)
+    return None if parsed is None else int(parsed)
 
 
 def flag(value: Any) -> bool:
     """Read a boolean or its string form. Anything else is false."""
-    return value is True or (isinstance(value, str) and value.lower() in ("true", "yes", "on", "1"))
+    if isinstance(value, str):
+        return value.lower() in ("true", "yes", "on", "1")
+    return value is True
 
 
 def checks(value: Any) -> list[str]:
     """Read the checks that a backup passed, given as a list or a boolean."""
     if flag(value):
         return ["verified"]
-    return [] if isinstance(value, bool) or str(value).lower() in ("false", "no") else texts(value)
+    if isinstance(value, bool) or str(value).lower() in ("false", "no"):
+        return []
+    return texts(value)
 
 
 def counts(value: Any) -> dict[str, float | str]:
     """Read a dict of counts: numbers and booleans as they are, anything else as text."""
-    found = {
-        key: entry if isinstance(entry, (int, float)) else text(entry)
-        for key, entry in (value if isinstance(value, dict) else {}).items()
-    }
-    return {key: entry for key, entry in found.items() if entry is not None}
+    if not isinstance(value, dict):
+        return {}
+    usable: dict[str, float | str] = {}
+    for key, entry in value.items():
+        count = entry if isinstance(entry, (int, float)) else text(entry)
+        if count is not None:
+            usable[key] = count
+    return usable
 
 
 def record(readers: Mapping[str, Reader]) -> Reader:
@@ -126,12 +157,15 @@ def rows(reader: Reader) -> Reader:
     """Return a reader of a list that drops invalid items."""
 
     def read(value: Any) -> list[Any]:
-        found = [reader(entry) for entry in (value if isinstance(value, list) else [])]
-        return [entry for entry in found if entry is not None]
+        if not isinstance(value, list):
+            return []
+        entries = [reader(entry) for entry in value]
+        return [entry for entry in entries if entry is not None]
 
     return read
 
 
+# The readers of each record, by key. Their order is that of the keys in report.json.
 _finding = {"id": text, "severity": text, "message": text, "remedy": text, "accepted": flag}
 _fingerprint = {
     "level": text,
@@ -168,7 +202,14 @@ _config = {
     "diff": text,
 }
 _handback: dict[str, Reader] = {
-    **dict.fromkeys(("package", "version", "replaces", "retired", "error", "image", "definition", "data_owner"), text),
+    "package": text,
+    "version": text,
+    "replaces": text,
+    "retired": text,
+    "error": text,
+    "image": text,
+    "definition": text,
+    "data_owner": text,
     "held": flag,
     "pins": texts,
     "owners": texts,

@@ -20,8 +20,12 @@ _GALAXY_VERSION = re.compile(r"^version:\s*[\"']?([^\s\"']+)", re.MULTILINE)
 
 def with_defaults(run: Facts, now: float, root: Path) -> Facts:
     """Fill in a missing end time, host, user and collection version. root is the collection's directory."""
-    known = {"ended": now, "controller": platform.node(), "user": _user(), "collection_version": _version(root)}
-    return {**run, **{key: value for key, value in known.items() if run.get(key) in (None, "")}}
+    defaults = {"ended": now, "controller": platform.node(), "user": _user(), "collection_version": _version(root)}
+    completed = dict(run)
+    for key, default in defaults.items():
+        if run.get(key) in (None, ""):
+            completed[key] = default
+    return completed
 
 
 def _user() -> str | None:
@@ -34,8 +38,10 @@ def _user() -> str | None:
 def _version(root: Path) -> str | None:
     """Return the collection's version: an installed one has MANIFEST.json, a checkout galaxy.yml."""
     with contextlib.suppress(OSError, ValueError, KeyError, TypeError):
-        return str(json.loads((root / "MANIFEST.json").read_text(encoding="utf-8"))["collection_info"]["version"])
+        manifest = json.loads((root / "MANIFEST.json").read_text(encoding="utf-8"))
+        return str(manifest["collection_info"]["version"])
     with contextlib.suppress(OSError):
-        found = _GALAXY_VERSION.search((root / "galaxy.yml").read_text(encoding="utf-8"))
-        return found.group(1) if found else None
+        match = _GALAXY_VERSION.search((root / "galaxy.yml").read_text(encoding="utf-8"))
+        if match:
+            return match.group(1)
     return None

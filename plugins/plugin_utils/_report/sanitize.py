@@ -5,6 +5,10 @@
 """Converts Ansible's values to built-in types, strips control characters and masks secrets.
 
 Reports quote the output of broken hosts. It is sanitized here once, for all renderers.
+
+A secret is recognized by its name or its place: a key or an assignment whose name contains one of _SECRET_WORDS, the
+password of a URL, an Authorization header, or InfluxDB's query parameter p. The secrets themselves are not known here,
+so one that stands alone in a message is not masked.
 """
 
 from __future__ import annotations
@@ -37,7 +41,10 @@ _UNSAFE = re.compile(r"[\ud800-\udfff\u202a-\u202e\u2066-\u2069\ufffe\uffff]")
 
 def clean(text: str) -> str:
     """Strip escape sequences and control characters, and replace unsafe characters with U+FFFD."""
-    return _UNSAFE.sub("\ufffd", _CONTROL.sub("", _ANSI.sub("", "".join(text))))
+    text = "".join(text)  # a built-in str, even from one of Ansible's subclasses
+    text = _ANSI.sub("", text)
+    text = _CONTROL.sub("", text)
+    return _UNSAFE.sub("\ufffd", text)
 
 
 def to_builtin(value: Any) -> Any:
@@ -52,26 +59,31 @@ def to_builtin(value: Any) -> Any:
         return {clean(str(key)): to_builtin(entry) for key, entry in value.items()}
     if isinstance(value, (bytes, bytearray)):
         return clean(value.decode("utf-8", "surrogateescape"))
-    if isinstance(value, Iterable) and not isinstance(value, str):
+    if isinstance(value, str):
+        return clean(value)
+    if isinstance(value, Iterable):
         return [to_builtin(entry) for entry in value]
-    return clean(value if isinstance(value, str) else str(value))
+    return clean(str(value))
 
 
 def without_secrets(value: Any) -> Any:
     """Mask the values of secret-like keys, and such settings inside text."""
     if isinstance(value, dict):
-        return {
-            key: _mask_value(entry) if _SECRET_KEY.search(key) else without_secrets(entry)
-            for key, entry in value.items()
-        }
+        return {key: _mask_entry(key, entry) for key, entry in value.items()}
     if isinstance(value, list):
         return [without_secrets(entry) for entry in value]
-    return _mask_text(value) if isinstance(value, str) else value
+    if isinstance(value, str):
+        return _mask_text(value)
+    return value
 
 
-def _mask_value(value: Any) -> Any:
-    """Mask a value, unless it is empty or a boolean."""
-    return value if value is None or value == "" or isinstance(value, bool) else MASK
+def _mask_entry(key: str, value: Any) -> Any:
+    """Mask the whole value of a secret-like key, unless it is empty or a boolean."""
+    if not _SECRET_KEY.search(key):
+        return without_secrets(value)
+    if value is None or value == "" or isinstance(value, bool):
+        return value
+    return MASK
 
 
 def _mask_text(text: str) -> str:

@@ -14,8 +14,9 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import TextIO
 
+# Moves the cursor up by a number of lines, and erases everything below.
 UP_AND_CLEAR = "\x1b[{}F\x1b[J"
-TICK = 1.0
+TICK = 1.0  # seconds between refreshes
 
 
 @dataclass
@@ -34,7 +35,7 @@ class Screen:
         self._stream = stream
         self._clock = clock
         self._nodes: dict[str, Activity] = {}
-        self._drawn = 0
+        self._lines_drawn = 0
         self._lock = threading.RLock()
         self._stopped = threading.Event()
 
@@ -45,7 +46,7 @@ class Screen:
     def _tick(self) -> None:
         while not self._stopped.wait(TICK):
             with self.above():
-                pass
+                pass  # leaving the block redraws the lines
 
     def enter(self, node: str, phase: str) -> None:
         """Show that a node entered a phase."""
@@ -74,25 +75,27 @@ class Screen:
     def above(self) -> Iterator[None]:
         """Erase the status lines while the caller prints, then redraw them."""
         with self._lock:
-            if self._drawn:
-                self._stream.write(UP_AND_CLEAR.format(self._drawn))
-                self._drawn = 0
+            if self._lines_drawn:
+                self._stream.write(UP_AND_CLEAR.format(self._lines_drawn))
+                self._lines_drawn = 0
             try:
                 yield
             finally:
                 lines = self._lines()
                 self._stream.write("".join(f"{line}\n" for line in lines))
                 self._stream.flush()
-                self._drawn = len(lines)
+                self._lines_drawn = len(lines)
 
     def _lines(self) -> list[str]:
         """Return the lines that fit. A wrapped or scrolled line could not be erased."""
         size = shutil.get_terminal_size()
         height = max(1, size.lines - 2)
-        lines = [
-            f"{node:<16}  {activity.phase:<10}  {max(0, int(self._clock() - activity.since)):>5} s  {activity.task}"
-            for node, activity in self._nodes.items()
-        ]
+        lines = [self._line(node, activity) for node, activity in self._nodes.items()]
         if len(lines) > height:
-            lines = [*lines[: height - 1], f"and {len(lines) - height + 1} more nodes"]
+            shown = lines[: height - 1]
+            lines = [*shown, f"and {len(lines) - len(shown)} more nodes"]
         return [line[: size.columns - 1] for line in lines]
+
+    def _line(self, node: str, activity: Activity) -> str:
+        elapsed = max(0, int(self._clock() - activity.since))
+        return f"{node:<16}  {activity.phase:<10}  {elapsed:>5} s  {activity.task}"

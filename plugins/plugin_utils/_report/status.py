@@ -2,11 +2,20 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Derives a node's status from evidence. An unverified node is never done."""
+"""Derives a node's status from evidence.
+
+A node's own outcome is believed unless its evidence contradicts it. "done" requires a data comparison that is complete
+and shows no difference, unless the operator accepted the gap or the difference. Neither "done" nor "nothing" survives a
+last verification or rollback phase that did not succeed, and outside a dry run "nothing" requires a verification.
+
+A node without an outcome gets its status from the plan and its timeline, and is never "done". One that had started to
+change is "unknown". Only what the nodes reported is known here: no node is asked again.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from ...module_utils._verdict import coverage, depth, objection
 from .._records import Facts
@@ -26,9 +35,18 @@ BAD = (
     "held",
 )
 STATUSES = (*BAD, *WAITING, *GOOD)
+# A held node only waits for a node with one of these.
+FAILURES = tuple(status for status in BAD if status != "held")
 
 # A node that entered one of these phases counts as changed.
-_CHANGING = ("upgrade", "verify", "rollback")
+_CHANGING_PHASES = ("upgrade", "verify", "rollback")
+
+
+class Result(NamedTuple):
+    """One of STATUSES, and the reason for it."""
+
+    status: str
+    reason: str | None
 
 
 def is_dry(run: Facts) -> bool:
@@ -41,9 +59,16 @@ def is_rollback(plan: Facts | None) -> bool:
     return plan is not None and plan["direction"] != "upgrade"
 
 
+def is_refused(plan: Facts | None) -> bool:
+    """Return whether a plan was made, and refused."""
+    return plan is not None and plan["verdict"] == "refused"
+
+
 def is_provisional(plan: Facts | None, nodes: Sequence[Facts]) -> bool:
     """Return whether this is the report that a run writes at its start."""
-    return plan is None and bool(nodes) and all(node["status"] == "unknown" and node["outcome"] for node in nodes)
+    if plan is not None or not nodes:
+        return False
+    return all(node["status"] == "unknown" and node["outcome"] for node in nodes)
 
 
 def missed_deadline(node: Facts) -> bool:
@@ -51,15 +76,29 @@ def missed_deadline(node: Facts) -> bool:
     return bool(node["status"] == "later" and node["phase"] == "gate")
 
 
-def is_restored(node: Facts, back: bool) -> bool:
-    """Return whether a swap has started the old version. In a rollback or a recovery, an earlier run's swap counts too."""
-    outcome = (node["swap"] or {}).get("outcome")
-    return outcome == "restored" or (back and outcome == "unchanged" and not node["one_way"])
+def is_restored(node: Facts, in_rollback: bool) -> bool:
+    """Return whether a swap has started the old version. In a rollback or a recovery, an earlier run's swap counts."""
+    if not node["swap"]:
+        return False
+    outcome = node["swap"].get("outcome")
+    if outcome == "restored":
+        return True
+    return in_rollback and outcome == "unchanged" and not node["one_way"]
 
 
 def was_changed(node: Facts) -> bool:
     """Return whether the run started to change a node."""
-    return any(entry["phase"] in _CHANGING and entry["status"] != "skipped" for entry in node["timeline"])
+    return any(entry["phase"] in _CHANGING_PHASES for entry in _entered_phases(node))
+
+
+def is_fully_verified(node: Facts) -> bool:
+    """Return whether all of a node's data was verified by content: not a part of it, its counts or its metadata."""
+    return bool(node["data"] == "same" and depth(node["fingerprint"]) == "content")
+
+
+def stops(finding: Facts) -> bool:
+    """Return whether a finding stops the run."""
+    return finding["severity"] in ("error", "blocker") and not finding["accepted"]
 
 
 def phase_status(entry: Facts) -> str:
@@ -72,107 +111,125 @@ def phase_status(entry: Facts) -> str:
     return "ok" if status == "ok" else "failed"
 
 
-def _was_only_staged(node: Facts) -> bool:
-    """Return whether successful staging was the node's last phase."""
-    entered = [entry for entry in node["timeline"] if entry["status"] != "skipped"]
-    return bool(entered) and entered[-1]["phase"] == "stage" and entered[-1]["status"] == "ok"
-
-
 def last_phase(node: Facts) -> str | None:
     """Return the last phase that a node is known to have entered."""
-    return next((entry["phase"] for entry in reversed(node["timeline"]) if entry["status"] != "skipped"), None)
+    entered = _entered_phases(node)
+    return entered[-1]["phase"] if entered else None
 
 
-def derive_status(node: Facts, planned: Facts, plan: Facts | None, dry: bool) -> tuple[str, str | None]:
+def _entered_phases(node: Facts) -> list[Facts]:
+    return [entry for entry in node["timeline"] if entry["status"] != "skipped"]
+
+
+def _last_entry(node: Facts, phase: str) -> Facts | None:
+    """Return the node's latest timeline entry for a phase."""
+    entries = [entry for entry in _entered_phases(node) if entry["phase"] == phase]
+    return entries[-1] if entries else None
+
+
+def derive_status(node: Facts, planned: Facts, plan: Facts | None, dry: bool) -> Result:
     """Return a node's status and reason. planned is its plan entry, which may be empty."""
-    outcome = node["outcome"] or {"status": None, "reason": None}
-    status, reason = outcome["status"], outcome["reason"]
-    if not status:
-        return _unreported(node, planned, plan, dry)
+    outcome = node["outcome"]
+    if not outcome or not outcome["status"]:
+        return _without_outcome(node, planned, plan, dry)
+    status = outcome["status"]
     if status not in STATUSES:
-        return "unknown", f"The outcome '{status}' is not recognized"
-    override = (
-        _check_comparison(node, status, plan)
-        or _check_timeline(node, status, dry)
-        or _require_comparison(node, status, planned, plan)
-    )
-    return override or (status, reason or planned.get("reason"))
+        return Result("unknown", f"The outcome '{status}' is not recognized")
+
+    overruled = _check_comparison(node, status, plan)
+    if overruled is None:
+        overruled = _check_timeline(node, status, dry)
+    if overruled is None:
+        overruled = _require_comparison(node, status, planned, plan)
+    if overruled is not None:
+        return overruled
+    return Result(status, outcome["reason"] or planned.get("reason"))
 
 
-def _check_comparison(node: Facts, status: str, plan: Facts | None) -> tuple[str, str] | None:
-    """Overrule a good outcome whose comparison is partial or differs. In a cluster, the comparison arrives after the outcome."""
-    record = node["fingerprint"]
-    if status not in (*GOOD, "waiting") or coverage(record) == "not_compared" or not objection(record):
+def _check_comparison(node: Facts, status: str, plan: Facts | None) -> Result | None:
+    """Overrule a good or waiting outcome whose comparison is partial or differs, unless that was accepted."""
+    # The outcome cannot account for it: in a cluster, the comparison arrives after the outcome.
+    if status not in (*GOOD, "waiting"):
+        return None
+    comparison = node["fingerprint"]
+    if coverage(comparison) == "not_compared":
+        return None
+    problem = objection(comparison)
+    if not problem:
         return None
     if status == "done" and is_rollback(plan):
-        return "rollback_unverified", objection(record)
-    if record["differences"] and not record["differences_accepted"]:
-        return "failed", f"The data differs: {record['differences'][0]}"
-    return "unverified", objection(record)
+        return Result("rollback_unverified", problem)
+    if comparison["differences"] and not comparison["differences_accepted"]:
+        return Result("failed", f"The data differs: {comparison['differences'][0]}")
+    return Result("unverified", problem)
 
 
-def _require_comparison(node: Facts, status: str, planned: Facts, plan: Facts | None) -> tuple[str, str] | None:
-    """Overrule "done" for a node that was changed and never compared."""
-    if status != "done" or coverage(node["fingerprint"]) != "not_compared":
-        return None
-    peers = [row for row in (plan["nodes"] if plan else []) if row["cluster"] == planned.get("cluster")]
-    if any(row["state"] == "later" for row in peers):
-        return "waiting", "The data is compared after the last node of the cluster, and the run paused before that node"
-    if any(one["id"] == "verification-deferred" for one in node["findings"]):
-        return "waiting", "The data is not verified yet; finish with a run on the whole cluster"
-    hint = " A cluster's data is compared once all of its nodes run the same version." if len(peers) > 1 else ""
-    return "rollback_unverified" if is_rollback(plan) else "unverified", objection(node["fingerprint"]) + hint
-
-
-def _check_timeline(node: Facts, status: str, dry: bool) -> tuple[str, str] | None:
+def _check_timeline(node: Facts, status: str, dry: bool) -> Result | None:
     """Overrule a successful outcome that the node's timeline does not support."""
     if status not in GOOD:
         return None
     for phase, label in (("verify", "verification"), ("rollback", "rollback")):
-        last = _last(node, phase)
-        if last and last["status"] != "ok":
-            return "failed", f"Its {label} did not succeed: {last['detail'] or 'no details were reported'}"
-    if status == "nothing" and not _last(node, "verify") and node["outcome"]["phase"] != "verify" and not dry:
-        return "unknown", "No change was needed, but the node was not verified"
+        entry = _last_entry(node, phase)
+        if entry and entry["status"] != "ok":
+            return Result("failed", f"Its {label} did not succeed: {entry['detail'] or 'no details were reported'}")
+    if status == "nothing" and not dry:
+        was_verified = _last_entry(node, "verify") is not None or node["outcome"]["phase"] == "verify"
+        if not was_verified:
+            return Result("unknown", "No change was needed, but the node was not verified")
     return None
 
 
-def _last(node: Facts, phase: str) -> Facts | None:
-    """Return the node's latest timeline entry for a phase."""
-    entered = [entry for entry in node["timeline"] if entry["phase"] == phase and entry["status"] != "skipped"]
-    return entered[-1] if entered else None
+def _require_comparison(node: Facts, status: str, planned: Facts, plan: Facts | None) -> Result | None:
+    """Overrule "done" for a node that was changed and never compared."""
+    if status != "done" or coverage(node["fingerprint"]) != "not_compared":
+        return None
+    members = []
+    if plan:
+        members = [entry for entry in plan["nodes"] if entry["cluster"] == planned.get("cluster")]
+    if any(member["state"] == "later" for member in members):
+        reason = "The data is compared after the last node of the cluster, and the run paused before that node"
+        return Result("waiting", reason)
+    if any(finding["id"] == "verification-deferred" for finding in node["findings"]):
+        return Result("waiting", "The data is not verified yet; finish with a run on the whole cluster")
+
+    reason = objection(node["fingerprint"])
+    if len(members) > 1:
+        reason += " A cluster's data is compared once all of its nodes run the same version."
+    return Result("rollback_unverified" if is_rollback(plan) else "unverified", reason)
 
 
-def stops(finding: Facts) -> bool:
-    """Return whether a finding stops the run."""
-    return finding["severity"] in ("error", "blocker") and not finding["accepted"]
-
-
-def _unreported(node: Facts, planned: Facts, plan: Facts | None, dry: bool) -> tuple[str, str | None]:
+def _without_outcome(node: Facts, planned: Facts, plan: Facts | None, dry: bool) -> Result:
     """Derive the status of a node without an outcome from the plan and its timeline."""
     state = planned.get("state")
     if state in ("refused", "later"):
-        return state, planned["reason"]
+        return Result(state, planned["reason"])
     if was_changed(node):
-        return "unknown", f"No result was reported after it entered the phase {last_phase(node)}"
+        return Result("unknown", f"No result was reported after it entered the phase {last_phase(node)}")
     if plan is None:
-        return "held", "No plan was made, so the node was not changed"
-    if plan["verdict"] == "refused":
-        own = [finding for finding in plan["findings"] if finding["node"] == planned.get("name") and stops(finding)]
-        if own:
-            return "refused", own[0]["message"]
-        return "held", "The plan was refused, so the node was not changed"
-    if dry and state in ("upgrade", "nothing"):
-        return ("planned" if state == "upgrade" else "nothing"), planned["reason"]
+        return Result("held", "No plan was made, so the node was not changed")
+    if is_refused(plan):
+        for finding in plan["findings"]:
+            if finding["node"] == planned.get("name") and stops(finding):
+                return Result("refused", finding["message"])
+        return Result("held", "The plan was refused, so the node was not changed")
+    if dry and state == "upgrade":
+        return Result("planned", planned["reason"])
+    if dry and state == "nothing":
+        return Result("nothing", planned["reason"])
     if state is None:
-        return "unknown", "It is not part of the plan"
+        return Result("unknown", "It is not part of the plan")
     if _was_only_staged(node):
-        return "held", "It was staged, but not started"
+        return Result("held", "It was staged, but not started")
     phase = last_phase(node)
-    seen = f"No outcome was reported; the last phase seen was {phase}" if phase else "The node reported no result"
-    return "unknown", seen
+    if phase:
+        return Result("unknown", f"No outcome was reported; the last phase seen was {phase}")
+    return Result("unknown", "The node reported no result")
 
 
-def is_fully_verified(node: Facts) -> bool:
-    """Return whether all of a node's data was verified by content: not a part of it, its counts or its metadata."""
-    return bool(node["data"] == "same" and depth(node["fingerprint"]) == "content")
+def _was_only_staged(node: Facts) -> bool:
+    """Return whether successful staging was the node's last phase."""
+    entered = _entered_phases(node)
+    if not entered:
+        return False
+    last = entered[-1]
+    return bool(last["phase"] == "stage" and last["status"] == "ok")

@@ -12,97 +12,142 @@ from collections.abc import Container, Iterator, Sequence
 from ...module_utils._errors import split_remedy
 from ...module_utils._text import plural
 from .._records import Facts
-from . import clients, handback, not_checked, scheduled_work
+from . import clients, comparisons, handback, not_checked, scheduled_work
 from . import formatting as fmt
 from .advice import disk_warning
 from .records import NodeReport, Report
-from .status import BAD, GOOD, is_dry, stops
+from .status import BAD, GOOD, is_dry, is_refused, stops
 from .verdict import PARTIAL_PREFIX
 
-_HEAD = ("node", "from", "to", "status", "downtime", "data", "service")
+_HEAD = ("node", "from", "to", "status", "downtime", "data")
 
 # Only successful nodes are ever omitted.
 _MAX_ROWS = 30
-_MAX_LINES = 10
+_MAX_ENTRIES = 10
 _WRAPPER = textwrap.TextWrapper(
     120, initial_indent="  ", subsequent_indent="    ", break_long_words=False, break_on_hyphens=False
 )
 
 
 def summary(report: Report, page: str | None, plan_shown: bool = False) -> str:
-    """Return the summary. page is the path of report.html, or None in check mode."""
-    nodes = report["nodes"]
-    bad = [node for node in nodes if node["status"] not in GOOD]
-    shown = nodes[: max(_MAX_ROWS, len(bad))]
-    findings = list(filter(stops, report["plan"]["findings"])) if plan_shown and report["plan"] else []
-    printed = {split_remedy(one["message"])[0]: one["id"] for one in findings}
+    """Return the summary.
+
+    page is the path of report.html, or None in check mode. plan_shown: the plan's table was printed just before.
+    """
+    printed = _stopping_findings(report["plan"]) if plan_shown else {}
     verdict = report["verdict"]
-    for message, finding_id in printed.items():
-        verdict = verdict.replace(f": {message}", f": see {finding_id} above")
-    lines = ["", verdict, *_errors(report, printed), *_clients(report)]
-    if shown:
-        width = None if any(node.get("service") for node in shown) else -1
-        lines += ["", *fmt.columns([row[:width] for row in (_HEAD, *map(_row, shown))])]
-    if len(nodes) > len(shown):
-        lines.append(f"and {plural(len(nodes) - len(shown), 'node')} more, done or with nothing to do")
-    lines += _list(scheduled_work.TITLE, scheduled_work.entries(nodes))
-    if not plan_shown or not is_dry(report["run"]):  # the plan has just listed them
-        lines += _list(not_checked.TITLE, report["not_checked"])
-    lines += ["", f"Report: {page}" if page else "No report was written (check mode)."]
-    return "\n".join([*lines, *filter(None, [disk_warning(nodes)]), *_handback(report)])
+    for description, finding_id in printed.items():
+        verdict = verdict.replace(f": {description}", f": see {finding_id} above")
+
+    nodes = report["nodes"]
+    lines = ["", verdict]
+    lines += _error_lines(report, printed)
+    lines += _client_lines(report["clients"])
+    lines += _node_table(nodes)
+    lines += _section(scheduled_work.TITLE, scheduled_work.entries(nodes))
+    plan_lists_unchecked = plan_shown and is_dry(report["run"])
+    if not plan_lists_unchecked:
+        lines += _section(not_checked.TITLE, report["not_checked"])
+    lines.append("")
+    lines.append(f"Report: {page}" if page else "No report was written (check mode).")
+    warning = disk_warning(nodes)
+    if warning:
+        lines.append(warning)
+    lines += _handback_lines(report["handback"])
+    return "\n".join(lines)
 
 
-def _list(title: str, entries: Sequence[Facts]) -> list[str]:
-    if not entries:
-        return []
-    lines = ["", f"{title}:"]
-    for entry in entries[:_MAX_LINES]:
-        lines += _WRAPPER.wrap(fmt.node_line(entry))
-    if len(entries) > _MAX_LINES:
-        lines.append(f"  and {len(entries) - _MAX_LINES} more in the report")
-    return lines
+def _stopping_findings(plan: Facts | None) -> dict[str, str]:
+    """Return the ids of the plan's findings that stop the run, by their message without its remedy."""
+    if not plan:
+        return {}
+    ids = {}
+    for finding in plan["findings"]:
+        if stops(finding):
+            description, _remedy = split_remedy(finding["message"])
+            ids[description] = finding["id"]
+    return ids
 
 
-def _clients(report: Report) -> Iterator[str]:
-    if report["clients"]:
-        yield from ("", f"WARNING: {clients.TITLE}")
-        for entry in report["clients"]:
-            yield from _WRAPPER.wrap(fmt.client_problem(entry))
-        yield f"  {clients.LEAD}"
-
-
-def _handback(report: Report) -> Iterator[str]:
-    if report["handback"]:
-        yield from ("", handback.TITLE, handback.LEAD)
-    for entry in report["handback"]:
-        yield f"  {handback.heading(entry)}"
-        yield from (f"    - {step}" for step in entry["steps"])
-
-
-def _errors(report: Report, printed: Container[str]) -> Iterator[str]:
+def _error_lines(report: Report, printed: Container[str]) -> Iterator[str]:
     """Yield each error and remedy that is in neither the verdict nor the printed plan."""
-    plan = report["plan"]
-    errors: dict[str, list[str]] = {plan["verdict_reason"] or "": []} if plan and plan["verdict"] == "refused" else {}
-    for node in report["nodes"]:
-        if node["reason"] and node["status"] in BAD and (node["status"] != "held" or node["outcome"]):
-            errors.setdefault(node["reason"], []).append(node["name"])
-    for error, names in errors.items():
+    for error, names in _nodes_by_error(report).items():
         description, remedy = split_remedy(error)
         if description in printed:
             continue
-        if names and PARTIAL_PREFIX.sub("", description) not in report["verdict"]:
+        is_in_verdict = PARTIAL_PREFIX.sub("", description) in report["verdict"]
+        if names and not is_in_verdict:
             yield f"  {fmt.names(names)}: {error}"
         elif remedy:
             yield f"  What to do: {remedy}."
 
 
-def _row(node: NodeReport) -> Sequence[str]:
-    status = fmt.STATUS_LABELS[node["status"]]
-    return (
-        node["name"],
-        *(version or "–" for version in fmt.versions(node)),
-        status,
-        fmt.downtime(node),
-        fmt.data(node),
-        fmt.service(node),
-    )
+def _nodes_by_error(report: Report) -> dict[str, list[str]]:
+    """Return the reason of a refused plan, which has no nodes, and the reasons of the nodes with a bad status."""
+    errors: dict[str, list[str]] = {}
+    plan = report["plan"]
+    if plan and is_refused(plan):
+        errors[plan["verdict_reason"] or ""] = []
+    for node in report["nodes"]:
+        if node["status"] == "held" and not node["outcome"]:
+            # The report itself supplied this reason.
+            continue
+        if node["status"] in BAD and node["reason"]:
+            errors.setdefault(node["reason"], []).append(node["name"])
+    return errors
+
+
+def _client_lines(problems: Sequence[Facts]) -> list[str]:
+    if not problems:
+        return []
+    lines = ["", f"WARNING: {clients.TITLE}"]
+    for entry in problems:
+        lines += _WRAPPER.wrap(fmt.client_problem(entry))
+    lines.append(f"  {clients.LEAD}")
+    return lines
+
+
+def _node_table(nodes: Sequence[NodeReport]) -> list[str]:
+    """Return the table of nodes, which are sorted worst first."""
+    if not nodes:
+        return []
+    unsuccessful = [node for node in nodes if node["status"] not in GOOD]
+    shown = nodes[: max(_MAX_ROWS, len(unsuccessful))]
+    has_service = any(node.get("service") for node in shown)
+    head = (*_HEAD, "service") if has_service else _HEAD
+    rows = [_row(node, has_service) for node in shown]
+    lines = ["", *fmt.columns([head, *rows])]
+    omitted = len(nodes) - len(shown)
+    if omitted:
+        lines.append(f"and {plural(omitted, 'node')} more, done or with nothing to do")
+    return lines
+
+
+def _row(node: NodeReport, with_service: bool) -> list[str]:
+    cells = [node["name"]]
+    cells += [version or "–" for version in fmt.versions(node)]
+    cells += [fmt.STATUS_LABELS[node["status"]], fmt.downtime(node), comparisons.data(node)]
+    if with_service:
+        cells.append(comparisons.service(node))
+    return cells
+
+
+def _section(title: str, entries: Sequence[Facts]) -> list[str]:
+    if not entries:
+        return []
+    lines = ["", f"{title}:"]
+    for entry in entries[:_MAX_ENTRIES]:
+        lines += _WRAPPER.wrap(fmt.node_line(entry))
+    if len(entries) > _MAX_ENTRIES:
+        lines.append(f"  and {len(entries) - _MAX_ENTRIES} more in the report")
+    return lines
+
+
+def _handback_lines(entries: Sequence[Facts]) -> list[str]:
+    if not entries:
+        return []
+    lines = ["", handback.TITLE, handback.LEAD]
+    for entry in entries:
+        lines.append(f"  {handback.heading(entry)}")
+        lines += [f"    - {step}" for step in entry["steps"]]
+    return lines

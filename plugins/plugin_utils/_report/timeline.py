@@ -12,6 +12,7 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Sequence
 from itertools import groupby
+from typing import NamedTuple
 
 from markupsafe import Markup
 
@@ -23,9 +24,48 @@ from .records import NodeReport, Report
 
 # Tick intervals in seconds.
 _TICKS = (0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14400, 21600, 43200, 86400)
+_MIN_AXIS_SECONDS = 0.1
 
 # Phases that belong to a node's wave; the earlier ones are done for all nodes together.
 _WAVE_PHASES = (*PHASES[PHASES.index("backup") :], *HOOKS)
+_PHASE_CLASSES = {"unfinished": "open", "failed": "bad"}
+
+# Lengths in SVG units.
+_HEADER_HEIGHT = 44
+_BOTTOM_MARGIN = 6
+_BAR_HEIGHT = 11
+_MIN_BAR_WIDTH = 2.0
+_WAVE_LABEL_WIDTH = 46
+_WAVE_NUMBER_WIDTH = 14
+
+_SVG = Markup(
+    '<svg class="timeline {name}" viewBox="0 0 {width:.0f} {height:.0f}" role="img" aria-labelledby="tl-{name} td-{name}">'
+    '<title id="tl-{name}">Timeline of the run</title><desc id="td-{name}">{desc}</desc>{body}</svg>'
+)
+_BAND = Markup(
+    '<g class="wave {parity}"><title>wave {wave}</title><rect x="{x:.1f}" y="6" width="{w:.1f}" height="{h:.1f}" rx="4"/>'
+    '<text x="{mid:.1f}" y="19" text-anchor="middle">{label}</text></g>'
+)
+_TICK = Markup(
+    '<g class="tick"><line x1="{x:.1f}" x2="{x:.1f}" y1="38" y2="{bottom:.1f}"/>'
+    '<text x="{x:.1f}" y="33" text-anchor="{anchor}">{label}</text></g>'
+)
+_ROW = Markup(
+    '<g class="row"><line class="rule" x1="0" x2="{width:.0f}" y1="{rule:.1f}" y2="{rule:.1f}"/>'
+    '<g class="tone-{tone}"><title>{full}: {word}</title><circle cx="6" cy="{dot:.1f}" r="4"/>'
+    '<text class="name" x="16" y="{text:.1f}">{label}</text></g>{bars}'
+    '<text class="down-text" x="{right:.1f}" y="{text:.1f}" text-anchor="end">{down}</text></g>'
+)
+_PHASE = Markup(
+    '<g class="phase {state}"><title>{name}: {took}, {status}{detail}</title>'
+    '<rect class="ph-{phase}" x="{x:.1f}" y="{y:.1f}" width="{w:.1f}" height="{h}" rx="2"/>{cross}</g>'
+)
+_CROSS = Markup('<path class="cross" d="M{x:.1f} {y:.1f}l6 6m0 -6l-6 6"/>')
+_OUTAGE = Markup(
+    '<g class="down"><title>down for {took} from {clock} UTC</title>'
+    '<rect x="{x:.1f}" y="{top:.1f}" width="2.5" height="{h}" rx="1"/>'
+    '<rect x="{x:.1f}" y="{under:.1f}" width="{w:.1f}" height="3.5" rx="1"/></g>'
+)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -34,12 +74,12 @@ class Geometry:
 
     name: str
     width: float
-    left: float
+    left: float  # the margins of the plot area
     right: float
-    row: float
-    label_above: bool
-    letters: int
-    ticks: int
+    row: float  # a row's height
+    label_above: bool  # a node's name stands above its bars, and not beside them
+    letters: int  # of a node's name, at most
+    ticks: int  # intervals on the axis, at most
 
     @property
     def plot(self) -> float:
@@ -47,11 +87,8 @@ class Geometry:
         return self.width - self.left - self.right
 
 
-WIDE = Geometry("wide", 1040, 206, 104, 27, False, 26, 9)
-NARROW = Geometry("narrow", 350, 2, 8, 44, True, 30, 4)
-
-_TOP = 44
-_BAR = 11
+WIDE = Geometry("wide", width=1040, left=206, right=104, row=27, label_above=False, letters=26, ticks=9)
+NARROW = Geometry("narrow", width=350, left=2, right=8, row=44, label_above=True, letters=30, ticks=4)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -62,35 +99,43 @@ class Axis:
     end: float
     geometry: Geometry
 
+    @property
+    def seconds(self) -> float:
+        return self.end - self.start
+
     def x(self, moment: float) -> float:
-        """Return the coordinate of a timestamp."""
-        share = (moment - self.start) / (self.end - self.start)
+        """Return the coordinate of a timestamp. One outside the axis gets the nearer end."""
+        share = (moment - self.start) / self.seconds
         return self.geometry.left + self.geometry.plot * min(max(share, 0.0), 1.0)
 
     @property
     def step(self) -> float:
         """Return the distance between ticks, in seconds."""
-        return next(
-            (tick for tick in _TICKS if (self.end - self.start) / tick <= self.geometry.ticks), self.end - self.start
-        )
+        for interval in _TICKS:
+            if self.seconds / interval <= self.geometry.ticks:
+                return interval
+        return self.seconds
+
+
+class Outage(NamedTuple):
+    """A time in which a node's server was down."""
+
+    start: float
+    seconds: float
 
 
 def timeline(report: Report, geometry: Geometry) -> Markup:
     """Return the drawing, or nothing when no phase of any node was timed."""
-    nodes = sorted(
-        (node for node in report["nodes"] if timed(node)),
-        key=lambda node: (not node["wave"], node["wave"], start_time(timed(node)[0])),
-    )
+    nodes = [node for node in report["nodes"] if timed_phases(node)]
     if not nodes:
         return Markup("")
-    axis = Axis(*_span(report, nodes), geometry)
-    height = _TOP + geometry.row * len(nodes) + 6
-    parts = [*_waves(nodes, axis, height), *_ticks(axis, height)]
-    parts += [_row(node, axis, _TOP + geometry.row * index) for index, node in enumerate(nodes)]
-    return Markup(
-        '<svg class="timeline {name}" viewBox="0 0 {width:.0f} {height:.0f}" role="img" aria-labelledby="tl-{name} td-{name}">'
-        '<title id="tl-{name}">Timeline of the run</title><desc id="td-{name}">{desc}</desc>{body}</svg>'
-    ).format(
+    nodes.sort(key=_row_order)
+    axis = _axis(nodes, report["run"]["ended"], geometry)
+    height = _HEADER_HEIGHT + geometry.row * len(nodes) + _BOTTOM_MARGIN
+    parts = [*_wave_bands(nodes, axis, height), *_ticks(axis, height)]
+    for index, node in enumerate(nodes):
+        parts.append(_row(node, axis, _HEADER_HEIGHT + geometry.row * index))
+    return _SVG.format(
         name=geometry.name,
         width=geometry.width,
         height=height,
@@ -101,10 +146,14 @@ def timeline(report: Report, geometry: Geometry) -> Markup:
 
 def style(phase: str | None) -> str:
     """Return the name of a phase's color in the style sheet and the legend."""
-    return "hook" if phase in HOOKS else str(phase) if phase in PHASES else "other"
+    if phase in HOOKS:
+        return "hook"
+    if phase in PHASES:
+        return str(phase)
+    return "other"
 
 
-def timed(node: NodeReport) -> list[Facts]:
+def timed_phases(node: NodeReport) -> list[Facts]:
     """Return a node's phases that have a start or end time."""
     return [entry for entry in node["timeline"] if entry["started"] is not None or entry["ended"] is not None]
 
@@ -114,174 +163,190 @@ def start_time(entry: Facts) -> float:
     return float(entry["ended"] if entry["started"] is None else entry["started"])
 
 
-def _span(report: Report, nodes: Sequence[NodeReport]) -> tuple[float, float]:
-    """Return the first and last timestamp of the timeline."""
-    starts = [start_time(entry) for node in nodes for entry in timed(node)]
-    ends = [entry["ended"] for node in nodes for entry in timed(node) if entry["ended"] is not None]
+def _end_time(entry: Facts, axis: Axis) -> float:
+    """Return a phase's end time. An unfinished phase extends to the end of the axis."""
+    return axis.end if entry["ended"] is None else float(entry["ended"])
+
+
+def step_end(step: Facts) -> float:
+    """Return the end time of a swap's step that has started."""
+    return float(step["started"] + (step["seconds"] or 0.0))
+
+
+def outages(node: NodeReport) -> list[Outage]:
+    """Return the outages of a node's swap."""
+    swap = node["swap"]
+    if not swap:
+        return []
+    steps = [step for step in swap["steps"] if step["started"] is not None and step["status"] != "skipped"]
+    stop_positions = [position for position, step in enumerate(steps) if _is_stop(step)]
+    if len(stop_positions) > 1:
+        # An upgrade and its rollback share one downtime figure, so the steps must show how long each outage was.
+        return _outages_between_stops(steps, stop_positions)
+
+    downtime = node["downtime"] if swap["downtime"] is None else swap["downtime"]
+    if not steps or not downtime:
+        return []
+    if stop_positions:
+        stop = steps[stop_positions[0]]
+        return [Outage(stop["started"], downtime)]
+    return [Outage(step_end(steps[-1]) - downtime, downtime)]
+
+
+def _is_stop(step: Facts) -> bool:
+    name: str = step["name"] or ""
+    return name.startswith(("stop", "undo_stop"))
+
+
+def _outages_between_stops(steps: Sequence[Facts], stop_positions: Sequence[int]) -> list[Outage]:
+    """Return an outage for each stop. It lasts until the last step before the next stop ends."""
+    next_positions = [*stop_positions[1:], len(steps)]
+    spans = []
+    for position, next_position in zip(stop_positions, next_positions, strict=True):
+        start = steps[position]["started"]
+        last_step = steps[next_position - 1]
+        spans.append(Outage(start, step_end(last_step) - start))
+    return spans
+
+
+def _row_order(node: NodeReport) -> tuple[bool, int, float]:
+    """Return the sort key of a row: by wave, with nodes without one last, and then by the start of the first phase."""
+    wave = node["wave"] or 0
+    first_phase = timed_phases(node)[0]
+    return not wave, wave, start_time(first_phase)
+
+
+def _axis(nodes: Sequence[NodeReport], run_ended: float | None, geometry: Geometry) -> Axis:
+    """Return the axis that spans all phases. An unfinished phase extends it to the end of the run."""
+    phases = []
+    for node in nodes:
+        phases += timed_phases(node)
+    starts = [start_time(entry) for entry in phases]
+    ends = [entry["ended"] for entry in phases if entry["ended"] is not None]
+    if run_ended and any(entry["ended"] is None for entry in phases):
+        ends.append(run_ended)
     start = min(starts)
-    unfinished = any(entry["ended"] is None for node in nodes for entry in timed(node))
-    end = max([*starts, *ends, *([report["run"]["ended"]] if unfinished and report["run"]["ended"] else [])])
-    return start, max(end, start + 0.1)
+    end = max(*starts, *ends, start + _MIN_AXIS_SECONDS)
+    return Axis(start, end, geometry)
 
 
 def _description(nodes: Sequence[NodeReport], axis: Axis) -> str:
     """Describe the timeline for screen readers."""
     rows = [f"{node['name']}: {fmt.STATUS_LABELS[node['status']]}, down for {fmt.downtime(node)}" for node in nodes]
     return (
-        f"{plural(len(nodes), 'node')} over {fmt.seconds(axis.end - axis.start)}, from {fmt.timestamp(axis.start)}. "
+        f"{plural(len(nodes), 'node')} over {fmt.seconds(axis.seconds)}, from {fmt.timestamp(axis.start)}. "
         f"{'; '.join(rows)}. The phases are in the details of each node."
     )
 
 
-def _waves(nodes: Sequence[NodeReport], axis: Axis, height: float) -> list[Markup]:
-    """Return a band for each wave, spanning its phases."""
+def _wave_bands(nodes: Sequence[NodeReport], axis: Axis, height: float) -> list[Markup]:
+    """Return a band for each wave, spanning its phases. The nodes are sorted by wave."""
     bands = []
     for wave, members in groupby(nodes, key=lambda node: node["wave"]):
-        phases = [entry for node in members for entry in timed(node) if entry["phase"] in _WAVE_PHASES]
+        phases = []
+        for node in members:
+            phases += [entry for entry in timed_phases(node) if entry["phase"] in _WAVE_PHASES]
         if wave and phases:
             left = axis.x(min(start_time(entry) for entry in phases))
-            right = axis.x(max(_end(entry, axis) for entry in phases))
-            bands.append(_band(wave, left, max(right - left, 2), height))
+            right = axis.x(max(_end_time(entry, axis) for entry in phases))
+            bands.append(_band(wave, left, max(right - left, _MIN_BAR_WIDTH), height))
     return bands
 
 
 def _band(wave: int, left: float, width: float, height: float) -> Markup:
-    label = f"wave {wave}" if width > 46 else str(wave) if width > 14 else ""
-    return Markup(
-        '<g class="wave {parity}"><title>wave {wave}</title><rect x="{x:.1f}" y="6" width="{w:.1f}" height="{h:.1f}" rx="4"/>'
-        '<text x="{mid:.1f}" y="19" text-anchor="middle">{label}</text></g>'
-    ).format(
-        wave=wave,
-        parity="odd" if wave % 2 else "even",
-        x=left,
-        w=width,
-        h=height - 8,
-        mid=left + width / 2,
-        label=label,
-    )
+    if width > _WAVE_LABEL_WIDTH:
+        label = f"wave {wave}"
+    elif width > _WAVE_NUMBER_WIDTH:
+        label = str(wave)
+    else:
+        label = ""
+    parity = "odd" if wave % 2 else "even"
+    return _BAND.format(wave=wave, parity=parity, x=left, w=width, h=height - 8, mid=left + width / 2, label=label)
 
 
 def _ticks(axis: Axis, height: float) -> list[Markup]:
-    number = int((axis.end - axis.start) / axis.step + 1e-9)
-    return [
-        _tick(axis.x(axis.start + index * axis.step), index * axis.step, index == 0, height)
-        for index in range(number + 1)
-    ]
+    # The addition keeps a tick at the very end from being lost to a rounding error.
+    intervals = int(axis.seconds / axis.step + 1e-9)
+    ticks = []
+    for index in range(intervals + 1):
+        elapsed = index * axis.step
+        anchor = "start" if index == 0 else "middle"
+        x = axis.x(axis.start + elapsed)
+        ticks.append(_TICK.format(x=x, bottom=height - 4, anchor=anchor, label=_tick_label(elapsed)))
+    return ticks
 
 
-def _tick(x: float, elapsed: float, first: bool, height: float) -> Markup:
-    label = "0" if first else f"{elapsed:g} s" if elapsed < 60 else fmt.seconds(elapsed)
-    return Markup(
-        '<g class="tick"><line x1="{x:.1f}" x2="{x:.1f}" y1="38" y2="{bottom:.1f}"/>'
-        '<text x="{x:.1f}" y="33" text-anchor="{anchor}">{label}</text></g>'
-    ).format(x=x, bottom=height - 4, anchor="start" if first else "middle", label=label)
+def _tick_label(elapsed: float) -> str:
+    if elapsed == 0:
+        return "0"
+    if elapsed < 60:
+        return f"{elapsed:g} s"
+    return fmt.seconds(elapsed)
 
 
 def _row(node: NodeReport, axis: Axis, top: float) -> Markup:
     """Return a node's name, its bars and its downtime."""
     geometry = axis.geometry
-    y = top + (22 if geometry.label_above else (geometry.row - _BAR) / 2)
-    text = top + 15 if geometry.label_above else y + 10
-    bars = Markup("").join([*(_phase(entry, axis, y) for entry in _entered(node)), _downtime(node, axis, y)])
-    label = fmt.shortened(node["name"], geometry.letters)
-    down = f"{fmt.downtime(node).replace('at least', '≥')} down" if node["downtime"] is not None else ""
-    return Markup(
-        '<g class="row"><line class="rule" x1="0" x2="{width:.0f}" y1="{rule:.1f}" y2="{rule:.1f}"/>'
-        '<g class="tone-{tone}"><title>{full}: {word}</title><circle cx="6" cy="{dot:.1f}" r="4"/>'
-        '<text class="name" x="16" y="{text:.1f}">{label}</text></g>{bars}'
-        '<text class="down-text" x="{right:.1f}" y="{text:.1f}" text-anchor="end">{down}</text></g>'
-    ).format(
+    if geometry.label_above:
+        baseline = top + 15
+        bar_top = top + 22
+    else:
+        bar_top = top + (geometry.row - _BAR_HEIGHT) / 2
+        baseline = bar_top + 10
+
+    bars = [_phase_bar(entry, axis, bar_top) for entry in timed_phases(node) if entry["status"] != "skipped"]
+    bars += [_outage_mark(outage, axis, bar_top) for outage in outages(node)]
+    downtime = ""
+    if node["downtime"] is not None:
+        downtime = f"{fmt.downtime(node).replace('at least', '≥')} down"
+    return _ROW.format(
         width=geometry.width,
         rule=top,
-        dot=text - 4,
-        text=text,
+        dot=baseline - 4,
+        text=baseline,
         right=geometry.width - 2,
         tone=fmt.tone(node["status"]),
         full=node["name"],
         word=fmt.STATUS_LABELS[node["status"]],
-        label=label,
-        bars=bars,
-        down=down,
+        label=fmt.shortened(node["name"], geometry.letters),
+        bars=Markup("").join(bars),
+        down=downtime,
     )
 
 
-def _entered(node: NodeReport) -> list[Facts]:
-    return [entry for entry in timed(node) if entry["status"] != "skipped"]
-
-
-def _end(entry: Facts, axis: Axis) -> float:
-    """Return a phase's end time. An unfinished phase extends to the end of the axis."""
-    return axis.end if entry["ended"] is None else float(entry["ended"])
-
-
-def _phase(entry: Facts, axis: Axis, y: float) -> Markup:
+def _phase_bar(entry: Facts, axis: Axis, top: float) -> Markup:
+    """Return the bar of a phase, with a cross behind it if the phase failed."""
     left = axis.x(start_time(entry))
-    width = max(axis.x(_end(entry, axis)) - left, 2.0)
-    state = {"unfinished": "open", "failed": "bad"}.get(entry["status"], "fine")
-    cross = (
-        Markup('<path class="cross" d="M{x:.1f} {y:.1f}l6 6m0 -6l-6 6"/>').format(x=left + width + 3, y=y + 3)
-        if state == "bad"
-        else Markup("")
-    )
-    return Markup(
-        '<g class="phase {state}"><title>{name}: {took}, {status}{detail}</title>'
-        '<rect class="ph-{phase}" x="{x:.1f}" y="{y:.1f}" width="{w:.1f}" height="{h}" rx="2"/>{cross}</g>'
-    ).format(
-        state=state,
+    right = axis.x(_end_time(entry, axis))
+    width = max(right - left, _MIN_BAR_WIDTH)
+    cross = Markup("")
+    if entry["status"] == "failed":
+        cross = _CROSS.format(x=left + width + 3, y=top + 3)
+    return _PHASE.format(
+        state=_PHASE_CLASSES.get(entry["status"], "fine"),
         name=fmt.phase(entry["phase"]),
         took=fmt.phase_duration(entry),
         status=entry["status"],
         detail=f" – {entry['detail']}" if entry["detail"] else "",
         phase=style(entry["phase"]),
         x=left,
-        y=y,
+        y=top,
         w=width,
-        h=_BAR,
+        h=_BAR_HEIGHT,
         cross=cross,
     )
 
 
-def outages(node: NodeReport) -> list[tuple[float, float]]:
-    """Return the start and duration of each outage.
-
-    An upgrade and its rollback share one downtime figure, so with several stops each outage lasts until its last step ends.
-    """
-    swap = node["swap"] or {"steps": [], "downtime": None}
-    steps = [step for step in swap["steps"] if step["started"] is not None and step["status"] != "skipped"]
-    down = swap["downtime"] if swap["downtime"] is not None else node["downtime"]
-    stops = [index for index, step in enumerate(steps) if (step["name"] or "").startswith(("stop", "undo_stop"))]
-    if len(stops) > 1:
-        lasts = [*(index - 1 for index in stops[1:]), len(steps) - 1]
-        return [
-            (steps[stop]["started"], _step_end(steps[last]) - steps[stop]["started"])
-            for stop, last in zip(stops, lasts, strict=True)
-        ]
-    if not steps or not down:
-        return []
-    return [(steps[stops[0]]["started"] if stops else _step_end(steps[-1]) - down, down)]
-
-
-def _step_end(step: Facts) -> float:
-    return float(step["started"] + (step["seconds"] or 0.0))
-
-
-def _downtime(node: NodeReport, axis: Axis, y: float) -> Markup:
-    """Mark each outage with a horizontal line, and a vertical one that keeps short outages visible."""
-    return Markup("").join(_outage(since, took, axis, y) for since, took in outages(node))
-
-
-def _outage(since: float, took: float, axis: Axis, y: float) -> Markup:
-    left = axis.x(since)
-    return Markup(
-        '<g class="down"><title>down for {took} from {clock} UTC</title>'
-        '<rect x="{x:.1f}" y="{top:.1f}" width="2.5" height="{h}" rx="1"/>'
-        '<rect x="{x:.1f}" y="{under:.1f}" width="{w:.1f}" height="3.5" rx="1"/></g>'
-    ).format(
-        took=fmt.seconds(took),
-        clock=fmt.clock(since),
+def _outage_mark(outage: Outage, axis: Axis, bar_top: float) -> Markup:
+    """Mark an outage with a horizontal line, and a vertical one that keeps a short outage visible."""
+    left = axis.x(outage.start)
+    right = axis.x(outage.start + outage.seconds)
+    return _OUTAGE.format(
+        took=fmt.seconds(outage.seconds),
+        clock=fmt.clock(outage.start),
         x=left,
-        top=y - 4,
-        h=_BAR + 8,
-        under=y + _BAR + 0.5,
-        w=max(axis.x(since + took) - left, 2.0),
+        top=bar_top - 4,
+        h=_BAR_HEIGHT + 8,
+        under=bar_top + _BAR_HEIGHT + 0.5,
+        w=max(right - left, _MIN_BAR_WIDTH),
     )

@@ -2,12 +2,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Builds the verdict at the top of a report. It claims only what was verified."""
+"""Builds the verdict at the top of a report, from the statuses that status.py has derived.
+
+A run is ok only if it has a plan that was not refused, at least one node, and no node with a bad status. Nodes that
+are planned, postponed or waiting for the operator do not spoil it, so "ok" does not mean that every node is upgraded.
+
+The sentence claims only what was verified. It says "passed data verification" only of nodes whose whole content was
+compared, and names the weaker result otherwise. It gives the reason of a failure only if a single node failed; the
+other reasons are in the nodes' rows.
+"""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from ...module_utils._errors import split_remedy
 from ...module_utils._text import plural
@@ -20,27 +29,40 @@ from .records import NodeReport
 
 Nodes = Sequence[NodeReport]
 
-# Singular and plural.
+
+class _Phrase(NamedTuple):
+    """What is said of one node, and of several."""
+
+    singular: str
+    plural: str
+
+    def of(self, nodes: Nodes) -> str:
+        return self.singular if len(nodes) == 1 else self.plural
+
+
+_IS = _Phrase("is", "are")
+_RUNS = _Phrase("runs", "run")
+
 _FAILURES = {
-    "rollback_failed": ("failed and could not be rolled back", "failed and could not be rolled back"),
-    "failed": ("failed", "failed"),
-    "unreachable": ("could not be reached", "could not be reached"),
-    "unknown": ("is in an unknown state", "are in an unknown state"),
-    "rollback_unverified": ("was rolled back and serves", "were rolled back and serve"),
-    "unverified": ("serves", "serve"),
-    "rolled_back": ("was rolled back and serves", "were rolled back and serve"),
-    "refused": ("was refused", "were refused"),
-    "held": ("was held back", "were held back"),
+    "rollback_failed": _Phrase("failed and could not be rolled back", "failed and could not be rolled back"),
+    "failed": _Phrase("failed", "failed"),
+    "unreachable": _Phrase("could not be reached", "could not be reached"),
+    "unknown": _Phrase("is in an unknown state", "are in an unknown state"),
+    "rollback_unverified": _Phrase("was rolled back and serves", "were rolled back and serve"),
+    "unverified": _Phrase("serves", "serve"),
+    "rolled_back": _Phrase("was rolled back and serves", "were rolled back and serve"),
+    "refused": _Phrase("was refused", "were refused"),
+    "held": _Phrase("was held back", "were held back"),
 }
-_RESTORED_ONLY = (
+_RESTORED_ONLY = _Phrase(
     "has the old version again, but did not finish its rollback",
     "have the old version again, but did not finish their rollback",
 )
 
-# Verification results, strongest first.
+# Verification results, in the order of the sentence. The first table speaks of the nodes, the second of their data.
 _NODE_CLAIMS = {
-    "verified": ("passed data verification", "passed data verification"),
-    "responds": ("responds", "respond"),
+    "verified": _Phrase("passed data verification", "passed data verification"),
+    "responds": _Phrase("responds", "respond"),
 }
 _DATA_CLAIMS = {
     "restored": "the data is that of the restored snapshot, without the changes made since the upgrade",
@@ -53,7 +75,7 @@ _DATA_CLAIMS = {
     "metadata": "the metadata is unchanged (points were not compared)",
 }
 _UNVERIFIED = {"differs": "differs", "partly": "was only partly compared", "not_compared": "was not compared"}
-# Redundant after the phrases above.
+# The start of a reason that would repeat a phrase of _UNVERIFIED.
 PARTIAL_PREFIX = re.compile(r"^The data was (only partly|not) compared\. ?")
 
 
@@ -68,204 +90,320 @@ def verdict(run: Facts, plan: Facts | None, nodes: Nodes) -> str:
     """Return the verdict on a run as one sentence, or a few short ones."""
     if status.is_provisional(plan, nodes):
         return f"The state of {_names(nodes)} is unknown{_because(nodes[0]['reason'])}"
-    untouched = not any(node["status"] in ("done", "unknown") or status.was_changed(node) for node in nodes)
-    if plan is None and untouched:
-        return "No plan could be made, so nothing was changed" + _because(_worst_reason(nodes))
-    if plan is not None and plan["verdict"] == "refused" and untouched:
-        return "The plan was refused, so nothing was changed" + _because(plan["verdict_reason"] or _worst_reason(nodes))
+    if not any(_may_have_changed(node) for node in nodes):
+        if plan is None:
+            return "No plan could be made, so nothing was changed" + _because(_worst_reason(nodes))
+        if status.is_refused(plan):
+            reason = plan["verdict_reason"] or _worst_reason(nodes)
+            return "The plan was refused, so nothing was changed" + _because(reason)
     if not nodes:
         return "No node was selected: nothing was changed or verified."
-    back = status.is_rollback(plan)
-    start = _dry_run(run, nodes, back) if status.is_dry(run) and not _with_status(nodes, "done") else None
+
+    is_rollback = status.is_rollback(plan)
+    if status.is_dry(run) and not _with_status(nodes, "done"):
+        preview = _preview(run, nodes, is_rollback)
+        if is_ok(plan, nodes):
+            return f"{preview}."
+        return _failure(preview, nodes, is_rollback)
     if is_ok(plan, nodes):
-        return f"{start}." if start else _success(nodes, back)
-    return _failure(nodes, back, start or _progress(nodes, back))
+        return _success(nodes, is_rollback)
+    return _failure(_progress(nodes, is_rollback), nodes, is_rollback)
 
 
-def _because(reason: str | None) -> str:
-    """Return the end of a sentence: the reason without its remedy."""
-    return f": {fmt.clause(split_remedy(reason)[0])}." if reason else "."
+def _may_have_changed(node: NodeReport) -> bool:
+    return node["status"] in ("done", "unknown") or status.was_changed(node)
 
 
 def _worst_reason(nodes: Nodes) -> str | None:
     """Return the reason of the first node that stopped the run, ignoring held nodes."""
-    stopped = [node for node in nodes if node["status"] in status.BAD and node["status"] != "held" and node["reason"]]
-    return f"{stopped[0]['name']}: {stopped[0]['reason']}" if stopped else None
+    for node in nodes:
+        if node["status"] in status.FAILURES and node["reason"]:
+            return f"{node['name']}: {node['reason']}"
+    return None
 
 
-def _with_status(nodes: Nodes, *wanted: str) -> list[NodeReport]:
-    return [node for node in nodes if node["status"] in wanted]
+# Parts of sentences.
 
 
-def _verb(nodes: Nodes, singular: str, plural: str) -> str:
-    return singular if len(nodes) == 1 else plural
+def _with_status(nodes: Nodes, *statuses: str) -> list[NodeReport]:
+    return [node for node in nodes if node["status"] in statuses]
+
+
+def _because(reason: str | None) -> str:
+    """Return the end of a sentence: the reason without its remedy."""
+    if not reason:
+        return "."
+    description, _remedy = split_remedy(reason)
+    return f": {fmt.clause(description)}."
 
 
 def _names(nodes: Nodes) -> str:
     """Name a few nodes, or count them."""
-    found = [node["name"] for node in nodes]
-    return fmt.names(found) if len(found) <= fmt.FEW else plural(len(found), "node")
+    if len(nodes) > fmt.FEW:
+        return plural(len(nodes), "node")
+    return fmt.names([node["name"] for node in nodes])
 
 
 def _fraction(subset: Nodes, nodes: Nodes) -> str:
-    return str(nodes[0]["name"]) if len(nodes) == 1 else f"{len(subset)} of {plural(len(nodes), 'node')}"
+    """Return "2 of 3 nodes", or the name of the only node."""
+    if len(nodes) == 1:
+        return nodes[0]["name"]
+    return f"{len(subset)} of {plural(len(nodes), 'node')}"
 
 
 def _target(nodes: Nodes) -> str:
     """Return the nodes' target, such as "InfluxDB 1.4.3"."""
-    found = fmt.target_versions(nodes)
-    if len({fmt.target(node) for node in nodes}) == 1 and found:
-        return found
-    return f"the version planned for {_verb(nodes, 'it', 'them')}{f' ({found})' if found else ''}"
+    versions = fmt.target_versions(nodes)
+    is_common = len({fmt.target(node) for node in nodes}) == 1
+    if versions and is_common:
+        return versions
+    planned = f"the version planned for {_Phrase('it', 'them').of(nodes)}"
+    return f"{planned} ({versions})" if versions else planned
 
 
-def _success(nodes: Nodes, back: bool) -> str:
-    done, unchanged, waiting = (_with_status(nodes, name) for name in ("done", "nothing", "waiting"))
-    later = _with_status(nodes, "planned", "later")
-    parts = [_done(done, nodes, back)] if done else []
-    if unchanged:
-        parts.append(_also_unchanged(unchanged, done, back) if done else _all_unchanged(unchanged, nodes, back))
+def _by_deadline(postponed: Nodes) -> str:
+    return " by fleet_deadline" if any(status.missed_deadline(node) for node in postponed) else ""
+
+
+# A run that is ok.
+
+
+def _success(nodes: Nodes, is_rollback: bool) -> str:
+    """Return the verdict on a real run without a bad status."""
+    done = _with_status(nodes, "done")
+    unchanged = _with_status(nodes, "nothing")
+    waiting = _with_status(nodes, "waiting")
+    postponed = _with_status(nodes, "planned", "later")
+
+    clauses = []
+    if done:
+        clauses.append(_done_clause(done, nodes, is_rollback))
+        if unchanged:
+            clauses.append(_also_unchanged_clause(unchanged, done, is_rollback))
+    elif unchanged:
+        clauses.append(_all_unchanged_clause(unchanged, nodes, is_rollback))
     if waiting:
-        reasons = dict.fromkeys(fmt.clause(node["reason"]) for node in waiting)
-        parts.append(f"{_names(waiting)} {_verb(waiting, 'waits', 'wait')} for you: {'; '.join(reasons)}")
-    verb = _verb(later, "is", "are")
-    rest = f" {plural(len(later), 'node')} {verb} postponed{_by_deadline(later)}." if later else ""
-    return f"{'; '.join(parts) or 'Nothing was changed'}.{rest}"
+        clauses.append(_waiting_clause(waiting))
+
+    text = f"{'; '.join(clauses)}." if clauses else "Nothing was changed."
+    if postponed:
+        text += f" {plural(len(postponed), 'node')} {_IS.of(postponed)} postponed{_by_deadline(postponed)}."
+    return text
 
 
-def _by_deadline(later: Nodes) -> str:
-    return " by fleet_deadline" if any(map(status.missed_deadline, later)) else ""
-
-
-def _done(done: Nodes, nodes: Nodes, back: bool) -> str:
+def _done_clause(done: Nodes, nodes: Nodes, is_rollback: bool) -> str:
     if any(node["moves"] for node in done):
-        return _moved(done)
+        return _migrated_clause(done)
     # Recovery finishes a one-way change.
-    undone = back and not any(node["one_way"] for node in done)
-    verb = _verb(done, "is back on", "are back on") if undone else _verb(done, "runs", "run")
-    return f"{_fraction(done, nodes)} {verb} {_target(done)}{_verified(done)}"
+    is_undone = is_rollback and not any(node["one_way"] for node in done)
+    verb = _Phrase("is back on", "are back on") if is_undone else _RUNS
+    return f"{_fraction(done, nodes)} {verb.of(done)} {_target(done)}{_verification(done)}"
 
 
-def _moved(done: Nodes) -> str:
-    if all(map(status.is_fully_verified, done)):
-        if any(node["fingerprint"] and node["fingerprint"]["before"].get("unselected") for node in done):
-            return f"The selected databases of {_names(done)} are in {fmt.target_versions(done)}"
-        return f"All data of {_names(done)} is in {fmt.target_versions(done)}"
-    return f"{_names(done)} {_verb(done, 'was', 'were')} migrated to {fmt.target_versions(done)}{_verified(done)}"
+def _migrated_clause(done: Nodes) -> str:
+    destination = fmt.target_versions(done)
+    if not all(status.is_fully_verified(node) for node in done):
+        return f"{_names(done)} {_Phrase('was', 'were').of(done)} migrated to {destination}{_verification(done)}"
+    if any(_has_unselected_databases(node) for node in done):
+        return f"The selected databases of {_names(done)} are in {destination}"
+    return f"All data of {_names(done)} is in {destination}"
 
 
-def _all_unchanged(unchanged: Nodes, nodes: Nodes, back: bool) -> str:
-    if back:
-        verb = _verb(unchanged, "runs", "run")
-        return f"There was nothing to undo: {_names(unchanged)} {verb} {_target(unchanged)}{_verified(unchanged)}"
+def _has_unselected_databases(node: NodeReport) -> bool:
+    comparison = node["fingerprint"]
+    return bool(comparison and comparison["before"].get("unselected"))
+
+
+def _all_unchanged_clause(unchanged: Nodes, nodes: Nodes, is_rollback: bool) -> str:
+    """Describe the nodes with nothing to do, in a run that changed no other node either."""
+    target = _target(unchanged)
+    verification = _verification(unchanged)
+    if is_rollback:
+        return f"There was nothing to undo: {_names(unchanged)} {_RUNS.of(unchanged)} {target}{verification}"
     if any(node["moves"] for node in unchanged):
         return f"The data of {_names(unchanged)} was already migrated; nothing was changed"
-    return f"{_fraction(unchanged, nodes)} already ran {_target(unchanged)}{_verified(unchanged)}; nothing was changed"
+    return f"{_fraction(unchanged, nodes)} already ran {target}{verification}; nothing was changed"
 
 
-def _also_unchanged(unchanged: Nodes, done: Nodes, back: bool) -> str:
-    release = "it" if _target(unchanged) == _target(done) else _target(unchanged)
-    return f"{_names(unchanged)} {'had nothing to undo' if back else f'already ran {release}'}{_verified(unchanged)}"
+def _also_unchanged_clause(unchanged: Nodes, done: Nodes, is_rollback: bool) -> str:
+    """Describe the nodes with nothing to do, after the clause on those that are done."""
+    if is_rollback:
+        return f"{_names(unchanged)} had nothing to undo{_verification(unchanged)}"
+    target = _target(unchanged)
+    if target == _target(done):
+        target = "it"
+    return f"{_names(unchanged)} already ran {target}{_verification(unchanged)}"
 
 
-def _verified(nodes: Nodes) -> str:
-    """Return the clause that states what was verified, grouping nodes with the same result."""
-    groups: dict[str, list[NodeReport]] = {claim: [] for claim in (*_NODE_CLAIMS, *_DATA_CLAIMS)}
+def _waiting_clause(waiting: Nodes) -> str:
+    reasons = dict.fromkeys(fmt.clause(node["reason"]) for node in waiting)
+    return f"{_names(waiting)} {_Phrase('waits', 'wait').of(waiting)} for you: {'; '.join(reasons)}"
+
+
+def _verification(nodes: Nodes) -> str:
+    """Return the end of a clause that states what was verified, grouping nodes with the same result."""
+    nodes_by_claim: dict[str, list[NodeReport]] = {}
     for node in nodes:
-        groups[_claim(node)].append(node)
-    clauses = [_clause(claim, group) for claim, group in groups.items() if group]
-    if len(clauses) > 1:
-        return f": {'; '.join(clauses)}"
-    claim = _claim(nodes[0])
-    return f" and {_verb(nodes, *_NODE_CLAIMS[claim])}" if claim in _NODE_CLAIMS else f"; {_DATA_CLAIMS[claim]}"
+        nodes_by_claim.setdefault(_claim(node), []).append(node)
 
+    if len(nodes_by_claim) == 1:
+        claim = _claim(nodes[0])
+        if claim in _NODE_CLAIMS:
+            return f" and {_NODE_CLAIMS[claim].of(nodes)}"
+        return f"; {_DATA_CLAIMS[claim]}"
 
-def _clause(claim: str, group: Nodes) -> str:
-    if claim in _NODE_CLAIMS:
-        return f"{_names(group)} {_verb(group, *_NODE_CLAIMS[claim])}"
-    return f"on {_names(group)} {_DATA_CLAIMS[claim]}"
+    clauses = []
+    for claim, phrase in _NODE_CLAIMS.items():
+        if claim in nodes_by_claim:
+            group = nodes_by_claim[claim]
+            clauses.append(f"{_names(group)} {phrase.of(group)}")
+    for claim, text in _DATA_CLAIMS.items():
+        if claim in nodes_by_claim:
+            clauses.append(f"on {_names(nodes_by_claim[claim])} {text}")
+    return f": {'; '.join(clauses)}"
 
 
 def _claim(node: NodeReport) -> str:
     """Return a node's verification result as a key of _NODE_CLAIMS or _DATA_CLAIMS."""
-    if not node["fingerprint"] or node["data"] == "not_compared":
+    comparison = node["fingerprint"]
+    if not comparison or node["data"] == "not_compared":
         return "responds"
     if status.is_fully_verified(node):
-        return "restored" if node["fingerprint"]["method"] == RESTORED else "verified"
-    claim = depth(node["fingerprint"]) if node["data"] == "same" else str(node["data"])
+        return "restored" if comparison["method"] == RESTORED else "verified"
+    claim = depth(comparison) if node["data"] == "same" else node["data"]
     return claim if claim in _DATA_CLAIMS else "other"
 
 
-def _dry_run(run: Facts, nodes: Nodes, back: bool) -> str:
-    planned, unchanged, later = (
-        _with_status(nodes, "planned"),
-        _with_status(nodes, "nothing"),
-        _with_status(nodes, "later"),
-    )
-    parts = []
+# A dry run.
+
+
+def _preview(run: Facts, nodes: Nodes, is_rollback: bool) -> str:
+    """Say what a real run would do, without a full stop."""
+    planned = _with_status(nodes, "planned")
+    unchanged = _with_status(nodes, "nothing")
+    postponed = _with_status(nodes, "later")
+
+    clauses = []
     if planned:
-        waves = plural(len({node["wave"] for node in planned}), "wave")
-        action = "roll back" if back else "move" if any(node["moves"] for node in planned) else "be upgraded"
-        parts.append(f"{_fraction(planned, nodes)} would {action} to {_target(planned)} in {waves}")
+        clauses.append(_would_change_clause(planned, nodes, is_rollback))
     if unchanged:
-        parts.append(_would_stay(unchanged, planned, back))
-    if later:
-        parts.append(f"{plural(len(later), 'node')} {_verb(later, 'is', 'are')} postponed")
-    kind = "Check mode" if run["check"] else "Plan only"
-    return f"{kind}, nothing was changed" + (f": {', '.join(parts)}" if parts else "")
+        clauses.append(_would_stay_clause(unchanged, planned, is_rollback))
+    if postponed:
+        clauses.append(f"{plural(len(postponed), 'node')} {_IS.of(postponed)} postponed")
+
+    mode = "Check mode" if run["check"] else "Plan only"
+    text = f"{mode}, nothing was changed"
+    if clauses:
+        text += f": {', '.join(clauses)}"
+    return text
 
 
-def _would_stay(unchanged: Nodes, planned: Nodes, back: bool) -> str:
-    if back:
+def _would_change_clause(planned: Nodes, nodes: Nodes, is_rollback: bool) -> str:
+    if is_rollback:
+        action = "roll back"
+    elif any(node["moves"] for node in planned):
+        action = "move"
+    else:
+        action = "be upgraded"
+    waves = {node["wave"] for node in planned}
+    return f"{_fraction(planned, nodes)} would {action} to {_target(planned)} in {plural(len(waves), 'wave')}"
+
+
+def _would_stay_clause(unchanged: Nodes, planned: Nodes, is_rollback: bool) -> str:
+    if is_rollback:
         return f"there is nothing to undo on {_names(unchanged)}"
-    release = "it" if planned and _target(unchanged) == _target(planned) else _target(unchanged)
-    return f"{_names(unchanged)} {_verb(unchanged, 'runs', 'run')} {release} already"
+    target = _target(unchanged)
+    if planned and target == _target(planned):
+        target = "it"
+    return f"{_names(unchanged)} {_RUNS.of(unchanged)} {target} already"
 
 
-def _progress(nodes: Nodes, back: bool) -> str:
+# A run that is not ok.
+
+
+def _progress(nodes: Nodes, is_rollback: bool) -> str:
     """Count the nodes that succeeded, for the start of a failure verdict."""
-    done, unchanged, later = _with_status(nodes, "done"), _with_status(nodes, "nothing"), _with_status(nodes, "later")
-    what = "rolled back" if back else "moved" if any(node["moves"] for node in nodes) else "upgraded"
+    if is_rollback:
+        action = "rolled back"
+    elif any(node["moves"] for node in nodes):
+        action = "moved"
+    else:
+        action = "upgraded"
     if _with_status(nodes, "unverified", "rollback_unverified"):
-        what += " and verified"
-    parts = [f"{len(done)} of {plural(len(nodes), 'node')} {what}"]
-    if unchanged:
-        was = _verb(unchanged, "was up to date", "were up to date")
-        parts.append(f"{len(unchanged)} {'had nothing to undo' if back else was}")
-    if later:
-        parts.append(f"{len(later)} postponed{_by_deadline(later)}")
-    return ", ".join(parts)
+        action += " and verified"
+    done = _with_status(nodes, "done")
+    clauses = [f"{len(done)} of {plural(len(nodes), 'node')} {action}"]
+
+    unchanged = _with_status(nodes, "nothing")
+    if unchanged and is_rollback:
+        clauses.append(f"{len(unchanged)} had nothing to undo")
+    elif unchanged:
+        clauses.append(f"{len(unchanged)} {_Phrase('was up to date', 'were up to date').of(unchanged)}")
+    postponed = _with_status(nodes, "later")
+    if postponed:
+        clauses.append(f"{len(postponed)} postponed{_by_deadline(postponed)}")
+    return ", ".join(clauses)
 
 
-def _failure(nodes: Nodes, back: bool, start: str) -> str:
-    groups = [group for group in (_with_status(nodes, name) for name in status.BAD) if group]
-    if not groups:
-        return f"{start}, but the report has no valid plan."
+def _failure(opening: str, nodes: Nodes, is_rollback: bool) -> str:
+    """Return the verdict on a run that is not ok: the opening, and what became of the nodes with a bad status."""
+    failed = _with_status(nodes, *status.FAILURES)
+    held = _with_status(nodes, "held")
+    if not failed and not held:
+        return f"{opening}, but the report has no valid plan."
+
     # The reason fits into the verdict only if a single node failed.
-    failed = [node for group in groups for node in group if node["status"] != "held"] or groups[0]
-    if len(failed) > 1:
-        return "; ".join([start, *(_failure_clause(group, back) for group in groups)]) + "."
-    held = _with_status(nodes, "held") if failed[0]["status"] != "held" else []
-    start = f"{start}; {_failure_clause(failed, back)}{_because(PARTIAL_PREFIX.sub('', failed[0]['reason'] or ''))}"
-    return f"{start} {_failure_clause(held, back)}." if held else start
+    if len(failed) == 1:
+        text = f"{opening}; {_failure_with_reason(failed[0], is_rollback)}"
+        if held:
+            text += f" {_failure_clause(held, is_rollback)}."
+        return text
+    if not failed and len(held) == 1:
+        return f"{opening}; {_failure_with_reason(held[0], is_rollback)}"
+
+    clauses = [opening]
+    for bad_status in status.BAD:
+        group = _with_status(nodes, bad_status)
+        if group:
+            clauses.append(_failure_clause(group, is_rollback))
+    return "; ".join(clauses) + "."
 
 
-def _failure_clause(group: Nodes, back: bool) -> str:
-    """Describe nodes that share a failure status."""
-    node = group[0]
-    phrase = _verb(group, *_FAILURES[node["status"]])
-    if back and node["status"] == "rollback_failed":
-        phrase = "could not be recovered" if any(node["one_way"] for node in group) else "could not be rolled back"
-    if node["status"] == "rollback_failed" and all(status.is_restored(member, back) for member in group):
-        phrase = _verb(group, *_RESTORED_ONLY)
-    if len(group) == 1 and node["status"] in ("rolled_back", "rollback_unverified") and node["from"]:
-        phrase = f"was rolled back to {node['to' if back else 'from']} and serves"
-    if node["status"] in ("unverified", "rollback_unverified"):
-        results = dict.fromkeys(_UNVERIFIED.get(one["data"], "is not verified") for one in group)
-        if all(one["data"] == "same" for one in group):  # the reason is the service or the package
-            phrase += f", but {_verb(group, 'needs', 'need')} attention"
-        else:
-            phrase += f", but {_verb(group, 'its', 'their')} data {' or '.join(results)}"
-    if len(group) == 1 and node["status"] == "failed" and node["phase"]:
-        phrase = f"failed in the {node['phase']} {'hook' if node['phase'] in HOOKS else 'phase'}"
-    return f"{fmt.names([node['name'] for node in group])} {phrase}"
+def _failure_with_reason(node: NodeReport, is_rollback: bool) -> str:
+    reason = PARTIAL_PREFIX.sub("", node["reason"] or "")
+    return _failure_clause([node], is_rollback) + _because(reason)
+
+
+def _failure_clause(group: Nodes, is_rollback: bool) -> str:
+    """Describe nodes that share a bad status."""
+    clause = f"{fmt.names([node['name'] for node in group])} {_what_happened(group, is_rollback)}"
+    if group[0]["status"] in ("unverified", "rollback_unverified"):
+        clause += f", but {_what_is_unverified(group)}"
+    return clause
+
+
+def _what_happened(group: Nodes, is_rollback: bool) -> str:
+    """Return the phrase for the status of nodes. A single node's phrase also names its version or phase."""
+    first = group[0]
+    bad_status = first["status"]
+    if bad_status == "rollback_failed":
+        if all(status.is_restored(node, is_rollback) for node in group):
+            return _RESTORED_ONLY.of(group)
+        if is_rollback:
+            return "could not be recovered" if any(node["one_way"] for node in group) else "could not be rolled back"
+    if len(group) == 1:
+        if bad_status in ("rolled_back", "rollback_unverified") and first["from"]:
+            old_version = first["to"] if is_rollback else first["from"]
+            return f"was rolled back to {old_version} and serves"
+        if bad_status == "failed" and first["phase"]:
+            kind = "hook" if first["phase"] in HOOKS else "phase"
+            return f"failed in the {first['phase']} {kind}"
+    return _FAILURES[bad_status].of(group)
+
+
+def _what_is_unverified(group: Nodes) -> str:
+    if all(node["data"] == "same" for node in group):
+        # The reason is the service or the package.
+        return f"{_Phrase('needs', 'need').of(group)} attention"
+    results = dict.fromkeys(_UNVERIFIED.get(node["data"], "is not verified") for node in group)
+    return f"{_Phrase('its', 'their').of(group)} data {' or '.join(results)}"

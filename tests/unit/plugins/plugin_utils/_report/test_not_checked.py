@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import not_checked as note
 from ansible_collections.dbfleet.upgrade.plugins.module_utils._evidence import unknown
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._engine.results import report_nodes
-from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import formatting, not_checked, scheduled_work
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report import comparisons, not_checked, scheduled_work
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.html import page
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.markdown import markdown
 from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._report.model import build, load
@@ -59,14 +59,14 @@ def test_a_run_without_gaps_has_no_such_section_and_an_open_decision_is_none():
 def test_a_change_does_not_hide_that_the_service_was_partly_compared():
     changes = [{"kind": "settings", "text": "a: 1 -> 2", "status": "announced"}]
     report = report_with(fleet_service={**SERVICE, "not_compared": ["jobs"], "changes": changes})
-    assert formatting.service(report["nodes"][0]) == "1 announced change, partly compared"
+    assert comparisons.service(report["nodes"][0]) == "1 announced change, partly compared"
 
 
 def test_data_that_a_client_changed_is_no_change_of_the_service():
     changes = [{"kind": "answers", "text": "x: 3 points -> 1 missing", "status": "edited"}]
     [node, _other] = report_with(fleet_service={**SERVICE, "changes": changes})["nodes"]
-    assert formatting.service(node) == "same"
-    assert changes[0]["text"] in str(formatting.service_details(node))
+    assert comparisons.service(node) == "same"
+    assert changes[0]["text"] in str(comparisons.service_details(node))
 
 
 def test_missed_work_stands_before_the_work_that_was_made_up():
