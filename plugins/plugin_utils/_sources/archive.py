@@ -16,20 +16,20 @@ MAGIC = b"\x1f\x8b"
 
 def read(path: str, _file: BinaryIO, digest: str, size: int) -> Package:
     """Read an archive. Its files get the paths that they have in the vendor's packages."""
-    found = tar_file.describe(path)
+    description = tar_file.describe(path)
     # Without a sample configuration, the user's settings are merged into an empty file.
-    samples = {"influxdb.conf": "", **found["configurations"]}
+    samples = {"influxdb.conf": "", **description["configurations"]}
     return Package(
         path=path,
         sha256=digest,
         size=size,
         manager="archive",
-        name=found["name"],
-        package_version=found["version"],
-        version=found["version"],
-        arch=found["arch"],
-        installed_size=sum(found["binaries"].values()),
+        name=description["name"],
+        package_version=description["version"],
+        version=description["version"],
+        arch=description["arch"],
+        installed_size=sum(description["binaries"].values()),
         relations={},
-        files=tuple(f"/usr/bin/{name}" for name in sorted(found["binaries"])),
+        files=tuple(f"/usr/bin/{name}" for name in sorted(description["binaries"])),
         conffiles={f"/etc/influxdb/{name}": text for name, text in samples.items()},
     )

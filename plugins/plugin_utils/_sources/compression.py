@@ -43,36 +43,55 @@ class _ZstdReader(io.RawIOBase):
         return True
 
     def readinto(self, buffer: Any) -> int:
-        while not (count := self._output.readinto(buffer)):
-            data = self._frame.unused_data or self._source.read(_ZSTD_INPUT)
-            if self._frame.eof:
-                if not data:
-                    break
-                self._frame = zstandard.ZstdDecompressor().decompressobj()
-            elif not data:
-                raise EOFError("the zstd frame is incomplete")
-            try:
-                self._output = io.BytesIO(self._frame.decompress(data))
-            except zstandard.ZstdError as error:
-                raise OSError(str(error)) from error
+        count = self._output.readinto(buffer)
+        while count == 0 and self._refill():
+            count = self._output.readinto(buffer)
         return count
+
+    def _refill(self) -> bool:
+        """Decompress the next piece of input, which may give no output. Return False after the last frame."""
+        # What follows the end of a frame is the start of the next.
+        data = self._frame.unused_data or self._source.read(_ZSTD_INPUT)
+        if not data:
+            if self._frame.eof:
+                return False
+            raise EOFError("the zstd frame is incomplete")
+        if self._frame.eof:
+            self._frame = zstandard.ZstdDecompressor().decompressobj()
+        try:
+            self._output = io.BytesIO(self._frame.decompress(data))
+        except zstandard.ZstdError as error:
+            raise OSError(str(error)) from error
+        return True
+
+
+def _open_plain(source: Any) -> Any:
+    return source
+
+
+def _open_gzip(source: Any) -> gzip.GzipFile:
+    return gzip.GzipFile(fileobj=source)
+
+
+def _open_zstd(source: Any) -> io.BufferedIOBase:
+    return io.BufferedReader(_ZstdReader(source))
 
 
 _METHODS: dict[str, Callable[[Any], Any]] = {
-    "none": lambda stream: stream,
-    "gzip": lambda stream: gzip.GzipFile(fileobj=stream),
+    "none": _open_plain,
+    "gzip": _open_gzip,
     "bzip2": bz2.BZ2File,
     "xz": lzma.LZMAFile,
     "lzma": lzma.LZMAFile,
-    "zstd": lambda stream: io.BufferedReader(_ZstdReader(stream)),
+    "zstd": _open_zstd,
 }
 
 
 class Payload(io.BufferedIOBase):
     """The decompressed archive of a package.
 
-    The caller announces each entry, so an oversized one is refused before it is decompressed. Bytes that belong to no entry, such
-    as headers and padding, count as metadata.
+    The caller announces each entry, so an oversized one is refused before it is decompressed. Bytes that belong to no
+    entry, such as headers and padding, count as metadata.
     """
 
     def __init__(self, path: str, source: Any, method: str) -> None:
@@ -88,19 +107,23 @@ class Payload(io.BufferedIOBase):
             )
         self._path = path
         self._stream = _METHODS[method](source)
-        self._position = self._entry_end = self._entries = self._retained = 0
+        self._position = 0  # in the decompressed archive
+        self._entry_end = 0  # the position at which the last announced entry ends
+        self._entry_count = 0
+        self._bytes_in_memory = 0
         self._tail = b""
 
-    def announce(self, name: str, size: int, configuration: bool = False) -> None:
-        """Check the next entry against the limits. Its name, and the text of a configuration file, stay in memory."""
-        self._entries += 1
+    def announce(self, name: str, size: int, is_configuration: bool = False) -> None:
+        """Check the next entry against the limits. Its name, and a configuration file's text, stay in memory."""
+        self._entry_count += 1
         self._entry_end = self._position + size
-        self._retained += len(name) + (size if configuration else 0)
-        if configuration:
+        self._bytes_in_memory += len(name)
+        if is_configuration:
+            self._bytes_in_memory += size
             _limits.CONFIGURATION.check(f"{name} in {self._path}", size)
-        _limits.FILES.check(self._path, self._entries)
+        _limits.FILES.check(self._path, self._entry_count)
         _limits.UNPACKED.check(self._path, self._entry_end)
-        _limits.METADATA.check(self._path, self._retained)
+        _limits.METADATA.check(self._path, self._bytes_in_memory)
 
     def read(self, size: int | None = _CHUNK, /) -> bytes:
         """Return up to size bytes."""
@@ -110,7 +133,8 @@ class Payload(io.BufferedIOBase):
             raise damaged(self._path, f"decompression failed ({error})") from error
         self._position += len(data)
         self._tail = (self._tail + data[-_TAIL:])[-_TAIL:]
-        _limits.METADATA.check(self._path, self._position - self._entry_end)
+        bytes_after_entry = self._position - self._entry_end
+        _limits.METADATA.check(self._path, bytes_after_entry)
         return data
 
     def drain(self) -> bytes:

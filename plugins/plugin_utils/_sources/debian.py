@@ -11,7 +11,7 @@ import posixpath
 import tarfile
 from collections.abc import Container, Iterator
 from dataclasses import dataclass
-from typing import Any, BinaryIO
+from typing import Any, BinaryIO, NamedTuple
 
 from ...module_utils._errors import FleetError
 from ...module_utils._packages.deb.rebuild import RELATIONS
@@ -20,42 +20,56 @@ from .compression import Payload
 from .model import DEFAULTS, Package, damaged
 
 MAGIC = b"!<arch>\n"
+# The header of an ar member, and its fields.
 _AR_HEADER = 60
+_AR_NAME = slice(0, 16)
+_AR_SIZE = slice(48, 58)
+_AR_END = slice(58, 60)
 _AR_HEADER_END = b"`\n"
+
 _MAX_MEMBERS = 100
 _METHODS = {"": "none", ".gz": "gzip", ".bz2": "bzip2", ".xz": "xz", ".lzma": "lzma", ".zst": "zstd"}
 # A tar archive ends with two blocks of zeros; tarfile takes an archive without them for complete.
 _TAR_END = bytes(1024)
+_CONTROL_FILES = ("/control", "/conffiles", "/config", "/postinst")
 
 
 def read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
     """Return the package's metadata; digest and size are the file's."""
     members = _members(path, file, size)
-    control, data = (_archive(path, members, stem) for stem in ("control.tar", "data.tar"))
-    fields, listed, scripts = _control(path, file, control)
-    sizes, conffiles = {}, {}
-    for name, entry, text in _walk(path, file, data, listed | {DEFAULTS}):
-        if not entry.isdir():
-            sizes[name] = entry.size
-        if text is not None:
-            conffiles[name] = text
-    declared = fields.get("Installed-Size", "")  # KiB
+    control_member = _archive(path, members, "control.tar")
+    data_member = _archive(path, members, "data.tar")
+    control = _read_control(path, file, control_member)
+
+    file_sizes = {}
+    texts = {}
+    for entry in _walk(path, file, data_member, control.conffiles | {DEFAULTS}):
+        if not entry.header.isdir():
+            file_sizes[entry.name] = entry.header.size
+        if entry.text is not None:
+            texts[entry.name] = entry.text
+
+    name = _required_field(path, control.fields, "Package")
+    package_version = _required_field(path, control.fields, "Version")
+    arch = _required_field(path, control.fields, "Architecture")
+    declared_kib = control.fields.get("Installed-Size", "")
+    installed_size = int(declared_kib) * 1024 if declared_kib.isdecimal() else sum(file_sizes.values())
     return Package(
         path=path,
         sha256=digest,
         size=size,
         manager="dpkg",
-        name=_field(path, fields, "Package"),
-        package_version=_field(path, fields, "Version"),
-        version=canonical(_field(path, fields, "Version")),
-        arch=_field(path, fields, "Architecture"),
-        installed_size=int(declared) * 1024 if declared.isdecimal() else sum(sizes.values()),
-        relations={field: fields[field] for field in RELATIONS if field in fields},
-        files=tuple(sizes),
-        conffiles={name: text for name, text in conffiles.items() if name in listed},
-        defaults=conffiles.get(DEFAULTS, ""),
-        scripts=scripts if DEFAULTS in conffiles else [],
-        deb_members=f"{control.name} {data.name}",
+        name=name,
+        package_version=package_version,
+        version=canonical(package_version),
+        arch=arch,
+        installed_size=installed_size,
+        relations={field: control.fields[field] for field in RELATIONS if field in control.fields},
+        files=tuple(file_sizes),
+        conffiles={conffile: text for conffile, text in texts.items() if conffile in control.conffiles},
+        defaults=texts.get(DEFAULTS, ""),
+        scripts=control.scripts if DEFAULTS in texts else [],
+        deb_members=f"{control_member.name} {data_member.name}",
     )
 
 
@@ -65,11 +79,12 @@ def read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
 @dataclass(frozen=True)
 class _Member:
     name: str
-    offset: int
+    offset: int  # of its content
     size: int
 
 
 def _members(path: str, file: BinaryIO, size: int) -> list[_Member]:
+    """List the members. The first must be debian-binary."""
     offset = len(MAGIC)
     members = []
     while offset < size:
@@ -77,7 +92,8 @@ def _members(path: str, file: BinaryIO, size: int) -> list[_Member]:
         members.append(member)
         if len(members) > _MAX_MEMBERS:
             raise damaged(path, f"it has more than {_MAX_MEMBERS} members")
-        offset = member.offset + member.size + member.size % 2
+        padding = member.size % 2  # every header starts at an even offset
+        offset = member.offset + member.size + padding
     if not members or members[0].name != "debian-binary":
         raise FleetError(
             f"{path} is an ar archive, but not a Debian package", "a .deb package", "Give the package file"
@@ -86,12 +102,14 @@ def _members(path: str, file: BinaryIO, size: int) -> list[_Member]:
 
 
 def _member(path: str, file: BinaryIO, offset: int, size: int) -> _Member:
+    """Read the header at an offset, and check that the file holds the whole member."""
     file.seek(offset)
     header = file.read(_AR_HEADER)
-    length = header[48:58].strip()
-    if len(header) < _AR_HEADER or header[58:] != _AR_HEADER_END or not length.isdigit():
+    length = header[_AR_SIZE].strip()
+    if len(header) < _AR_HEADER or header[_AR_END] != _AR_HEADER_END or not length.isdigit():
         raise damaged(path, f"there is no member header at byte {offset}")
-    member = _Member(header[:16].decode("ascii", "replace").strip().rstrip("/"), offset + _AR_HEADER, int(length))
+    name = header[_AR_NAME].decode("ascii", "replace").strip().rstrip("/")
+    member = _Member(name, offset + _AR_HEADER, int(length))
     present = size - member.offset
     if member.size > present:
         raise damaged(path, f"{member.name} has only {present} of {member.size} bytes")
@@ -120,39 +138,71 @@ class _Slice(io.RawIOBase):
 # The tar archives inside.
 
 
+class _Entry(NamedTuple):
+    """A file, link or directory in a tar archive."""
+
+    name: str  # absolute
+    header: tarfile.TarInfo
+    text: str | None  # None unless it is a wanted regular file
+
+
+class _Control(NamedTuple):
+    """The content of control.tar."""
+
+    fields: dict[str, str]  # of the file control, each with its first line only
+    conffiles: set[str]  # the paths of the configuration files
+    scripts: list[str]  # the text of config and postinst
+
+
 def _archive(path: str, members: list[_Member], stem: str) -> _Member:
-    member = next((one for one in members if stem in (posixpath.splitext(one.name)[0], one.name)), None)
-    if member is None:
-        raise damaged(path, f"it has no member {stem}")
-    return member
+    """Return the first member with this name, with or without the suffix of a compression."""
+    for member in members:
+        without_suffix, _suffix = posixpath.splitext(member.name)
+        if stem in (without_suffix, member.name):
+            return member
+    raise damaged(path, f"it has no member {stem}")
 
 
-def _walk(
-    path: str, file: BinaryIO, member: _Member, wanted: Container[str]
-) -> Iterator[tuple[str, tarfile.TarInfo, str | None]]:
-    """Yield the name and header of every entry, with the text of wanted regular files, and verify the end of the archive."""
-    suffix = member.name.partition(".tar")[2]
-    payload = Payload(path, io.BufferedReader(_Slice(file, member.offset, member.size)), _METHODS.get(suffix, suffix))
+def _walk(path: str, file: BinaryIO, member: _Member, wanted: Container[str]) -> Iterator[_Entry]:
+    """Yield every entry of an archive, with the text of the wanted files, and verify the end of the archive."""
+    _stem, _tar, suffix = member.name.partition(".tar")
+    compressed = io.BufferedReader(_Slice(file, member.offset, member.size))
+    payload = Payload(path, compressed, _METHODS.get(suffix, suffix))
     with tarfile.open(fileobj=payload, mode="r|") as archive:
-        for entry in archive:
-            name = posixpath.normpath("/" + entry.name)
-            payload.announce(name, entry.size, name in wanted)
-            content = archive.extractfile(entry) if entry.isreg() and name in wanted else None
-            yield name, entry, content.read().decode("utf-8", "replace") if content else None
+        for header in archive:
+            name = posixpath.normpath("/" + header.name)
+            is_wanted = name in wanted
+            payload.announce(name, header.size, is_configuration=is_wanted)
+            content = archive.extractfile(header) if is_wanted and header.isreg() else None
+            text = content.read().decode("utf-8", "replace") if content else None
+            yield _Entry(name, header, text)
     if payload.drain() != _TAR_END:
         raise damaged(path, f"the archive {member.name} has no end")
 
 
-def _control(path: str, file: BinaryIO, member: _Member) -> tuple[dict[str, str], set[str], list[str]]:
-    """Return the fields of the control file, the paths of the configuration files, and the scripts that configure."""
-    texts = {"/control": "", "/conffiles": "", "/config": "", "/postinst": ""}
-    texts.update({name: text for name, _entry, text in _walk(path, file, member, texts) if text})
-    lines = (line.split(":", 1) for line in texts["/control"].splitlines() if ":" in line and not line[0].isspace())
-    fields = {key: value.strip() for key, value in lines}
-    return fields, set(texts["/conffiles"].split("\n")), [texts["/config"], texts["/postinst"]]
+def _read_control(path: str, file: BinaryIO, member: _Member) -> _Control:
+    texts = dict.fromkeys(_CONTROL_FILES, "")
+    for entry in _walk(path, file, member, _CONTROL_FILES):
+        if entry.text:
+            texts[entry.name] = entry.text
+    return _Control(
+        fields=_parse_fields(texts["/control"]),
+        conffiles=set(texts["/conffiles"].split("\n")),
+        scripts=[texts["/config"], texts["/postinst"]],
+    )
 
 
-def _field(path: str, fields: dict[str, str], name: str) -> str:
+def _parse_fields(control: str) -> dict[str, str]:
+    fields = {}
+    for line in control.splitlines():
+        # A line that starts with white space continues a field.
+        if ":" in line and not line[0].isspace():
+            name, value = line.split(":", 1)
+            fields[name] = value.strip()
+    return fields
+
+
+def _required_field(path: str, fields: dict[str, str], name: str) -> str:
     if not fields.get(name):
         raise damaged(path, f"its control file has no field {name}")
     return fields[name]

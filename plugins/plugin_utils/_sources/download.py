@@ -2,12 +2,19 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Downloads packages into the controller's cache."""
+"""Downloads packages into the controller's cache.
+
+A file is stored as CACHE/DIGEST/NAME. It gets that name only when it is complete and matches its checksum, if there is
+one, and it is checked again each time it is reused. Without a checksum nothing is reused.
+
+Messages name a URL without its credentials and its query, which may hold secrets.
+"""
 
 from __future__ import annotations
 
 import hashlib
 import os
+import posixpath
 import re
 import tempfile
 from collections.abc import Callable, Iterable, Iterator
@@ -27,7 +34,7 @@ except ImportError:
 else:
     HAS_REQUESTS = True
 
-_FILE_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._+~-]*")
+_SAFE_FILE_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._+~-]*")
 _CONNECT_AND_READ_SECONDS = (10, 60)
 _CHUNK = 1 << 20
 
@@ -61,8 +68,9 @@ def obtain(url: str, checksum: Checksum | None, cache_dir: str, fetch: Fetch) ->
 
 
 def _download(url: str, checksum: Checksum | None, cache_dir: str, fetch: Fetch) -> Fetched:
-    """Download to a temporary name, so that an interrupted run leaves nothing that looks complete."""
+    """Download a file, verify it, and move it into the cache."""
     digest = hashlib.new(checksum.algorithm if checksum else "sha256")
+    # With a temporary name, an interrupted run leaves nothing that looks complete.
     handle, partial = tempfile.mkstemp(prefix=".partial-", dir=cache_dir)
     try:
         with os.fdopen(handle, "wb") as file:
@@ -72,6 +80,7 @@ def _download(url: str, checksum: Checksum | None, cache_dir: str, fetch: Fetch)
         if checksum:
             checksum.verify(without_credentials(url), digest.hexdigest())
         path = _cache_path(cache_dir, digest.hexdigest(), url)
+        # With a checksum, a file that is already there was damaged, or it would have been reused.
         is_new = bool(checksum) or not os.path.exists(path)
         os.makedirs(os.path.dirname(path), exist_ok=True)
         os.replace(partial, path)
@@ -83,7 +92,9 @@ def _download(url: str, checksum: Checksum | None, cache_dir: str, fetch: Fetch)
 
 def _cache_path(cache_dir: str, digest: str, url: str) -> str:
     name = file_name(url)
-    return os.path.join(cache_dir, digest, name if _FILE_NAME.fullmatch(name) else "package")
+    if not _SAFE_FILE_NAME.fullmatch(name):
+        name = "package"
+    return os.path.join(cache_dir, digest, name)
 
 
 def get(url: str, verify: bool | str, limit: _limits.Limit, require_tls: bool = False) -> Iterator[bytes]:
@@ -103,13 +114,16 @@ def get(url: str, verify: bool | str, limit: _limits.Limit, require_tls: bool = 
             if response.status_code != 200:
                 raise _failure(url, f"the server responded with {response.status_code} {response.reason}")
             if require_tls:
-                _require_tls([step.url for step in (*response.history, response)], verify)
+                redirects = [redirect.url for redirect in response.history]
+                _require_tls([*redirects, response.url], verify)
             yield from _body(response, without_credentials(url), limit)
     except (requests.RequestException, OSError) as error:
-        raise _failure(url, _root_cause(error).replace(url, without_credentials(url))) from None
+        cause = _root_cause(error).replace(url, without_credentials(url))
+        raise _failure(url, cause) from None
 
 
 def _body(response: requests.Response, name: str, limit: _limits.Limit) -> Iterator[bytes]:
+    """Yield a response's chunks. The limit applies to the declared size, and to the size that arrives."""
     declared = response.headers.get("Content-Length", "")
     limit.check(name, int(declared) if declared.isdecimal() else 0)
     size = 0
@@ -144,10 +158,11 @@ def _root_cause(error: BaseException) -> str:
 
 def file_name(url: str) -> str:
     """Return the last component of a URL's path."""
-    return unquote(urlsplit(url).path.rpartition("/")[2])
+    return unquote(posixpath.basename(urlsplit(url).path))
 
 
 def without_credentials(url: str) -> str:
     """Return the URL without credentials and query, which may hold secrets."""
     parts = urlsplit(url)
-    return parts._replace(netloc=parts.netloc.rpartition("@")[2], query="", fragment="").geturl()
+    _credentials, _at, host = parts.netloc.rpartition("@")
+    return parts._replace(netloc=host, query="", fragment="").geturl()

@@ -24,8 +24,11 @@ _READERS = (_release, deb_rebuild, rpm_file, tar_file, archive, debian, installe
 
 def load(cache_dir: str, digest: str) -> model.Package | None:
     """Return the cached metadata for a SHA-256, or None."""
-    known = read_json(str(_entry(cache_dir, digest)))
-    return model.Package(**{**known, "files": tuple(known["files"])}) if known else None
+    stored = read_json(str(_entry(cache_dir, digest)))
+    if not stored:
+        return None
+    stored["files"] = tuple(stored["files"])  # JSON has made it a list
+    return model.Package(**stored)
 
 
 def store(cache_dir: str, package: model.Package) -> None:

@@ -19,8 +19,8 @@ DOWNLOAD_AGAIN = "Download the package again and compare its checksum with the v
 class Package:
     """The metadata of a package file.
 
-    version is the upstream part of package_version: 1.4.3 for 1.4.3-1. Sizes are bytes, and files are absolute paths. manager is dpkg,
-    rpm, archive, or installer for a self-installing file, whose platform is system.
+    version is the upstream part of package_version: 1.4.3 for 1.4.3-1. Sizes are bytes, and files are absolute paths.
+    manager is dpkg, rpm, archive, or installer for a self-installing file, whose platform is system.
     """
 
     path: str

@@ -4,7 +4,8 @@
 
 """Read a package file on the controller, where there may be neither dpkg nor rpm.
 
-Every file is read to its end, so that truncation or damage is found here and not on the first node.
+Every file is read to its end, so that truncation or damage is found here and not on the first node. Of an
+installer, only the name and the first bytes can be checked. Any other file's format is recognized by its first bytes.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ import zlib
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
-from typing import BinaryIO
+from typing import BinaryIO, NamedTuple
 
 from ...module_utils import _limits
 from ...module_utils._errors import FleetError
@@ -29,26 +30,35 @@ from .metadata_cache import load, store
 from .model import DOWNLOAD_AGAIN, Package, damaged
 
 _CHUNK = 1 << 20
+_HEAD_BYTES = 512
+_BOM_AND_SPACE = b"\xef\xbb\xbf \t\r\n"
+_EXPECTED = "a .deb or .rpm package, or a .tar.gz archive"
 _DAMAGED = (tarfile.TarError, EOFError, lzma.LZMAError, zlib.error, gzip.BadGzipFile)
 _READERS = {debian.MAGIC: debian.read, redhat.MAGIC: redhat.read, archive.MAGIC: archive.read}
 
-_KINDS: tuple[tuple[bytes, str], ...] = (
-    (b"\xfd7zXZ", "an xz file"),
-    (b"PK\x03\x04", "a zip file"),
-    (b"\x7fELF", "an executable"),
-    (b"#!", "a script"),
-    (b"<", "a web page, perhaps an error or a login page"),
-    (b"{", "a JSON document, perhaps an error message"),
-)
+# What users may have downloaded instead of a package, by its first bytes.
+_OTHER_KINDS = {
+    b"\xfd7zXZ": "an xz file",
+    b"PK\x03\x04": "a zip file",
+    b"\x7fELF": "an executable",
+    b"#!": "a script",
+    b"<": "a web page, perhaps an error or a login page",
+    b"{": "a JSON document, perhaps an error message",
+}
+
+
+class _Hashed(NamedTuple):
+    digest: str
+    size: int
 
 
 def read_package(path: str, cache_dir: str | None = None) -> Package:
     """Read a package file to its end, unless cache_dir has the metadata for its digest."""
     with _opened(path) as file:
-        digest, size = _digest(file)
-        known = load(cache_dir, digest) if cache_dir else None
-        if known:
-            return replace(known, path=path)
+        digest, size = _hash(file)
+        cached = load(cache_dir, digest) if cache_dir else None
+        if cached:
+            return replace(cached, path=path)
         package = _read(path, file, digest, size)
     if cache_dir:
         store(cache_dir, package)
@@ -59,12 +69,12 @@ def _read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
     file.seek(0)
     if path.endswith(SUFFIX):
         return _installer(path, file, digest, size)
-    head = file.read(512)
-    read = next((reader for magic, reader in _READERS.items() if head.startswith(magic)), None)
-    if read is None:
-        raise _not_a_package(path, head)
-    file.seek(0)
-    return read(path, file, digest, size)
+    head = file.read(_HEAD_BYTES)
+    for magic, read in _READERS.items():
+        if head.startswith(magic):
+            file.seek(0)
+            return read(path, file, digest, size)
+    raise _not_a_package(path, head)
 
 
 def _installer(path: str, file: BinaryIO, digest: str, size: int) -> Package:
@@ -90,7 +100,7 @@ def _installer(path: str, file: BinaryIO, digest: str, size: int) -> Package:
 def digest_of(path: str, algorithm: str = "sha256") -> str:
     """Return the hexadecimal digest of a file."""
     with _opened(path) as file:
-        return _digest(file, algorithm)[0]
+        return _hash(file, algorithm).digest
 
 
 @contextmanager
@@ -113,22 +123,29 @@ def _opened(path: str) -> Iterator[BinaryIO]:
         ) from error
 
 
-def _digest(file: BinaryIO, algorithm: str = "sha256") -> tuple[str, int]:
+def _hash(file: BinaryIO, algorithm: str = "sha256") -> _Hashed:
+    """Read a file to its end, and return its hexadecimal digest and its size."""
     digest = hashlib.new(algorithm)
     size = 0
-    for chunk in iter(lambda: file.read(_CHUNK), b""):
+    while chunk := file.read(_CHUNK):
         digest.update(chunk)
         size += len(chunk)
-    return digest.hexdigest(), size
+    return _Hashed(digest.hexdigest(), size)
 
 
 def _not_a_package(path: str, head: bytes) -> FleetError:
     if not head:
-        return FleetError(f"{path} is empty", "a .deb or .rpm package, or a .tar.gz archive", DOWNLOAD_AGAIN)
-    start = head.lstrip(b"\xef\xbb\xbf \t\r\n")
-    kind = next((text for magic, text in _KINDS if start.startswith(magic)), "a file of unknown type")
+        return FleetError(f"{path} is empty", _EXPECTED, DOWNLOAD_AGAIN)
     return FleetError(
-        f"{path} is not a package: it is {kind}",
-        "a .deb or .rpm package, or a .tar.gz archive",
+        f"{path} is not a package: it is {_kind_of(head)}",
+        _EXPECTED,
         "Check where it came from and fetch the package itself",
     )
+
+
+def _kind_of(head: bytes) -> str:
+    start = head.lstrip(_BOM_AND_SPACE)
+    for magic, kind in _OTHER_KINDS.items():
+        if start.startswith(magic):
+            return kind
+    return "a file of unknown type"

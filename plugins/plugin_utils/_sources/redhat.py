@@ -16,20 +16,19 @@ from .compression import Payload
 from .model import DEFAULTS, Package, damaged
 
 MAGIC = rpm_file.LEAD
-_MD5 = rpm_file.SIGNATURE["MD5"][0]
+_MD5_TAG = rpm_file.SIGNATURE["MD5"][0]
 
 
 def read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
     """Return the package's metadata; digest and size are the file's."""
     try:
-        signature, header, content = rpm_file.read_headers(file)
-        about = rpm_file.Metadata(header)
-        archive = file.tell()
-        _verify_payload(path, signature, header, content, file)
-        file.seek(archive)
-        conffiles = _conffiles(
-            Payload(path, file, header.get("PAYLOADCOMPRESSOR", "gzip")), {*about.conffiles, DEFAULTS}
-        )
+        signature, header, header_bytes = rpm_file.read_headers(file)
+        metadata = rpm_file.Metadata(header)
+        payload_offset = file.tell()
+        _verify_payload(path, signature, header, header_bytes, file)
+        file.seek(payload_offset)
+        payload = Payload(path, file, header.get("PAYLOADCOMPRESSOR", "gzip"))
+        texts = _read_texts(payload, {*metadata.conffiles, DEFAULTS})
     except (ValueError, KeyError) as error:
         raise damaged(path, str(error)) from error
     return Package(
@@ -37,37 +36,43 @@ def read(path: str, file: BinaryIO, digest: str, size: int) -> Package:
         sha256=digest,
         size=size,
         manager="rpm",
-        name=about.name,
-        package_version=about.version,
-        version=canonical(about.version),
-        arch=about.arch,
-        installed_size=about.installed_size,
-        relations=about.relations,
-        files=tuple(about.files),
-        conffiles={name: text for name, text in conffiles.items() if name in about.conffiles},
+        name=metadata.name,
+        package_version=metadata.version,
+        version=canonical(metadata.version),
+        arch=metadata.arch,
+        installed_size=metadata.installed_size,
+        relations=metadata.relations,
+        files=tuple(metadata.files),
+        conffiles={name: text for name, text in texts.items() if name in metadata.conffiles},
         rpm_traits=rpm_file.traits(signature, header),
-        defaults=conffiles.get(DEFAULTS, ""),
+        defaults=texts.get(DEFAULTS, ""),
     )
 
 
 def _verify_payload(
-    path: str, signature: Mapping[int, Any], header: Mapping[str, Any], content: bytes, file: BinaryIO
+    path: str, signature: Mapping[int, Any], header: Mapping[str, Any], header_bytes: bytes, file: BinaryIO
 ) -> None:
-    """Verify the payload against the digests in the headers, which vary with the rpm version."""
-    md5, sha256 = hashlib.md5(content, usedforsecurity=False), hashlib.sha256()
-    for data in iter(lambda: file.read(rpm_file.CHUNK), b""):
-        md5.update(data)
-        sha256.update(data)
-    known = [(signature.get(_MD5), md5.digest()), (header.get("PAYLOADDIGEST", [None])[0], sha256.hexdigest())]
-    if any(declared and declared != found for declared, found in known):
+    """Read the payload, and verify it against those digests that the headers have. They vary with the rpm version."""
+    # The MD5 covers the main header and the payload, the SHA-256 only the payload.
+    md5 = hashlib.md5(header_bytes, usedforsecurity=False)
+    sha256 = hashlib.sha256()
+    while chunk := file.read(rpm_file.CHUNK):
+        md5.update(chunk)
+        sha256.update(chunk)
+
+    declared_md5 = signature.get(_MD5_TAG)
+    declared_sha256 = header["PAYLOADDIGEST"][0] if "PAYLOADDIGEST" in header else None
+    md5_differs = declared_md5 and declared_md5 != md5.digest()
+    sha256_differs = declared_sha256 and declared_sha256 != sha256.hexdigest()
+    if md5_differs or sha256_differs:
         raise damaged(path, "the payload does not match the digest in the header")
 
 
-def _conffiles(payload: Payload, paths: set[str]) -> dict[str, str]:
-    """Read the whole archive and return the text of its configuration files."""
+def _read_texts(payload: Payload, paths: set[str]) -> dict[str, str]:
+    """Read the whole archive, and return the text of the files with these paths."""
     texts = {}
     for entry in rpm_file.entries(payload):
-        payload.announce(entry.path, entry.content.left, entry.path in paths)
+        payload.announce(entry.path, entry.content.left, is_configuration=entry.path in paths)
         if entry.path in paths:
             texts[entry.path] = entry.content.read().decode("utf-8", "replace")
     return texts

@@ -16,8 +16,9 @@ from .node import Status
 def select_hops(nodes: Sequence[Status], hops: Sequence[str]) -> dict[str, list[str]]:
     """Return the hops whose run must include each node.
 
-    A cluster takes a hop together, including members that have reached it: they are verified, and gate the others. A node of
-    unknown version is in every hop, so that preflight reports it.
+    A cluster takes a hop together, including members that have reached it: they are verified, and gate the others. It
+    takes the hop if a member is older, or has unfinished work. A member that is past the hop is left out. A node of
+    unknown version counts as older, so that preflight reports it.
     """
     selected: dict[str, list[str]] = {node["name"]: [] for node in nodes}
     for text in hops:
@@ -38,6 +39,10 @@ def _is_before(node: Status, hop: Version) -> bool:
 
 
 def _is_past(node: Status, hop: Version) -> bool:
-    """An interrupted run can only be resumed with its own target."""
-    versions = map(parse, (node["version"], node["pending_target"]))
-    return any(version and version.order > hop.order for version in versions)
+    """Return whether a node runs a later version, or was on its way to one."""
+    # An interrupted run can only be resumed with its own target.
+    for text in (node["version"], node["pending_target"]):
+        version = parse(text)
+        if version and version.order > hop.order:
+            return True
+    return False

@@ -2,11 +2,19 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Builds a node's status from the facts that its role detected."""
+"""Builds a node's status from the facts that its role detected.
+
+A node that could not be detected still gets a status, with the health "unreachable" or "unknown". A restart counts as
+safe only if the server runs, its state is sound, and no finding is worse than a warning. If the only such findings are
+checks that could not run, the answer is unknown.
+
+A rollback is offered only if a change is recorded, its path is not one-way, the role reports no obstacle, and the old
+package is staged. The backup itself is not read.
+"""
 
 from __future__ import annotations
 
-from typing import Any, TypedDict
+from typing import Any, NamedTuple, TypedDict
 
 from ...module_utils._errors import problem_of
 from ...module_utils._evidence import NOT_CHECKED, is_gap, unknown
@@ -15,15 +23,19 @@ from ...module_utils._verdict import accepted_ids
 from .._node import container_clients
 from .._node.inventory import name_for
 from .._node.owners import owner_names, unchecked_update
+from .._node.product import Health
 from .._plan.paths import PATHS
-from .._plan.resolve import dead_end, route
+from .._plan.resolve import Hop, dead_end, route
 from .._products.registry import BY_ROLE
-from .._records import Facts, Finding, NodeInfo, NodeState, NodeSummary, Recovery
+from .._records import Change, Facts, Finding, NodeState, NodeSummary, Recovery
 from .._steps.errors import reason
 from .._versions import same
 from .drift import drift
 
 CONVERSION = "An influxdb2 package as fleet_package converts 1.7 or later to InfluxDB 2. The route leaves that out"
+
+# The states in which a running server is degraded, unless its role finds it down.
+_DEGRADED_STATES = ("diverged", "downgraded", "stranded", "replaced")
 
 
 class Status(TypedDict):
@@ -56,74 +68,71 @@ class Status(TypedDict):
     buckets: list[str]
 
 
+class _Rollback(NamedTuple):
+    """The version that a rollback would restore, or why there is none."""
+
+    version: str = ""
+    obstacle: str = ""
+
+
 def node_status(facts: Facts, state: Facts, failure: Facts) -> Status:
     """Return the status. state is the result of node_state_info; failure that of a failed detection task, or {}."""
     summary: NodeSummary = facts["fleet_node"]
-    kept: Recovery = facts["fleet_kept"]
+    recovery: Recovery = facts["fleet_kept"]
     role = facts["fleet_role"]
-    if summary and (error := BY_ROLE[role].inventory_error(facts)):
-        summary, failure = {}, {"msg": error}
-    product, version = summary.get("product", ""), summary.get("version") or ""
-    node: Any = {}
-    account: NodeState = {}
-    drifted: list[Finding] = []
-    rollback_to, rollback_detail = "", ""
     container: Facts = facts.get("fleet_runtime") or {}
+    inventory_error = BY_ROLE[role].inventory_error(facts) if summary else None
+    if inventory_error:
+        # The node then counts as not detected.
+        summary = {}
+        failure = {"msg": inventory_error}
+    product = summary.get("product", "")
+    version = summary.get("version") or ""
+
     if summary:
-        node = facts[f"{role}_node"]
-        account = facts.get("fleet_state") or {}
-        health, health_detail = _health(role, node, account)
-        if health == "ok" and container.get("health") == UNHEALTHY:
-            health, health_detail = "degraded", container_clients.unhealthy_message(container)
-        rollback_to, rollback_detail = _rollback(kept, state, node, product)
+        node: Facts = facts[f"{role}_node"]
+        node_state: NodeState = facts.get("fleet_state") or {}
+        health = _health(role, node, node_state, container)
+        rollback = _rollback(recovery, state, node, product)
+        findings = _findings(facts, node, node_state, failure)
     else:
-        health, health_detail = _undetected(state, failure)
-    if account:
-        drifted = drift(node, account, facts.get("fleet_findings", ()))
-    if summary and failure.get("msg"):
-        remedy = "correct the cause, and run status again"
-        drifted.append(unknown("restart-unchecked", "what the next start needs", problem_of(reason(failure)), remedy))
-    gaps = [entry["message"] for entry in facts.get("fleet_findings", ()) if entry["id"] == NOT_CHECKED]
-    drifted = [entry for entry in drifted if entry["id"] != NOT_CHECKED]
-    accepted = accepted_ids((facts.get("fleet_wish") or {}).get("accept"))
-    if health == "unknown" and any(one["id"] == "restart-differs" for one in drifted):
-        health_detail = f"{problem_of(health_detail)}. The request used the settings of the next start, which differ"
-    pending = kept.get("unfinished")
-    hops = route(product, version, "influxdb" if role == "influxdb2" and version.startswith("1.") else role)
-    last_version = hops[-1][1] if hops else version
+        node = {}
+        node_state = {}
+        health = _health_of_undetected(state, failure)
+        rollback = _Rollback()
+        findings = []
+
+    hops = _hops(role, product, version)
+    last_version = hops[-1].target if hops else version
     can_convert = product == "influxdb" and last_version.startswith("1.") and not container
-    route_detail = ""
-    if version:
-        route_detail = dead_end(product, last_version)
+    route_note = CONVERSION if can_convert and node_state.get("name") == "consistent" else ""
+    route_detail = dead_end(product, last_version) if version else ""
     return Status(
         name=facts["inventory_hostname"],
-        cluster=str(summary.get("cluster") or facts.get("fleet_cluster") or facts["inventory_hostname"]),
+        cluster=_cluster(summary, facts),
         product=product,
         version=version,
-        health=health,
-        health_detail=health_detail,
+        health=health.status,
+        health_detail=_health_detail(health, findings),
         container_health=container.get("health", ""),
         unfinished=list(state.get("unfinished", ())),
-        pending_target=pending["target"] if pending else state.get("lock_target", ""),
-        rollback_to=rollback_to,
-        rollback_detail=rollback_detail,
+        pending_target=_pending_target(recovery, state),
+        rollback_to=rollback.version,
+        rollback_detail=rollback.obstacle,
         space=state.get("space"),
         footprint=list(state.get("footprint", ())),
-        route=[
-            {"version": target, "path": path.id, "playbook": name_for(path.playbook or path.role, facts)}
-            for path, target in hops
-        ],
+        route=[_route_entry(hop, facts) for hop in hops],
         route_detail=route_detail,
-        route_note=CONVERSION if can_convert and account.get("name") == "consistent" else "",
-        state=account.get("name", ""),
-        installed_version=account.get("installed", ""),
-        running_version=account.get("running", ""),
-        survives_restart=_survives_restart(drifted, account),
-        drift=[{**one, "accepted": one["id"] in accepted} for one in drifted],
-        not_checked=gaps,
+        route_note=route_note,
+        state=node_state.get("name", ""),
+        installed_version=node_state.get("installed", ""),
+        running_version=node_state.get("running", ""),
+        survives_restart=_survives_restart(findings, node_state),
+        drift=_with_acceptance(findings, facts),
+        not_checked=_not_checked(facts),
         owners=owner_names(node),
-        unchecked_update=update[0] if (update := unchecked_update(node)) else "",
-        buckets=_buckets(node, account),
+        unchecked_update=_unchecked_version(node),
+        buckets=_buckets(node, node_state),
     )
 
 
@@ -134,56 +143,135 @@ def objections(node: Status) -> list[str]:
         reasons.append(node["health"])
     if node["unfinished"]:
         reasons.append("unfinished")
-    return reasons + [entry["id"] for entry in node["drift"] if not entry["accepted"]]
+    reasons += [finding["id"] for finding in node["drift"] if not finding["accepted"]]
+    return reasons
 
 
-def _survives_restart(drifted: list[Finding], account: NodeState) -> bool | None:
+def _cluster(summary: NodeSummary, facts: Facts) -> str:
+    """Return the detected cluster, or else the inventory's. A node with neither is its own cluster."""
+    cluster = summary.get("cluster") or facts.get("fleet_cluster")
+    return str(cluster or facts["inventory_hostname"])
+
+
+def _with_acceptance(findings: list[Finding], facts: Facts) -> list[dict[str, Any]]:
+    """Return the findings, each with whether its id is in fleet_accept."""
+    settings = facts.get("fleet_wish") or {}
+    accepted = accepted_ids(settings.get("accept"))
+    return [{**finding, "accepted": finding["id"] in accepted} for finding in findings]
+
+
+def _not_checked(facts: Facts) -> list[str]:
+    return [finding["message"] for finding in facts.get("fleet_findings", ()) if finding["id"] == NOT_CHECKED]
+
+
+def _pending_target(recovery: Recovery, state: Facts) -> str:
+    """Return the target of an interrupted change, or else that of the node's lock, or ""."""
+    change = recovery.get("unfinished")
+    if change:
+        return change["target"]
+    return state.get("lock_target", "")
+
+
+def _health_of_undetected(state: Facts, failure: Facts) -> Health:
+    if state.get("unreachable"):
+        return Health("unreachable", reason(state))
+    return Health("unknown", reason(failure))
+
+
+def _health(role: str, node: Facts, node_state: NodeState, container: Facts) -> Health:
+    """Return the role's view of a node's health, unless its state, service or container shows worse."""
+    if node_state.get("name") == "foreign":
+        return Health("down", node_state["message"])
+    if not node["service"]["active"] and not node.get("server"):
+        return Health("down", f"The service {node['service']['name']} is not running")
+    health = BY_ROLE[role].health(node)
+    if node_state.get("name") in _DEGRADED_STATES and node_state["running"] and health.status != "down":
+        return Health("degraded", node_state["message"])
+    if health.status == "ok" and container.get("health") == UNHEALTHY:
+        return Health("degraded", container_clients.unhealthy_message(container))
+    return health
+
+
+def _health_detail(health: Health, findings: list[Finding]) -> str:
+    """Return the health's explanation, with a hint if the request may have failed on changed settings."""
+    if health.status == "unknown" and any(finding["id"] == "restart-differs" for finding in findings):
+        return f"{problem_of(health.detail)}. The request used the settings of the next start, which differ"
+    return health.detail
+
+
+def _findings(facts: Facts, node: Facts, node_state: NodeState, failure: Facts) -> list[Finding]:
+    """Return the drift of a detected node. Findings with the id NOT_CHECKED have a list of their own."""
+    findings = []
+    if node_state:
+        findings += drift(node, node_state, facts.get("fleet_findings", ()))
+    if failure.get("msg"):
+        remedy = "correct the cause, and run status again"
+        findings.append(unknown("restart-unchecked", "what the next start needs", problem_of(reason(failure)), remedy))
+    return [finding for finding in findings if finding["id"] != NOT_CHECKED]
+
+
+def _survives_restart(findings: list[Finding], node_state: NodeState) -> bool | None:
     """Return whether the next restart is safe, or None if that is unknown."""
-    risks = [entry for entry in drifted if entry["severity"] != "warning"]
-    if any(not is_gap(entry) for entry in risks):
+    risks = [finding for finding in findings if finding["severity"] != "warning"]
+    if any(not is_gap(risk) for risk in risks):
         return False
-    if not risks and account.get("running") and account["is_sound"]:
+    if not risks and node_state.get("running") and node_state["is_sound"]:
         return True
     return None
 
 
-def _buckets(node: NodeInfo, account: NodeState) -> list[str]:
+def _hops(role: str, product: str, version: str) -> list[Hop]:
+    """Return the node's route to the newest version."""
+    if role == "influxdb2" and version.startswith("1."):
+        # The route of a 1.x leaves the conversion out, whichever role detected it.
+        return route(product, version, "influxdb")
+    return route(product, version, role)
+
+
+def _route_entry(hop: Hop, facts: Facts) -> dict[str, str]:
+    playbook = name_for(hop.path.playbook or hop.path.role, facts)
+    return {"version": hop.target, "path": hop.path.id, "playbook": playbook}
+
+
+def _unchecked_version(node: Facts) -> str:
+    """Return the version that automatic updates may install, or ""."""
+    update = unchecked_update(node)
+    if not update:
+        return ""
+    version, _finding = update
+    return version
+
+
+def _buckets(node: Facts, node_state: NodeState) -> list[str]:
     """Return the converted buckets of a node on which 1.x has run again."""
-    if account.get("name") != "diverged":
+    if node_state.get("name") != "diverged":
         return []
-    return next(change["moved"]["buckets"] for change in reversed(node["state"]["changes"]) if "moved" in change)
+    conversions = [change for change in node["state"]["changes"] if "moved" in change]
+    return conversions[-1]["moved"]["buckets"]
 
 
-def _undetected(state: Facts, failure: Facts) -> tuple[str, str]:
-    return ("unreachable", reason(state)) if state.get("unreachable") else ("unknown", reason(failure))
-
-
-def _health(role: str, node: Facts, account: NodeState) -> tuple[str, str]:
-    name = account.get("name")
-    if name == "foreign":
-        return "down", account["message"]
-    if not node["service"]["active"] and not node.get("server"):
-        return "down", f"The service {node['service']['name']} is not running"
-    health = BY_ROLE[role].health(node)
-    if name in ("diverged", "downgraded", "stranded", "replaced") and account["running"] and health.status != "down":
-        return "degraded", account["message"]
-    return health
-
-
-def _rollback(kept: Recovery, state: Facts, node: Facts, product: str) -> tuple[str, str]:
-    """Return the version that a rollback would restore, or why there is none."""
-    change = kept.get("unfinished") or kept.get("last")
+def _rollback(recovery: Recovery, state: Facts, node: Facts, product: str) -> _Rollback:
+    change = recovery.get("unfinished") or recovery.get("last")
     if not change:
-        return "", "The node has no backup of an upgrade to this version"
-    if one_way := next((path.one_way for path in PATHS if change["id"].startswith(f"{path.id}-")), ""):
-        return "", one_way
-    if obstacle := node.get("rollback_obstacle"):
-        return "", obstacle
+        return _Rollback(obstacle="The node has no backup of an upgrade to this version")
+    obstacle = _why_one_way(change) or node.get("rollback_obstacle")
+    if obstacle:
+        return _Rollback(obstacle=obstacle)
+
     # The old package may have another name.
-    names = {node["package"]["name"]}
+    package_names = {node["package"]["name"]}
     for path in PATHS:
         if path.product == product:
-            names.update(path.packages)
-    if not any(staged["name"] in names and same(staged["version"], change["source"]) for staged in state["staged"]):
-        return "", f"The package of {change['source']} is not staged on the node"
-    return change["source"], ""
+            package_names.update(path.packages)
+    for staged in state["staged"]:
+        if staged["name"] in package_names and same(staged["version"], change["source"]):
+            return _Rollback(version=change["source"])
+    return _Rollback(obstacle=f"The package of {change['source']} is not staged on the node")
+
+
+def _why_one_way(change: Change) -> str:
+    """Return why the path of a change cannot be rolled back, or "" if it can."""
+    for path in PATHS:
+        if change["id"].startswith(f"{path.id}-"):
+            return path.one_way
+    return ""

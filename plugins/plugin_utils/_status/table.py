@@ -16,69 +16,85 @@ from .node import Status
 
 _HEADER = ("NODE", "CLUSTER", "PRODUCT", "VERSION", "HEALTH", "RESTART", "UNFINISHED", "ROLLBACK", "SPACE", "ROUTE")
 _NOTE_WIDTH = 120
+# By survives_restart.
+_RESTART_LABELS = {True: "ok", False: "at risk", None: "?"}
 
 
 def table(nodes: Sequence[Status]) -> str:
     """Return one row per node, followed by each distinct explanation."""
-    lines = columns([_HEADER, *map(_row, nodes)])
-    notes: dict[str, list[str]] = {}
+    lines = columns([_HEADER, *(_row(node) for node in nodes)])
+    lines.append("")
+    names_by_note: dict[str, list[str]] = {}
     for node in nodes:
-        for note in filter(None, _notes(node)):
-            notes.setdefault(note, []).append(node["name"])
+        for note in _notes(node):
+            names_by_note.setdefault(note, []).append(node["name"])
     wrapper = textwrap.TextWrapper(_NOTE_WIDTH, subsequent_indent="  ", break_on_hyphens=False)
-    return "\n".join([*lines, "", *(wrapper.fill(f"{name_list(names)}: {note}") for note, names in notes.items())])
+    for note, names in names_by_note.items():
+        lines.append(wrapper.fill(f"{name_list(names)}: {note}"))
+    return "\n".join(lines)
 
 
 def _notes(node: Status) -> list[str]:
+    """Return what a node's row cannot show."""
     drift = node.get("drift", ())
     notes = []
-    if all(entry["message"] != node["health_detail"] for entry in drift):
+    is_health_in_drift = any(finding["message"] == node["health_detail"] for finding in drift)
+    if not is_health_in_drift:
         notes.append(node["health_detail"])
     if node.get("container_health") in (HEALTHY, STARTING):  # an unhealthy one has a finding
         notes.append(f"The engine reports the container as {node['container_health']}")
     notes += node["unfinished"]
-    notes += [f"{entry['id']}: {entry['message']}. What to do: {entry['remedy']}" for entry in drift]
+    notes += [f"{finding['id']}: {finding['message']}. What to do: {finding['remedy']}" for finding in drift]
     notes += node.get("not_checked", ())
     if node.get("owners"):
         notes.append(f"Also managed by {', '.join(node['owners'])}")
-    notes += [node["route_detail"], node.get("route_note", "")]
-    if left := [item["name"] for item in node.get("footprint", ())]:
-        notes.append(f"Still there: {', '.join(left)}")
-    return notes
-
-
-def _version(node: Status) -> str:
-    installed, running = node.get("installed_version"), node.get("running_version")
-    return (
-        f"{running} ({installed} installed)"
-        if running and installed and running != installed
-        else node["version"] or "?"
-    )
+    notes.append(node["route_detail"])
+    notes.append(node.get("route_note", ""))
+    leftovers = [leftover["name"] for leftover in node.get("footprint", ())]
+    if leftovers:
+        notes.append(f"Still there: {', '.join(leftovers)}")
+    return [note for note in notes if note]
 
 
 def _row(node: Status) -> tuple[str, ...]:
-    unfinished = rollback = route = "?"
-    if node["version"]:
-        unfinished = "no"
-        rollback = node["rollback_to"] or "no"
-        route = _route(node)
-    if node["unfinished"]:
-        unfinished = "yes"
+    """Return the cells below _HEADER."""
     return (
         node["name"],
         "-" if node["cluster"] == node["name"] else node["cluster"],
         node["product"] or "?",
         _version(node),
         node["health"],
-        {True: "ok", False: "at risk", None: "?"}[node.get("survives_restart")],
-        unfinished,
-        rollback,
+        _RESTART_LABELS[node.get("survives_restart")],
+        _unfinished(node),
+        _rollback(node),
         size(node["space"]["exclusive_bytes"]) if node["space"] else "?",
-        route,
+        _route(node),
     )
 
 
+def _version(node: Status) -> str:
+    installed = node.get("installed_version")
+    running = node.get("running_version")
+    if running and installed and running != installed:
+        return f"{running} ({installed} installed)"
+    return node["version"] or "?"
+
+
+def _unfinished(node: Status) -> str:
+    if node["unfinished"]:
+        return "yes"
+    return "no" if node["version"] else "?"
+
+
+def _rollback(node: Status) -> str:
+    if not node["version"]:
+        return "?"
+    return node["rollback_to"] or "no"
+
+
 def _route(node: Status) -> str:
+    if not node["version"]:
+        return "?"
     if node["route"]:
         return " > ".join(hop["version"] for hop in node["route"])
     return "none" if node["route_detail"] else "up to date"
