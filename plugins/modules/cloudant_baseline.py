@@ -110,7 +110,9 @@ SPEC = {"argument_spec": ARGUMENTS}
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     baseline = Baseline(connect_locally(params), params)
-    return baseline.record() if params["state"] == "recorded" else baseline.compare()
+    if params["state"] == "recorded":
+        return baseline.record()
+    return baseline.compare()
 
 
 if __name__ == "__main__":

@@ -99,13 +99,15 @@ ARGUMENTS = {
 
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Prepare or settle the configuration for a version, and return the files that changed."""
+    should_write = not check_mode
     try:
-        own = OwnSettings(params["etc_dir"], params["state_dir"])
+        settings = OwnSettings(params["etc_dir"], params["state_dir"])
         if params["state"] == "prepared":
-            changed = own.prepare(params["source"], params["version"], params["members"], not check_mode)
+            changed_files = settings.prepare(params["source"], params["version"], params["members"], should_write)
         else:
-            changed = own.settle(params["version"], not check_mode)
-        return {"changed": bool(changed), "files": changed, "preserve": own.preserved()}
+            changed_files = settings.settle(params["version"], should_write)
+        return {"changed": bool(changed_files), "files": changed_files, "preserve": settings.preserved()}
     except EnvironmentError as error:
         raise FleetError(
             "Cannot edit the configuration: {0}".format(error),

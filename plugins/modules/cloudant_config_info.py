@@ -107,7 +107,7 @@ from ..module_utils._host.command import run_command
 from ..module_utils._runtime.current import runtime
 
 try:
-    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -124,15 +124,22 @@ ARGUMENTS = {
 
 def info(etc, version=None):
     # type: (str, Optional[str]) -> Dict[str, Any]
-    files = [{"path": path, "content": _read(path), "writable": os.access(path, os.W_OK)} for path in ini_files(etc)]
+    """Return the ini files and vm.args. With a version, each file says whether the first of a repeated key wins."""
+    files = []  # type: List[Dict[str, Any]]
+    for path in ini_files(etc):
+        files.append({"path": path, "content": _read(path), "writable": os.access(path, os.W_OK)})
     if version:
-        files = [dict(one, first_wins=api_version({"version": version}) < LAST_KEY_WINS) for one in files]
-    vm_args = os.path.join(etc, "vm.args")
-    return {"changed": False, "files": files, "vm_args": _read(vm_args) if os.path.exists(vm_args) else ""}
+        for ini_file in files:
+            ini_file["first_wins"] = api_version({"version": version}) < LAST_KEY_WINS
+
+    vm_args_path = os.path.join(etc, "vm.args")
+    vm_args = _read(vm_args_path) if os.path.exists(vm_args_path) else ""
+    return {"changed": False, "files": files, "vm_args": vm_args}
 
 
 def _read(path):
     # type: (str) -> str
+    """Return the text of a configuration file, or raise FleetError if it exceeds the size limit."""
     with io.open(path, encoding="utf-8", errors="replace") as source:
         _limits.CONFIGURATION.check(path, os.path.getsize(path))
         return source.read()
@@ -140,12 +147,15 @@ def _read(path):
 
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    found = info(params["etc_dir"], params["version"])
+    """Return the configuration files and, with a target version, the findings about an upgrade to it."""
+    result = info(params["etc_dir"], params["version"])
     if params["target"]:
         scripts = package_scripts.of_node(params["package"], params["state_dir"], params["target"], run_command)
-        arguments = [word for process in runtime().processes(erlang.PROGRAM) for word in process["args"]]
-        found["findings"] = config_checks.check(params, scripts + params["scripts"], arguments)
-    return found
+        erlang_arguments = []  # type: List[str]
+        for process in runtime().processes(erlang.PROGRAM):
+            erlang_arguments.extend(process["args"])
+        result["findings"] = config_checks.check(params, scripts + params["scripts"], erlang_arguments)
+    return result
 
 
 if __name__ == "__main__":

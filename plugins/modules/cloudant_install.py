@@ -146,8 +146,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def install(options, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    """Return the result of the module."""
-    return Installation(options, Host(options["state_dir"], options["timeout"])).ensure(check_mode)
+    """Bring the Cloudant Local installation into the requested state."""
+    host = Host(options["state_dir"], options["timeout"])
+    return Installation(options, host).ensure(check_mode)
 
 
 if __name__ == "__main__":

@@ -188,7 +188,8 @@ SPEC = {"argument_spec": OPTIONS}
 
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return prepare(params, connect, run_command, time.time, time.sleep).ensure(params["state"], check_mode)
+    maintenance = prepare(params, connect, run_command, time.time, time.sleep)
+    return maintenance.ensure(params["state"], check_mode)
 
 
 if __name__ == "__main__":

@@ -161,7 +161,8 @@ SPEC = {"argument_spec": dict(ARGUMENTS, gather=GATHER, name={"type": "str"})}
 
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return dict(read_node(connect(params), params["host"], params["gather"], params["name"]), changed=False)
+    node = read_node(connect(params), params["host"], params["gather"], params["name"])
+    return dict(node, changed=False)
 
 
 if __name__ == "__main__":

@@ -79,6 +79,7 @@ try:
     from typing import Any, Dict  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
+
 ARGUMENTS = {
     "wait": {"type": "int", "default": 60},
     "disputed": {"type": "list", "elements": "str", "default": []},
@@ -88,18 +89,25 @@ SPEC = {"argument_spec": dict(CLUSTER_ARGUMENTS, **ARGUMENTS)}
 
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Synchronize the security objects among the members. Fails first if the nodes option omits a member."""
     clients = [connect(target) for target in targets(params, "nodes")]
-    names = [own_name(client, node["host"]) or node["name"] for client, node in zip(clients, params["nodes"])]
-    missing = sorted(set(clients[0].membership()["cluster_nodes"]) - set(names))
+    names = []
+    for client, node in zip(clients, params["nodes"]):
+        detected_name = own_name(client, node["host"])
+        names.append(detected_name or node["name"])
+
+    members = clients[0].membership()["cluster_nodes"]
+    missing = sorted(set(members) - set(names))
     if missing:
         raise FleetError(
             "No address is given for {0}".format(name_list(missing)),
             remedy="list every member in nodes",
             reason="members",
         )
-    return SecuritySync(dict(zip(names, clients)), names[0], check_mode, params["disputed"]).run(
-        params["wait"], time.time, time.sleep
-    )
+
+    clients_by_name = dict(zip(names, clients))
+    sync = SecuritySync(clients_by_name, names[0], check_mode, params["disputed"])
+    return sync.run(params["wait"], time.time, time.sleep)
 
 
 if __name__ == "__main__":

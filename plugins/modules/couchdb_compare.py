@@ -257,9 +257,9 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def execute(params, check_mode, report=silent):
     # type: (Dict[str, Any], bool, Report) -> Dict[str, Any]
-    return compare(
-        dict(params, functions=params["functions"] and not check_mode), connect, monotonic, time.sleep, report
-    )
+    """Compare the source with the target. Check mode leaves out the comparison of functions."""
+    compares_functions = params["functions"] and not check_mode
+    return compare(dict(params, functions=compares_functions), connect, monotonic, time.sleep, report)
 
 
 if __name__ == "__main__":

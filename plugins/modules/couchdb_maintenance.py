@@ -69,8 +69,10 @@ SPEC = {"argument_spec": ARGUMENTS}
 
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Do the same as cloudant_maintenance, with fixed values for the options that only that module has."""
     over_http = dict(params, via="http", section="auto")
-    return prepare(over_http, connect, run_command, time.time, time.sleep).ensure(params["state"], check_mode)
+    maintenance = prepare(over_http, connect, run_command, time.time, time.sleep)
+    return maintenance.ensure(params["state"], check_mode)
 
 
 if __name__ == "__main__":

@@ -75,9 +75,9 @@ ARGUMENTS = {
 
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    error = validate(
-        params["program"], service_start(params["service"], params["program"], params["pid"]), params["config"]
-    )
+    """Return whether HAProxy accepts the configuration, and its error if it does not."""
+    start = service_start(params["service"], params["program"], params["pid"])
+    error = validate(params["program"], start, params["config"])
     return {"changed": False, "valid": not error, "error": error}
 
 

@@ -59,6 +59,7 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
+NO_RESPONSE = -1  # the status of a request that got no response
 SPEC = {
     "argument_spec": {
         "url": {"type": "str", "required": True},
@@ -71,19 +72,22 @@ SPEC = {
 
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    url = re.sub(r"//[^/]*@", "//", params["url"])
+    """Send one GET request without reading the body. Any status but 2xx is a failure."""
+    url_without_login = re.sub(r"//[^/]*@", "//", params["url"])
     try:
         verify = session.verification(dict(params, ssl=True))
-        with session.new_session() as http, session.request_errors(url, "an HTTP server"):
+        with session.new_session() as http, session.request_errors(url_without_login, "an HTTP server"):
             response = http.get(params["url"], verify=verify, timeout=params["timeout"], stream=True)
             response.close()
     except FleetError as error:
-        error.facts["status"] = -1
+        error.facts["status"] = NO_RESPONSE
         raise
-    message = "{0} responded with status {1}".format(url, response.status_code)
-    if not 200 <= response.status_code < 300:
-        raise FleetError(message, status=response.status_code, reason="server")
-    return {"changed": False, "status": response.status_code, "msg": message}
+
+    status = response.status_code
+    message = "{0} responded with status {1}".format(url_without_login, status)
+    if not 200 <= status < 300:
+        raise FleetError(message, status=status, reason="server")
+    return {"changed": False, "status": status, "msg": message}
 
 
 if __name__ == "__main__":

@@ -155,7 +155,7 @@ ARGUMENTS = {
     "limit": {"type": "float", "default": 7200.0},
     "driver": {"type": "int"},
 }
-END_SLACK = 5.0
+END_SLACK = 5.0  # seconds that a watch gets to finish, on top of the timeout of its last request
 
 
 class WatchFiles(object):
@@ -168,6 +168,7 @@ class WatchFiles(object):
 
     def begin(self, url):
         # type: (str) -> Record
+        """Save and return the record of a watch that has sent no request yet."""
         directory = os.path.dirname(self.path)
         if not os.path.isdir(directory):
             os.makedirs(directory, 0o700)
@@ -184,11 +185,11 @@ class WatchFiles(object):
 
     def save(self, record):
         # type: (Record) -> None
-        """A watch must not end because a disk is full."""
+        """Write the record if possible."""
         try:
             write_json(self.path, record)
         except EnvironmentError:
-            return
+            return  # a watch must not end because a disk is full
 
     def read(self):
         # type: () -> Record
@@ -196,6 +197,7 @@ class WatchFiles(object):
 
     def end(self):
         # type: () -> None
+        """Signal the watching process to stop."""
         open(self._stop_file, "wb").close()
 
     def is_ended(self):
@@ -215,9 +217,11 @@ def watch(record, probe, limit, files, is_over, now, sleep, interval):
     while not is_over():
         begun = now()
         response = probe.request(limit)
-        if _record_response(record, probe.passes(response), response, begun, now()):
+        has_state_changed = _record_response(record, probe.passes(response), response, begun, now())
+        if has_state_changed:
             files.save(record)
-        sleep(max(0.0, interval - (now() - begun)))
+        elapsed = now() - begun
+        sleep(max(0.0, interval - elapsed))
     files.save(dict(record, finished=True))
 
 
@@ -225,15 +229,22 @@ def _record_response(record, passes, response, begun, ended):
     # type: (Record, bool, ProbeResult, float, float) -> bool
     """Count one response, and return whether it began or ended an outage."""
     outages = record["outages"]
-    is_down = bool(outages) and outages[-1]["seconds"] is None
+    # An outage has no duration until it ends.
+    was_down = bool(outages) and outages[-1]["seconds"] is None
     record["requests"] += 1
-    record["failures"] += 0 if passes else 1
-    record["slowest"] = max(record["slowest"], round(ended - begun, 3) if passes else 0.0)
-    if passes and is_down:
-        outages[-1]["seconds"] = round(ended - outages[-1]["started"], 3)
-    elif not passes and not is_down:
-        outages.append({"started": round(begun, 3), "seconds": None, "error": describe(response)})
-    return passes == is_down
+
+    if passes:
+        record["slowest"] = max(record["slowest"], round(ended - begun, 3))
+        if was_down:
+            outage = outages[-1]
+            outage["seconds"] = round(ended - outage["started"], 3)
+        return was_down
+
+    record["failures"] += 1
+    if was_down:
+        return False
+    outages.append({"started": round(begun, 3), "seconds": None, "error": describe(response)})
+    return True
 
 
 def stopped(files, timeout, sleep):
@@ -248,7 +259,9 @@ def stopped(files, timeout, sleep):
     wait_until(lambda: files.read().get("finished"), timeout, sleep)
     record = files.read() or record
     files.remove()
-    return dict(record, away=round(sum(outage["seconds"] or 0.0 for outage in record["outages"]), 3))
+    # An outage that has not ended adds nothing.
+    downtime = sum(outage["seconds"] or 0.0 for outage in record["outages"])
+    return dict(record, away=round(downtime, 3))
 
 
 def is_alive(pid):
@@ -263,14 +276,17 @@ def is_alive(pid):
 
 def start(parameters, files):
     # type: (Dict[str, Any], WatchFiles) -> Dict[str, Any]
+    """Start a detached process that probes until it is stopped, its time limit passes, or the driver process ends."""
     probe = Probe(parameters["url"], ca_path=parameters["ca_path"])
-    end = time.time() + parameters["limit"]
-    driver = parameters["driver"]
+    deadline = time.time() + parameters["limit"]
+    driver_pid = parameters["driver"]
     record = files.begin(parameters["url"])
 
     def is_over():
         # type: () -> bool
-        return files.is_ended() or time.time() >= end or (driver is not None and not is_alive(driver))
+        if files.is_ended() or time.time() >= deadline:
+            return True
+        return driver_pid is not None and not is_alive(driver_pid)
 
     def work():
         # type: () -> None
@@ -282,13 +298,16 @@ def start(parameters, files):
 
 def stop(parameters, files):
     # type: (Dict[str, Any], WatchFiles) -> Dict[str, Any]
-    return dict(stopped(files, parameters["timeout"] + END_SLACK, time.sleep), changed=True)
+    record = stopped(files, parameters["timeout"] + END_SLACK, time.sleep)
+    return dict(record, changed=True)
 
 
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    action = start if params["state"] == "started" else stop
-    return action(params, WatchFiles(params["path"]))
+    files = WatchFiles(params["path"])
+    if params["state"] == "started":
+        return start(params, files)
+    return stop(params, files)
 
 
 if __name__ == "__main__":

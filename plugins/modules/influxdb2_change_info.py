@@ -195,20 +195,27 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-PATH = {"type": "path", "required": True}
-TEXT = {"type": "str", "required": True}
+REQUIRED_PATH = {"type": "path", "required": True}
+REQUIRED_TEXT = {"type": "str", "required": True}
 SOURCE = dict(
-    dict.fromkeys(("meta_dir", "data_dir", "wal_dir", "program", "config"), PATH),
-    service=TEXT,
-    url=TEXT,
+    meta_dir=REQUIRED_PATH,
+    data_dir=REQUIRED_PATH,
+    wal_dir=REQUIRED_PATH,
+    program=REQUIRED_PATH,
+    config=REQUIRED_PATH,
+    service=REQUIRED_TEXT,
+    url=REQUIRED_TEXT,
     certificate={"type": "path"},
     username={"type": "str"},
     password={"type": "str", "no_log": True},
     timeout={"type": "int", "default": 30},
 )
-CONNECTION = {"url": TEXT, "certificate": {"type": "path"}, "timeout": {"type": "int", "default": 30}}
+CONNECTION = {"url": REQUIRED_TEXT, "certificate": {"type": "path"}, "timeout": {"type": "int", "default": 30}}
 ARGUMENTS = dict(
-    dict.fromkeys(("bolt_path", "sqlite_path", "data_dir", "wal_dir"), PATH),
+    bolt_path=REQUIRED_PATH,
+    sqlite_path=REQUIRED_PATH,
+    data_dir=REQUIRED_PATH,
+    wal_dir=REQUIRED_PATH,
     backup_dir={"type": "path"},
     restore={"type": "bool", "default": False},
     token={"type": "str", "no_log": True},
@@ -219,6 +226,7 @@ ARGUMENTS = dict(
 
 def describe(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Inspect the source of a conversion, read a conversion back, or else report what a rollback would lose."""
     if params["source"]:
         return dict(inspection.before_conversion(params), changed=False)
     if params["read_back"]:

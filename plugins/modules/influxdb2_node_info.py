@@ -108,25 +108,41 @@ ARGUMENTS = {
 }
 
 
+def _is_v2_installed():
+    # type: () -> bool
+    """Return whether the selected container's image, or else the host, has InfluxDB 2."""
+    image_package = runtime().selection.get("package")
+    if image_package:
+        return image_package == PACKAGE
+    return installed.package(PACKAGE, run_command)["installed"]
+
+
 def describe(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    wait_for_swap(params["state_dir"], params["wait"], time.sleep)  # it may replace the package
-    image = runtime().selection.get("package")
-    is_v2 = image == PACKAGE if image else installed.package(PACKAGE, run_command)["installed"]
-    names = {
-        "package": PACKAGE if is_v2 else params["previous_package"],
-        "program": os.path.basename(params["program"]),
-    }
-    node = _node_info.inspect_node(
-        dict(params, wait=0, environment_prefix="", others=[], files=[], **names), os.geteuid()
-    )["node"]
-    return {
+    """Return the node's facts and recorded changes, and the server's facts if InfluxDB 2 is installed."""
+    # Wait first, because a running swap may replace the package.
+    wait_for_swap(params["state_dir"], params["wait"], time.sleep)
+    is_v2 = _is_v2_installed()
+    node_options = dict(
+        params,
+        wait=0,
+        environment_prefix="",
+        others=[],
+        files=[],
+        package=PACKAGE if is_v2 else params["previous_package"],
+        program=os.path.basename(params["program"]),
+    )  # type: Dict[str, Any]
+    node = _node_info.inspect_node(node_options, os.geteuid())["node"]
+    result = {
         "changed": False,
         "node": node,
         "changes": inspection.changes(params["state_dir"], node["state"]["backups"]),
         "custom_start_files": inspection.custom_start_files(node["service"], node["package"]),
-        "v2": inspection.describe_server(params, node["service"]) if is_v2 else {},
+        "v2": {},
     }
+    if is_v2:
+        result["v2"] = inspection.describe_server(params, node["service"])
+    return result
 
 
 if __name__ == "__main__":

@@ -156,6 +156,11 @@ from ..module_utils._errors import run_module
 from ..module_utils._influxdb.storage.backup import KINDS, backup
 from ..module_utils._runtime.current import runtime
 
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
 ARGUMENTS = {
     "kind": {"type": "str", "choices": list(KINDS), "required": True},
     "dest": {"type": "path"},
@@ -171,9 +176,15 @@ ARGUMENTS = {
 REQUIRED = [("kind", kind, ["dest"]) for kind in KINDS if kind != "none"]
 
 
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    run_tool = runtime().tool(params["dest"])
+    return backup(params, run_tool, time.time, check_mode)
+
+
 if __name__ == "__main__":
     run_module(
-        lambda params, check: backup(params, runtime().tool(params["dest"]), time.time, check),
+        execute,
         ARGUMENTS,
         required_if=REQUIRED,
     )

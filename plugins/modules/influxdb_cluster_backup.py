@@ -129,6 +129,7 @@ ARGUMENTS = arguments(
 
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Take or verify the backup, and warn about shards of which it has no points."""
     result = backup(params, local_meta_node(params), run_command, time.time, check_mode)
     if result["unconfirmed"]:
         result["warnings"] = [

@@ -294,17 +294,19 @@ SPEC = spec(**dict(data_nodes.ARGUMENTS, **OPTIONS))
 
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    compares = params["compare_since"] is not None
-    found = dict(
-        read_cluster(dict(params, shards=params["shards"] or compares), MetaNode), changed=False
-    )  # type: Dict[str, Any]
-    nodes = data_nodes.DataNodes(params, found["members"])
+    """Return the cluster's state and, on request, its license expiry and a comparison of the replicas."""
+    compares_replicas = params["compare_since"] is not None
+    needs_shards = params["shards"] or compares_replicas
+    cluster = read_cluster(dict(params, shards=needs_shards), MetaNode)
+    result = dict(cluster, changed=False)  # type: Dict[str, Any]
+
+    nodes = data_nodes.DataNodes(params, result["members"])
     if params["license"]:
-        found["license_expiry"] = nodes.license_expiry()
-    if compares:
-        shards = [one for one in found["shards"] if one["database"] != INTERNAL]
-        found["comparison"] = require_equal(nodes, shards, params["accept"], time.sleep, params["compare_since"])
-    return found
+        result["license_expiry"] = nodes.license_expiry()
+    if compares_replicas:
+        shards = [shard for shard in result["shards"] if shard["database"] != INTERNAL]
+        result["comparison"] = require_equal(nodes, shards, params["accept"], time.sleep, params["compare_since"])
+    return result
 
 
 if __name__ == "__main__":

@@ -131,6 +131,11 @@ from ..module_utils._influxdb.cluster.influxd_ctl import arguments
 from ..module_utils._influxdb.cluster.meta import local_meta_node
 from ..module_utils._influxdb.transfer.restore import restore
 
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
 ARGUMENTS = arguments(
     backup={"type": "path", "required": True},
     database={"type": "str"},
@@ -142,11 +147,15 @@ ARGUMENTS = arguments(
 )
 
 
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    meta_node = local_meta_node(params)
+    return restore(params, meta_node, run_command, time.time, time.sleep, check_mode)
+
+
 if __name__ == "__main__":
     run_module(
-        lambda params, check_mode: restore(
-            params, local_meta_node(params), run_command, time.time, time.sleep, check_mode
-        ),
+        execute,
         ARGUMENTS,
         required_by={"replication": ["database"]},
     )

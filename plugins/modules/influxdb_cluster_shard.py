@@ -107,7 +107,8 @@ SPEC = spec(
 
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return set_copy(params, AdminMetaNode, check_mode, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()))
+    now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+    return set_copy(params, AdminMetaNode, check_mode, now)
 
 
 if __name__ == "__main__":

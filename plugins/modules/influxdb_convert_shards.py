@@ -119,36 +119,52 @@ ARGUMENTS = dict(
 
 def convert_shards(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    work = Conversion(params, run_command)
+    """Rehearse, run or undo the conversion to tsm1. Only a rehearsal is allowed while the server runs."""
+    conversion = Conversion(params, run_command)
     result = {
         "changed": False,
-        "kept": path_text(work.kept),
+        "kept": path_text(conversion.kept),
         "shards": [],
         "points": 0,
         "filtered": 0,
         "bytes": 0,
         "notes": [],
-    }
+    }  # type: Dict[str, Any]
     if params["state"] == "rehearsed":
-        return dict(result, **({} if check_mode else rehearse(params, run_command, time.sleep)))
-    meta = os.path.realpath(os_path(params["meta_dir"]))
-    refuse_running(meta, os.path.join(meta, "raft.db"))
+        if not check_mode:
+            result.update(rehearse(params, run_command, time.sleep))
+        return result
+
+    meta_dir = os.path.realpath(os_path(params["meta_dir"]))
+    refuse_running(meta_dir, os.path.join(meta_dir, "raft.db"))
     if params["state"] == "restored":
-        return dict(result, **_restore(work, check_mode))
-    work.refuse()
-    if check_mode:
-        due = [path_text(place) for place in work.due()]
-        return dict(result, shards=due, changed=bool(due or work.leftovers()))
-    made = work.convert()
-    return dict(result, changed=bool(made), **made)
+        result.update(_restore(conversion, check_mode))
+    else:
+        result.update(_convert(conversion, check_mode))
+    return result
 
 
-def _restore(work, check_mode):
+def _convert(conversion, check_mode):
     # type: (Conversion, bool) -> Dict[str, Any]
-    back = [path_text(place) for place in work.undoable()]
-    stay = [] if check_mode else work.undo()
-    notes = ["{0} stays tsm1 because of later writes".format(path_text(place)) for place in stay]
-    return {"changed": bool(back), "shards": back, "notes": notes}
+    """Convert the shards that are not tsm1 yet. Check mode only lists them."""
+    conversion.refuse()
+    if check_mode:
+        unconverted = [path_text(shard_path) for shard_path in conversion.due()]
+        return {"shards": unconverted, "changed": bool(unconverted or conversion.leftovers())}
+    summary = conversion.convert()
+    return dict(summary, changed=bool(summary))
+
+
+def _restore(conversion, check_mode):
+    # type: (Conversion, bool) -> Dict[str, Any]
+    """Restore the original files of the shards that are unchanged since their conversion."""
+    restorable = [path_text(shard_path) for shard_path in conversion.undoable()]
+    notes = []
+    if not check_mode:
+        changed_shards = conversion.undo()
+        for shard_path in changed_shards:
+            notes.append("{0} stays tsm1 because of later writes".format(path_text(shard_path)))
+    return {"changed": bool(restorable), "shards": restorable, "notes": notes}
 
 
 if __name__ == "__main__":

@@ -133,7 +133,7 @@ from ..module_utils._influxdb.verify import job
 from ..module_utils._influxdb.verify.check import Check
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, Optional  # noqa: F401 (read by type comments)
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -147,7 +147,8 @@ ARGUMENTS = dict(
 
 def _survey(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    """Return how clients use the server. Only the first call of a check compiles this code, and only for its own version."""
+    """Return how clients use the server."""
+    # Imported here, so that only the first call of a check compiles this code, and only for its own version.
     from ..module_utils._service.baseline import survey
 
     if params["bolt_path"]:
@@ -159,13 +160,20 @@ def _survey(params, check_mode):
     return survey(InfluxdbObserver, params, check_mode)
 
 
+def _is_first_call(resume):
+    # type: (Optional[str]) -> bool
+    """Return whether this call starts a check, or takes up the checkpoint of an earlier run."""
+    return not resume or resume.startswith(job.EARLIER_RUN)
+
+
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    """The request log is read before the check's own queries fill it."""
-    found = {}  # type: Dict[str, Any]
-    if params["survey"] and (not params["resume"] or params["resume"].startswith(job.EARLIER_RUN)):
-        found = _survey(dict(params, **params["survey"]), check_mode)
-    return dict(found, **Check(params).run())
+    """Run or continue the check. The first call of a run also returns the survey, if one is requested."""
+    result = {}  # type: Dict[str, Any]
+    # The survey comes first, so that the request log is read before the check's own queries fill it.
+    if params["survey"] and _is_first_call(params["resume"]):
+        result = _survey(dict(params, **params["survey"]), check_mode)
+    return dict(result, **Check(params).run())
 
 
 if __name__ == "__main__":

@@ -132,10 +132,12 @@ SPEC = {
 
 def execute(params, _check_mode, report=lambda _progress: None):
     # type: (Dict[str, Any], bool, Callable[[Dict[str, Any]], Any]) -> Dict[str, Any]
-    found = wait_until_drained(
-        lambda: read_hinted_handoff(params, connect, time.sleep), params["stall_timeout"], time.time, time.sleep, report
-    )
-    return dict(found, changed=False)
+    def read_queues():
+        # type: () -> Dict[str, Any]
+        return read_hinted_handoff(params, connect, time.sleep)
+
+    queues = wait_until_drained(read_queues, params["stall_timeout"], time.time, time.sleep, report)
+    return dict(queues, changed=False)
 
 
 if __name__ == "__main__":

@@ -212,8 +212,11 @@ SPEC = {"argument_spec": dict(ARGUMENTS, gather=GATHER, databases={"type": "list
 def execute(params, _check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
     client = connect(params)
-    info = dict(read_info(client, params["gather"], bool(params["username"])), changed=False)
-    return dict(info, service=observe(client, params["databases"])) if "service" in params["gather"] else info
+    has_login = bool(params["username"])
+    result = dict(read_info(client, params["gather"], has_login), changed=False)  # type: Dict[str, Any]
+    if "service" in params["gather"]:
+        result["service"] = observe(client, params["databases"])
+    return result
 
 
 if __name__ == "__main__":

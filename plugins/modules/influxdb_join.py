@@ -193,18 +193,20 @@ from ..module_utils._errors import run_module
 from ..module_utils._influxdb.join.conversion import converge
 from ..module_utils._influxdb.join.directories import PARTS
 
-PATH = {"type": "path", "required": True}
-TEXT = {"type": "str", "required": True}
-PACKAGE = {"path": PATH, "name": TEXT, "version": TEXT, "sha256": TEXT}
+REQUIRED_PATH = {"type": "path", "required": True}
+REQUIRED_TEXT = {"type": "str", "required": True}
+PACKAGE = {"path": REQUIRED_PATH, "name": REQUIRED_TEXT, "version": REQUIRED_TEXT, "sha256": REQUIRED_TEXT}
 READY = {
-    "url": TEXT,
+    "url": REQUIRED_TEXT,
     "version": {"type": "str", "default": ""},
     "certificate": {"type": "path"},
     "timeout": {"type": "float", "default": 600},
 }
 PLAN = dict(
-    dict.fromkeys(PARTS + ("config_path", "config_src"), PATH),
-    id=TEXT,
+    {part: REQUIRED_PATH for part in PARTS},
+    config_path=REQUIRED_PATH,
+    config_src=REQUIRED_PATH,
+    id=REQUIRED_TEXT,
     binary={"type": "path"},
     service={"type": "str", "default": "influxdb"},
     group={"type": "str", "default": "influxdb"},
@@ -214,9 +216,12 @@ PLAN = dict(
     rollback_ready={"type": "dict", "required": True, "options": READY},
     context={"type": "dict", "default": {}},
 )
-ROLLBACK = dict(
-    {key: PLAN[key] for key in ("ready", "rollback_ready", "context")}, config={"type": "str", "no_log": True}
-)
+ROLLBACK = {
+    "ready": PLAN["ready"],
+    "rollback_ready": PLAN["rollback_ready"],
+    "context": PLAN["context"],
+    "config": {"type": "str", "no_log": True},
+}
 OPTIONS = {
     "state": {
         "type": "str",

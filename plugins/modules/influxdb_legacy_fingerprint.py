@@ -210,6 +210,11 @@ from ..module_utils._influxdb.legacy.client import ARGUMENTS
 from ..module_utils._influxdb.legacy.connection import connect
 from ..module_utils._influxdb.legacy.fingerprint import LEVELS, fingerprint
 
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
 OPTIONS = dict(
     ARGUMENTS,
     level={"type": "str", "choices": list(LEVELS), "default": "points"},
@@ -223,5 +228,10 @@ OPTIONS = dict(
 )
 
 
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return fingerprint(params, connect(params), time.time)
+
+
 if __name__ == "__main__":
-    run_module(lambda params, _check_mode: fingerprint(params, connect(params), time.time), OPTIONS)
+    run_module(execute, OPTIONS)

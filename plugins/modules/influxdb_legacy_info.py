@@ -207,13 +207,19 @@ OPTIONS = dict(
 
 def gather(client, params):
     # type: (Any, Dict[str, Any]) -> Dict[str, Any]
-    found = read_legacy(client, params)
+    """Return the parts of the server's state that the gather option names."""
+    result = read_legacy(client, params)
     if "migration" in params["gather"]:
         storage = Storage(params["data_dir"])
         storage.require()
-        found["migration"] = forecast(client, storage.old_shards(), shards_of(client.shards()), time.time())
-    return found
+        result["migration"] = forecast(client, storage.old_shards(), shards_of(client.shards()), time.time())
+    return result
+
+
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return gather(connect(params), params)
 
 
 if __name__ == "__main__":
-    run_module(lambda params, _check_mode: gather(connect(params), params), OPTIONS)
+    run_module(execute, OPTIONS)

@@ -133,10 +133,12 @@ SPEC = {"argument_spec": dict(ARGUMENTS, **OPTIONS)}
 
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    found = copy_metadata(params, connect(params), check_mode)
+    """Copy the metadata, then verify the logins of the users that were created and of those that already existed."""
+    result = copy_metadata(params, connect(params), check_mode)
     if not check_mode:
-        require_logins(found["made"], params, connect)
-    return dict(found, namesakes=unconfirmed(found["namesakes"], params, connect))
+        require_logins(result["made"], params, connect)
+    unconfirmed_users = unconfirmed(result["namesakes"], params, connect)
+    return dict(result, namesakes=unconfirmed_users)
 
 
 if __name__ == "__main__":

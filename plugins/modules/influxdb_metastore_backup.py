@@ -120,6 +120,11 @@ from ..module_utils._host.command import run_command
 from ..module_utils._influxdb.formats.shards import DIRECTORY_OPTIONS
 from ..module_utils._influxdb.metastore.backup import backup
 
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
 ARGUMENTS = dict(
     DIRECTORY_OPTIONS,
     dest={"type": "path", "required": True},
@@ -132,5 +137,10 @@ ARGUMENTS = dict(
 )
 
 
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return backup(params, run_command, time.time, check_mode)
+
+
 if __name__ == "__main__":
-    run_module(lambda params, check_mode: backup(params, run_command, time.time, check_mode), ARGUMENTS)
+    run_module(execute, ARGUMENTS)

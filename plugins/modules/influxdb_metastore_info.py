@@ -182,13 +182,19 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def info(path):
     # type: (str) -> Dict[str, Any]
-    """Return the result of the module."""
-    found = load(os_path(path))
-    for database in found["databases"]:
+    """Return the contents of a metastore file, with the secrets of its subscriptions masked."""
+    metastore = load(os_path(path))
+    for database in metastore["databases"]:
         for policy in database["retention_policies"]:
             policy["subscriptions"] = masked_subscriptions(policy)
     digests = password_digests(os_path(path))
-    return dict(found, counts=counts(found), metadata=to_api_metadata(found), password_digests=digests, changed=False)
+    return dict(
+        metastore,
+        counts=counts(metastore),
+        metadata=to_api_metadata(metastore),
+        password_digests=digests,
+        changed=False,
+    )
 
 
 if __name__ == "__main__":

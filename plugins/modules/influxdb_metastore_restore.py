@@ -121,6 +121,11 @@ from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
 from ..module_utils._influxdb.metastore.restore_task import restore
 
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
 ARGUMENTS = {
     "backup": {"type": "path", "required": True},
     "sha256": {"type": "str"},
@@ -134,5 +139,10 @@ ARGUMENTS = {
 }
 
 
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return restore(params, run_command, time.time, check_mode)
+
+
 if __name__ == "__main__":
-    run_module(lambda params, check_mode: restore(params, run_command, time.time, check_mode), ARGUMENTS)
+    run_module(execute, ARGUMENTS)

@@ -190,10 +190,11 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def migrate(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    limit = (
-        params["stall_timeout"] if params["limit"] is None else params["limit"]
-    )  # the action plugin always sets limit
-    return Migration(connect(params), params, time.time, time.sleep).ensure(limit, check_mode)
+    limit = params["limit"]  # the action plugin always sets it
+    if limit is None:
+        limit = params["stall_timeout"]
+    migration = Migration(connect(params), params, time.time, time.sleep)
+    return migration.ensure(limit, check_mode)
 
 
 if __name__ == "__main__":

@@ -125,8 +125,11 @@ OPTIONS = dict(STORAGE_ARGUMENTS, state={"type": "str", "choices": ["absent", "p
 
 def manage(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Remove the old shards that were migrated, or only report them."""
     shards = MigratedShards(params["data_dir"], params["log_file"])
-    return shards.remove(check_mode) if params["state"] == "absent" else shards.look()
+    if params["state"] == "absent":
+        return shards.remove(check_mode)
+    return shards.look()
 
 
 if __name__ == "__main__":

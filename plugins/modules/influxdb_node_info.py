@@ -99,14 +99,14 @@ ARGUMENTS = dict(
 
 def inspect_node(options, uid):
     # type: (Dict[str, Any], int) -> Dict[str, Any]
-    """Return the result of the module."""
-    seen = node.inspect_node(dict(options, environment_prefix="INFLUXDB_", others=[]), uid)
-    seen["node"]["reverted"] = reverted_settings(options["state_dir"])
+    """Return the node's facts, the requested files, and a scan of InfluxDB's directories."""
+    facts = node.inspect_node(dict(options, environment_prefix="INFLUXDB_", others=[]), uid)
+    facts["node"]["reverted"] = reverted_settings(options["state_dir"])
     return {
         "changed": False,
-        "node": seen["node"],
-        "files": seen["files"],
-        "folders": scan_directories(options, seen["node"]["service"]),
+        "node": facts["node"],
+        "files": facts["files"],
+        "folders": scan_directories(options, facts["node"]["service"]),
     }
 
 

@@ -88,8 +88,18 @@ seconds:
 from ..module_utils._errors import run_module
 from ..module_utils._influxdb.server.rehearsal import SERVER_ARGUMENTS, rehearse, service_environment
 
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
 ARGUMENTS = dict(SERVER_ARGUMENTS, staged_config={"type": "path"}, timeout={"type": "int", "default": 60})
 
 
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return rehearse(params, service_environment(params))
+
+
 if __name__ == "__main__":
-    run_module(lambda params, _check_mode: rehearse(params, service_environment(params)), ARGUMENTS)
+    run_module(execute, ARGUMENTS)

@@ -81,5 +81,11 @@ ARGUMENTS = {
     "timeout": {"type": "int", "default": 30},
 }  # type: Dict[str, Dict[str, Any]]
 
+
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return {"changed": False, "differs": pending.of_v1(params)}
+
+
 if __name__ == "__main__":
-    run_module(lambda params, _check_mode: {"changed": False, "differs": pending.of_v1(params)}, ARGUMENTS)
+    run_module(execute, ARGUMENTS)

@@ -161,7 +161,9 @@ from ..module_utils._influxdb.legacy.connection import connect
 from ..module_utils._influxdb.legacy.shard_space import DEFAULTS, VALUES, ShardSpace, require_valid
 
 try:
-    from typing import Any, Dict  # noqa: F401 (read by type comments)
+    from typing import Any, Dict, List  # noqa: F401 (read by type comments)
+
+    from ..module_utils._influxdb.legacy.client import Client  # noqa: F401
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
@@ -179,15 +181,23 @@ OPTIONS = dict(
 )
 
 
+def _predict_on_0_7(client, databases, values):
+    # type: (Client, List[str], Dict[str, Any]) -> Dict[str, Any]
+    """Validate the requested values for a server that has no shard spaces yet, and predict a change."""
+    defaults = dict(DEFAULTS, regex="")
+    spaces = [dict(defaults, database=database, **values) for database in databases]
+    require_valid(client, spaces)
+    return {"changed": True, "before": [], "spaces": [], "warnings": [STILL_0_7]}
+
+
 def change(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Create, update or remove the shard space in each database."""
     client = connect(params)
     values = {name: params[name] for name in VALUES if params[name] is not None}
     if check_mode and params["state"] == "present" and parse_version(client.version())[:2] == (0, 7):
-        require_valid(
-            client, [dict(dict(DEFAULTS, regex=""), database=database, **values) for database in params["database"]]
-        )
-        return {"changed": True, "before": [], "spaces": [], "warnings": [STILL_0_7]}
+        return _predict_on_0_7(client, params["database"], values)
+
     space = ShardSpace(client, params["database"], params["name"])
     if params["state"] == "absent":
         return space.absent(params["force"], check_mode)

@@ -129,10 +129,18 @@ from ..module_utils._influxdb.legacy.client import ARGUMENTS
 from ..module_utils._influxdb.legacy.connection import connect
 from ..module_utils._influxdb.legacy.shard_space import read_spaces
 
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
 OPTIONS = dict(ARGUMENTS, database={"type": "str"}, data_age={"type": "str"})
 
 
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return read_spaces(connect(params), params["database"], params["data_age"])
+
+
 if __name__ == "__main__":
-    run_module(
-        lambda params, _check_mode: read_spaces(connect(params), params["database"], params["data_age"]), OPTIONS
-    )
+    run_module(execute, OPTIONS)

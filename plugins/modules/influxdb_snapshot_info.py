@@ -121,43 +121,54 @@ ARGUMENTS.update(snapshot.FILE_OPTIONS)
 
 def read_users(meta_dirs):
     # type: (Dict[str, str]) -> Dict[str, Any]
-    """Damaged metadata may be the reason for the restore."""
-    found = {}
+    """Return the users, database names and password digests of each metadata directory that can be read."""
+    users_by_side = {}
     for side, directory in meta_dirs.items():
         path = os.path.join(directory, "meta.db")
         try:
             stored = meta_file.load(path)
         except FleetError:
-            continue
-        databases = [{"name": one["name"]} for one in stored["databases"]]
-        found[side] = {
+            continue  # damaged metadata may be the reason for the restore
+        databases = [{"name": database["name"]} for database in stored["databases"]]
+        users_by_side[side] = {
             "users": stored["users"],
             "databases": databases,
             "password_digests": meta_file.password_digests(path),
         }
-    return found
+    return users_by_side
+
+
+def _restore_problem(restore):
+    # type: (Restore) -> str
+    """Return why the requested restore would be refused, or "" if it would not."""
+    try:
+        restore.refuse_undo()
+    except FleetError as error:
+        return str(error)
+    return ""
 
 
 def describe(params):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    dirs, backup_dir = snapshot.directories(params), os_path(params["backup_dir"])
-    restore, problem = Restore(dirs, backup_dir, params["check_restore"]), ""
-    try:
-        restore.refuse_undo()
-    except FleetError as error:
-        problem = str(error)
+    """Return the state of the existing snapshot and of its restore, and the plan for the next snapshot."""
+    dirs = snapshot.directories(params)
+    backup_dir = os_path(params["backup_dir"])
+    restore = Restore(dirs, backup_dir, params["check_restore"])
+    problem = _restore_problem(restore)
     is_due = restore.is_requested and restore.needs_undo()
+    taken = restore.source.taken() if restore.source else ""
+    is_in_use = any(os.path.exists(os.path.join(backup_dir, name)) for name in (snapshot.CHECKED, "snapshots"))
+
+    users = {}  # type: Dict[str, Any]
+    if is_due and "meta" in dirs:
+        users = read_users({"snapshot": restore.source.dirs["meta"], "current": dirs["meta"]})
     return {
         "changed": False,
-        "taken": restore.source.taken() if restore.source else "",
-        "in_use": any(os.path.exists(os.path.join(backup_dir, name)) for name in (snapshot.CHECKED, "snapshots")),
+        "taken": taken,
+        "in_use": is_in_use,
         "restore_problem": problem,
         "is_due": is_due,
-        "users": (
-            read_users({"snapshot": restore.source.dirs["meta"], "current": dirs["meta"]})
-            if is_due and "meta" in dirs
-            else {}
-        ),
+        "users": users,
         "next": placement.plan(dirs, backup_dir),
     }
 

@@ -229,5 +229,16 @@ from ..module_utils._host.job import detach
 from ..module_utils._influxdb.transfer.call import Call
 from ..module_utils._influxdb.transfer.transfer import OPTIONS, Transfer
 
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
+
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return Call(Transfer, params, check_mode, detach).perform()
+
+
 if __name__ == "__main__":
-    run_module(lambda params, check_mode: Call(Transfer, params, check_mode, detach).perform(), OPTIONS)
+    run_module(execute, OPTIONS)

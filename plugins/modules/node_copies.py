@@ -90,18 +90,25 @@ ARGUMENTS = {
 
 def keep(paths, dest, attempt, check_mode):
     # type: (List[str], str, Optional[str], bool) -> Dict[str, Any]
-    """Return the result of the module."""
+    """Copy the files to dest, or verify the copies that are already there. A new attempt always copies afresh."""
     if attempt and not check_mode:
         copies.retire_attempt(os.path.dirname(dest), attempt)
-    kept = bool(copies.read(dest)) and not attempt
-    if check_mode and not kept:
+
+    reuses_copies = bool(copies.read(dest)) and not attempt
+    if reuses_copies:
+        manifest = copies.verify(dest)
+    elif check_mode:
         return {"changed": True, "path": dest}
-    manifest = copies.verify(dest) if kept else copies.keep(paths, dest, follow=True)
+    else:
+        manifest = copies.keep(paths, dest, follow=True)
     size = sum(entry["bytes"] for entry in manifest["files"])
-    return dict(manifest, changed=not kept, path=dest, bytes=size)
+    return dict(manifest, changed=not reuses_copies, path=dest, bytes=size)
+
+
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return keep(params["paths"], params["dest"], params["attempt"], check_mode)
 
 
 if __name__ == "__main__":
-    run_module(
-        lambda params, check_mode: keep(params["paths"], params["dest"], params["attempt"], check_mode), ARGUMENTS
-    )
+    run_module(execute, ARGUMENTS)

@@ -71,18 +71,28 @@ ARGUMENTS = {
 
 def hold(options, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    lease, state = Lease(options["state_dir"]), options["state"]
-    result = {"changed": state == ("released" if lease.is_active() else "stopped")}
+    """Wait for the package manager, stop the service under a lease, or end that lease."""
+    lease = Lease(options["state_dir"])
+    state = options["state"]
+    if lease.is_active():
+        changed = state == "released"
+    else:
+        changed = state == "stopped"
     if check_mode:
-        return result
+        return {"changed": changed}
+
+    def service_manager():
+        # type: () -> Any
+        return manager(options["service"], functools.partial(launch, log=lease.log), finish)
+
     package_lock = lock.PackageLock() if options["binary"] else lock.of_host()
     if state == "released":
         lease.end()
     elif state == "stopped":
-        lease.stop(lambda: manager(options["service"], functools.partial(launch, log=lease.log), finish), package_lock)
-    elif not lease.is_active():  # otherwise the lock is ours
+        lease.stop(service_manager, package_lock)
+    elif not lease.is_active():  # an active lease holds the package lock itself
         package_lock.wait()
-    return result
+    return {"changed": changed}
 
 
 if __name__ == "__main__":

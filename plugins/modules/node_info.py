@@ -164,6 +164,11 @@ import os
 from ..module_utils import _node_info as node
 from ..module_utils._errors import run_module
 
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
 PRODUCT = {name: {"type": "str", "required": True} for name in ("package", "program", "service")}
 ARGUMENTS = dict(
     PRODUCT,
@@ -176,5 +181,11 @@ ARGUMENTS = dict(
 )
 
 
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    facts = node.inspect_node(params, os.geteuid())
+    return dict(facts, changed=False)
+
+
 if __name__ == "__main__":
-    run_module(lambda params, _check_mode: dict(node.inspect_node(params, os.geteuid()), changed=False), ARGUMENTS)
+    run_module(execute, ARGUMENTS)

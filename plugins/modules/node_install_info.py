@@ -227,6 +227,11 @@ from ..module_utils._errors import run_module
 from ..module_utils._host.command import run_command
 from ..module_utils._packages import installable
 
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
 ARGUMENTS = {
     "name": {"type": "str", "required": True},
     "version": {"type": "str", "required": True},
@@ -243,8 +248,14 @@ ARGUMENTS = {
 }
 
 
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    description = installable.describe(params, params["replaced"], run_command)
+    return dict(description, changed=False)
+
+
 if __name__ == "__main__":
     run_module(
-        lambda params, _check_mode: dict(installable.describe(params, params["replaced"], run_command), changed=False),
+        execute,
         ARGUMENTS,
     )

@@ -137,21 +137,33 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def write(options, now, check_mode):
     # type: (Dict[str, Any], float, bool) -> Dict[str, Any]
-    """Return the result of the module."""
+    """Append a phase's entry to the journal, after the entry that closes the former phase if there is one."""
     if check_mode or not options["write"]:
         return {"changed": options["write"]}
-    if options["state"] == "started":
-        lock.require_held(options["state_dir"], options["run_id"])
+
+    state_dir = options["state_dir"]
+    run_id = options["run_id"]
+    is_phase_start = options["state"] == "started"
+    if is_phase_start:
+        lock.require_held(state_dir, run_id)
+
+    entries = []
     former = options["former"]
-    lines = [journal.entry(options["run_id"], former["phase"], "ok", former["detail"], {}, now)] if former else []
-    lines.append(
-        journal.entry(options["run_id"], options["phase"], options["state"], options["detail"], options["data"], now)
-    )
-    lock.private_dir(options["state_dir"])
-    for line in lines:
-        journal.append(os.path.join(options["state_dir"], journal.NAME), line)
-    holder = of_host().holder() if options["state"] == "started" else ""
-    return dict({"package_lock": holder} if holder else {}, changed=True, entry=lines[-1])
+    if former:
+        entries.append(journal.entry(run_id, former["phase"], "ok", former["detail"], {}, now))
+    current_entry = journal.entry(run_id, options["phase"], options["state"], options["detail"], options["data"], now)
+    entries.append(current_entry)
+
+    lock.private_dir(state_dir)
+    for entry in entries:
+        journal.append(os.path.join(state_dir, journal.NAME), entry)
+
+    result = {}  # type: Dict[str, Any]
+    if is_phase_start:
+        holder = of_host().holder()
+        if holder:
+            result["package_lock"] = holder
+    return dict(result, changed=True, entry=current_entry)
 
 
 if __name__ == "__main__":

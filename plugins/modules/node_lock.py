@@ -127,15 +127,12 @@ except ImportError:  # Python 2.7 on the node has no typing
 
 def lock(options, now, check_mode):
     # type: (Dict[str, Any], float, bool) -> Dict[str, Any]
-    """Return the result of the module."""
+    """Acquire or release the node's lock for this run."""
+    state_dir = options["state_dir"]
     claim = {key: options[key] for key in ("run_id", "target", "path", "controller", "user")}
     if options["state"] == "free":
-        result = locks.release(options["state_dir"], claim, check_mode)
-    else:
-        result = locks.acquire(
-            options["state_dir"], claim, now, options["takeover_from"], options["break_lock"], check_mode
-        )
-    return result
+        return locks.release(state_dir, claim, check_mode)
+    return locks.acquire(state_dir, claim, now, options["takeover_from"], options["break_lock"], check_mode)
 
 
 if __name__ == "__main__":

@@ -67,18 +67,29 @@ except ImportError:  # Python 2.7 on the node has no typing
 ARGUMENTS = {"path": {"type": "path", "required": True}, "content": {"type": "str", "required": True, "no_log": True}}
 
 
+def _has_content(path, content):
+    # type: (str, bytes) -> bool
+    if not os.path.isfile(path):
+        return False
+    with io.open(path, "rb") as stream:
+        return stream.read() == content
+
+
 def note(path, content, check_mode):
     # type: (str, str, bool) -> Dict[str, Any]
-    """Return the result of the module."""
-    wanted, changed = to_bytes(content), True
-    if os.path.isfile(path):
-        with io.open(path, "rb") as stream:
-            changed = stream.read() != wanted
+    """Write the content durably, unless the file already has it."""
+    wanted = to_bytes(content)
+    changed = not _has_content(path, wanted)
     if changed and not check_mode:
         private_dir(os.path.dirname(path))
         replace(path, wanted, durable=True)
     return {"changed": changed, "path": path}
 
 
+def execute(params, check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return note(params["path"], params["content"], check_mode)
+
+
 if __name__ == "__main__":
-    run_module(lambda params, check_mode: note(params["path"], params["content"], check_mode), ARGUMENTS)
+    run_module(execute, ARGUMENTS)

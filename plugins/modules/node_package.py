@@ -221,31 +221,33 @@ ARGUMENTS = {
 
 def stage(options, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    """Return the result of the module."""
+    """Stage the package from the first source that has it, and unpack it on request. A container gets an image."""
     if runtime().selection:
         from ..module_utils._container import images  # other nodes do not compile it
 
         return images.stage(runtime(), options, check_mode)
+
     binary = options.get("binary")
     packages, wanted = staging.wanted_here(
         options["name"], options["version"], options["arch"], options["sha256"], binary=binary
     )
     if options.get("backup_id") and not binary and not options["sha256"]:
         wanted = staging.for_rollback(wanted, options["dest"], options["backup_id"], packages)
+
     sources = {
         "file": staging.File(options["path"], packages),
         "cache": staging.Cache(packages),
         "repository": staging.Repository(packages),
         "installed": staging.Installed(packages),
     }
-    chosen = [sources[name] for name in options["sources"]]
-    found = staging.obtain(chosen, wanted, options["dest"], packages, check_mode)
+    allowed_sources = [sources[name] for name in options["sources"]]
+    staged = staging.obtain(allowed_sources, wanted, options["dest"], packages, check_mode)
     if options.get("service") and not binary:
-        service_files.require_usable(found["path"], packages, options["name"], options["service"])
+        service_files.require_usable(staged["path"], packages, options["name"], options["service"])
     if not options["unpack"] or check_mode:
-        return found
-    staging.unpack(found["path"], options["unpack"], binary)
-    return dict(found, changed=True)
+        return staged
+    staging.unpack(staged["path"], options["unpack"], binary)
+    return dict(staged, changed=True)
 
 
 if __name__ == "__main__":

@@ -122,7 +122,7 @@ ARGUMENTS = {
 
 def describe(options):
     # type: (Dict[str, Any]) -> Dict[str, Any]
-    """Return the result of the module."""
+    """Describe the repository's candidate. With only_newer, return just the name unless it is a newer revision."""
     packages, wanted = staging.wanted_here(options["name"], options["version"], options["arch"])
     if options.get("only_newer") and not repository.has_newer_revision(wanted, packages):
         return {"changed": False, "source": "repository", "name": wanted.name}

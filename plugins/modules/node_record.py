@@ -64,16 +64,21 @@ ARGUMENTS = {
 
 def update(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    """Set or clear the open change of each given role, and store the adopted version of each given change."""
     record = change_record.read(params["state_dir"])
     before = copy.deepcopy(record)
     for role, details in params["open"].items():
         record["open"].pop(role, None)
-        record["open"].update({role: details} if details else {})
-    for change in [one for one in record["changes"] if one["id"] in params["adopted"]]:
-        change["adopted"] = params["adopted"][change["id"]]
-    if record != before and not check_mode:
+        if details:
+            record["open"][role] = details
+    for change in record["changes"]:
+        if change["id"] in params["adopted"]:
+            change["adopted"] = params["adopted"][change["id"]]
+
+    changed = record != before
+    if changed and not check_mode:
         change_record.save(params["state_dir"], record)
-    return {"changed": record != before}
+    return {"changed": changed}
 
 
 if __name__ == "__main__":

@@ -273,7 +273,8 @@ REQUIRED = [
 
 def observer_of(product):
     # type: (str) -> Type[Observer]
-    """Import only this product's observer, because a node compiles what it imports in every call."""
+    """Return the observer class of a product."""
+    # Import only this product's observer, because a node compiles what it imports in every call.
     if product in ("cloudant", "couchdb"):
         from ..module_utils._couchdb.observe.observer import CloudantObserver, CouchdbObserver
 
@@ -303,7 +304,9 @@ def observer_of(product):
 
 def execute(params, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    return STATES[params["state"]](observer_of(params["product"]), params, check_mode)
+    handle_state = STATES[params["state"]]
+    observer_class = observer_of(params["product"])
+    return handle_state(observer_class, params, check_mode)
 
 
 if __name__ == "__main__":

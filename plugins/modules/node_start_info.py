@@ -91,5 +91,11 @@ ARGUMENTS = {
     "hosts": {"type": "list", "elements": "str", "default": []},
 }  # type: Dict[str, Dict[str, Any]]
 
+
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return {"changed": False, "problems": unmet(params)}
+
+
 if __name__ == "__main__":
-    run_module(lambda params, _check_mode: {"changed": False, "problems": unmet(params)}, ARGUMENTS)
+    run_module(execute, ARGUMENTS)

@@ -68,11 +68,21 @@ space:
 from ..module_utils._cleanup.summary import summarize
 from ..module_utils._errors import run_module
 
+try:
+    from typing import Any, Dict  # noqa: F401 (read by type comments)
+except ImportError:  # Python 2.7 on the node has no typing
+    pass
+
 ARGUMENTS = {
     "state_dir": {"type": "path", "default": "/var/lib/dbfleet"},
     "accept": {"type": "list", "elements": "str", "default": []},
 }
 
 
+def execute(params, _check_mode):
+    # type: (Dict[str, Any], bool) -> Dict[str, Any]
+    return summarize(params["state_dir"], params["accept"])
+
+
 if __name__ == "__main__":
-    run_module(lambda params, _check_mode: summarize(params["state_dir"], params["accept"]), ARGUMENTS)
+    run_module(execute, ARGUMENTS)

@@ -626,7 +626,7 @@ FILE = {
     "mode": {"type": "str"},
     "replaces": {"type": "str"},
 }
-LEFT = {
+LEFT_BY_NEW = {
     "folder": {"type": "path", "required": True},
     "pattern": {"type": "str", "required": True},
 }
@@ -684,7 +684,7 @@ ARGUMENTS = {
     "keep": {"type": "list", "elements": "path", "default": []},
     "folders": {"type": "list", "elements": "path", "default": []},
     "keep_unit": {"type": "bool", "default": False},
-    "left_by_new": {"type": "list", "elements": "dict", "options": LEFT, "default": []},
+    "left_by_new": {"type": "list", "elements": "dict", "options": LEFT_BY_NEW, "default": []},
     "storage": {"type": "dict", "options": STORAGE},
     "metastore": {"type": "dict", "options": METASTORE},
     "shards": {"type": "dict", "options": SHARDS},
@@ -720,6 +720,7 @@ ARGUMENTS = {
 
 def _data_changes(parameters, store, node):
     # type: (Dict[str, Any], Store, Any) -> List[Any]
+    """Return the changes to the shards and the metastore that the options request."""
     if not (parameters["shards"] or parameters["metastore"]):
         return []
     from ..module_utils._influxdb.swap.data_changes import data_changes
@@ -745,6 +746,7 @@ def _snapshots(parameters, store, node):
 
 def _hooks(parameters, store, node):
     # type: (Dict[str, Any], Store, Any) -> Any
+    """Return the product's hooks: CouchDB's admission, or those for InfluxDB's storage, which may do nothing."""
     if not parameters.get("couchdb"):
         return swap_hooks(parameters, store.backup_dir, node.run_command)
     from ..module_utils._couchdb.node.admission import Admission
@@ -754,26 +756,33 @@ def _hooks(parameters, store, node):
 
 def swap(parameters, check_mode):
     # type: (Dict[str, Any], bool) -> Dict[str, Any]
-    """The action plugin handles timeout, stall_timeout and reconnect_timeout."""
+    """Prepare the backup, or start or follow a swap or its rollback. Check mode only predicts the result.
+
+    The action plugin handles timeout, stall_timeout and reconnect_timeout.
+    """
     parameters = dict(parameters, run=parameters["run"] or uuid.uuid4().hex)
     store = Store(parameters["state_dir"], parameters["id"])
     if parameters["state"] == "prepared":
         if not check_mode:
             Backup(store.backup_dir).prepare(parameters["keep"], time.time())
         return {"changed": True, "finished": True}
-    parts = None
+
+    container_parts = None
     if runtime().selection:
         from ..module_utils._container import swap as container  # other nodes do not compile it
 
         parameters = container.adapted(runtime(), parameters)
-        parts = container.parts(runtime(), parameters, store.log)
-    node = node_from(parameters, store.log, parts)
-    data = _data_changes(parameters, store, node)
-    restore, snapshots = _snapshots(parameters, store, node)
+        container_parts = container.parts(runtime(), parameters, store.log)
+    node = node_from(parameters, store.log, container_parts)
+
+    data_changes = _data_changes(parameters, store, node)
+    snapshot_changes, snapshots = _snapshots(parameters, store, node)
     hooks = _hooks(parameters, store, node)
-    call = Call(request_from(parameters), node, store, detach, restore + data, snapshots, hooks)
+    call = Call(request_from(parameters), node, store, detach, snapshot_changes + data_changes, snapshots, hooks)
     result = call.predict() if check_mode else call.perform(parameters["wait"])
-    if result["outcome"] == "failed" or (result["outcome"] == "swapped" and result["error"]):
+
+    is_swapped_with_error = result["outcome"] == "swapped" and bool(result["error"])
+    if result["outcome"] == "failed" or is_swapped_with_error:
         raise FleetError(result["error"], **result)
     return result
 
