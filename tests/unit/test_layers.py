@@ -14,7 +14,18 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
-BASE = {"_errors", "_evidence", "_limits", "_node_state", "_records", "_release", "_text", "_verdict", "_versions"}
+BASE = {
+    "_errors",
+    "_evidence",
+    "_limits",
+    "_node_state",
+    "_records",
+    "_release",
+    "_text",
+    "_verdict",
+    "_version_rules",
+    "_versions",
+}
 IMPORT = re.compile(r"^ *from (\.[\w.]*) import (\([^)]*|.*)", re.MULTILINE)
 
 

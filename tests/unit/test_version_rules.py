@@ -1,0 +1,80 @@
+# Copyright (c) 2026, dbfleet contributors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Checks that each known series has a row in its product's table of version rules, and that no rule lives elsewhere."""
+
+from __future__ import annotations
+
+import ast
+import importlib
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.dbfleet.upgrade.plugins.module_utils._version_rules.table import Table
+from ansible_collections.dbfleet.upgrade.plugins.plugin_utils._plan.paths import KNOWN
+
+PLUGINS = Path(__file__).resolve().parents[2] / "plugins"
+RULES = PLUGINS / "module_utils" / "_version_rules"
+PACKAGE = "ansible_collections.dbfleet.upgrade.plugins.module_utils._version_rules"
+
+# Files and directories below plugins that may hold version literals, each with its reason.
+EXCEPTIONS = {
+    "module_utils/_version_rules": "the tables themselves",
+    "plugin_utils/_plan/paths.py": "the table of paths",
+    "plugin_utils/_ansible": "versions of ansible-core, which is not a product",
+}
+
+# No product has a larger major version. The limit tells versions from HTTP statuses, ports and sizes.
+LARGEST_MAJOR = 9
+
+
+def tables() -> dict[str, Table]:
+    """Return the tables of all files in the package, by product."""
+    modules = [importlib.import_module(f"{PACKAGE}.{file.stem}") for file in RULES.glob("*.py")]
+    values = [value for module in modules for value in vars(module).values()]
+    return {value.product: value for value in values if isinstance(value, Table)}
+
+
+def is_version_literal(node: ast.AST) -> bool:
+    """Return whether an expression is a tuple or list of one to four integers that could be a version."""
+    if not isinstance(node, (ast.Tuple, ast.List)) or not 1 <= len(node.elts) <= 4:
+        return False
+    if not all(isinstance(part, ast.Constant) and type(part.value) is int for part in node.elts):
+        return False
+    numbers = ast.literal_eval(node)
+    # Zeros alone are the start values of counters.
+    return any(numbers) and numbers[0] <= LARGEST_MAJOR
+
+
+def version_literals(source: str) -> list[int]:
+    """Return the lines with a version literal. One in a constant or an argument counts too: it is compared elsewhere."""
+    nodes = list(ast.walk(ast.parse(source)))
+    # "for length in (2, 1)" and "status in (0, 3)" list separate numbers.
+    enumerations = [node.iter for node in nodes if isinstance(node, (ast.For, ast.comprehension))]
+    for node in nodes:
+        if isinstance(node, ast.Compare) and isinstance(node.ops[-1], (ast.In, ast.NotIn)):
+            enumerations.append(node.comparators[-1])
+    return sorted(node.lineno for node in nodes if is_version_literal(node) and node not in enumerations)
+
+
+@pytest.mark.parametrize("product", KNOWN)
+def test_each_known_series_has_a_row(product):
+    missing = set(KNOWN[product]) - set(tables()[product].series())
+    assert not missing, f"Add a row for {sorted(missing)} to the table of {product} in module_utils/_version_rules"
+
+
+def test_each_row_is_a_known_series():
+    for product, table in tables().items():
+        unknown = set(table.series()) - set(KNOWN[product])
+        assert not unknown, f"Add {sorted(unknown)} to KNOWN[{product!r}] in plugin_utils/_plan/paths.py"
+
+
+def test_no_version_literal_is_outside_the_tables():
+    places = []
+    for file in sorted(PLUGINS.rglob("*.py")):
+        name = file.relative_to(PLUGINS)
+        if not any(name.is_relative_to(exception) for exception in EXCEPTIONS):
+            places += [f"{name}:{line}" for line in version_literals(file.read_text(encoding="utf-8"))]
+    assert not places, "Name these versions in module_utils/_version_rules:\n" + "\n".join(places)
