@@ -178,7 +178,9 @@ def test_couchdb(cluster):  # noqa: F811 (the fixture)
 
 def test_cloudant_local(local):  # noqa: F811 (the fixture)
     nodes = local("--nodes", "2", "--balancers", "1")
-    plant_in_couchdb(nodes.couch("db1"))
+    for name in ("db1", "db2"):
+        planted = r"\n; password = planted-comment\n[replicator]\npassword = planted-setting\n"
+        nodes.sh(name, f"printf '{planted}' >> /opt/cloudant/etc/local.ini")
     upgrades = nodes.run(*VERBOSE), nodes.run(*VERBOSE, playbook="cloudant_lb")
     require_no_secrets(nodes, ["db1", "db2", "lb1"], *upgrades)
 
