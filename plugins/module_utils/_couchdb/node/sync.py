@@ -40,8 +40,6 @@ try:
 except ImportError:  # Python 2.7 on the node has no typing
     pass
 
-__all__ = ["ARGUMENTS", "Node", "Observer", "compare", "watch"]
-
 ARGUMENTS = dict(
     CLUSTER_ARGUMENTS,
     node={"type": "str"},

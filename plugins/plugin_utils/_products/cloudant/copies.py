@@ -18,7 +18,8 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from ....module_utils._couchdb.node.copies import RecordedClient
-from ....module_utils._couchdb.node.sync import Node, Observer
+from ....module_utils._couchdb.node.replicas import Node
+from ....module_utils._couchdb.node.sync import Observer
 from ....module_utils._errors import FleetError
 from ..._records import Facts, Result
 
